@@ -1,8 +1,9 @@
-"""For all tests: what time may not decide, and what the garbage collector need not look at."""
+"""For all tests: what time may not decide, what the garbage collector need not look at, and no kubeconfig."""
 
 from __future__ import annotations
 
 import gc
+import os
 
 from hypothesis import HealthCheck, settings
 
@@ -15,6 +16,8 @@ settings.load_profile("default")
 def pytest_configure() -> None:
     """The collector looks as seldom as it does in the product's programs."""
     gc.set_threshold(50_000, 20, 100)
+    # No test, and no program that it starts, may connect to a cluster of the person who runs it.
+    os.environ["KUBECONFIG"] = os.devnull
 
 
 def pytest_collection_finish() -> None:

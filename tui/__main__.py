@@ -5,6 +5,7 @@ from __future__ import annotations
 import gc
 import os
 import sys
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from gondolier import put_own_modules_first, settle_in
@@ -12,6 +13,7 @@ from gondolier import put_own_modules_first, settle_in
 put_own_modules_first()
 
 from core.support.gc_tuning import tune_garbage_collection  # noqa: E402
+from tui.state.opening import Opening, parse_opening  # noqa: E402
 
 if TYPE_CHECKING:
     from core.api.backend import BackendApi
@@ -27,8 +29,8 @@ _DRIVER = "TEXTUAL_DRIVER"
 FRAME_RATE = ("TEXTUAL_FPS", "120")
 """Textual's frame rate: with the default of 60, a key may wait for the next frame as long as a page takes to paint."""
 
-_PRELOADED = ("tui.actions.perform", "tui.dialogs.text", "tui.main.tabs", "tui.main.commands", "core.kube.filters")
-"""Modules for the first tab and the first question, imported after the first paint."""
+_PRELOADED = ("tui.actions.perform", "tui.dialogs.text", "tui.main.commands", "core.kube.filters")
+"""Modules for the first question, imported after the first view, so that the first key does not have to wait."""
 
 GC_THRESHOLDS = (2_000, 5, 100)
 """Garbage collection thresholds of the open console, chosen so that no collection delays a key noticeably.
@@ -44,7 +46,8 @@ def main() -> None:
     """Open the console, or run the command line if there are arguments."""
     settle_in()
     tune_garbage_collection()
-    if len(sys.argv) > 1:
+    opening = parse_opening(sys.argv[1:])
+    if opening is None:
         from core.cli.main import main as command_line
         from tui.terminal.serving import serve
 
@@ -54,40 +57,62 @@ def main() -> None:
     if not (_DRIVER in os.environ or (sys.stdin.isatty() and sys.stdout.isatty())):
         sys.stderr.write(_NO_TERMINAL)
         sys.exit(_USAGE)
-    _open_console()
+    if opening.kubeconfig:
+        _use_kubeconfig(opening.kubeconfig)
+    _open_console(opening=opening)
+
+
+def _use_kubeconfig(name: str) -> None:
+    """Use this file alone, also in programs that the console starts."""
+    if not Path(name).exists():
+        sys.stderr.write(f"gondolier: the kubeconfig {name} does not exist\n")
+        sys.exit(_USAGE)
+    os.environ["KUBECONFIG"] = str(Path(name).absolute())
 
 
 async def connect() -> BackendApi:
     """Create the backend; its libraries are imported in a thread, so that the screen stays responsive."""
     import asyncio
 
+    from core.kube.library import load_library
+
+    # Beside the backend: a third of the time, it reads certificates and leaves the interpreter to others.
+    asyncio.get_running_loop().run_in_executor(None, load_library)
     return await asyncio.to_thread(_backend)
 
 
 def _backend() -> BackendApi:
-    from importlib import import_module
-
     from core.backend import Backend
 
-    # Imported now, so that the first key does not have to wait.
-    for name in _PRELOADED:
-        import_module(name)
-    backend = Backend()
-    backend.import_parts()
+    return Backend()
+
+
+async def _after_first_view(backend: BackendApi) -> None:
+    import asyncio
+
+    await asyncio.to_thread(_preload)
+    await backend.finish_opening()
     # From now on, most new objects are short-lived; short collections do not delay keys.
     gc.freeze()
     gc.set_threshold(*GC_THRESHOLDS)
-    return backend
 
 
-def _open_console(*first: str) -> None:
+def _preload() -> None:
+    from importlib import import_module
+
+    for name in _PRELOADED:
+        import_module(name)
+
+
+def _open_console(*first: str, opening: Opening | None = None) -> None:
     """Open the console with this line of the tree selected: `"demo"` is the line of that environment."""
     # Garbage collection would traverse the modules again and again while they are imported.
     gc.disable()
     os.environ.setdefault(*FRAME_RATE)
     from tui.app import GondolierApp
 
-    app = GondolierApp(connect, first_paint=_after_first_paint, first=first)
+    steps = (_after_first_paint, _after_first_view)
+    app = GondolierApp(connect, first_paint=steps[0], first_view=steps[1], first=first, opening=opening)
     app.run()
     sys.exit(app.return_code or 0)
 

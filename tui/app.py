@@ -4,16 +4,14 @@ from __future__ import annotations
 
 import locale
 import os
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
-from textual.app import App, get_system_commands_provider
 from textual.binding import Binding, BindingType
 from textual.command import Provider
 from textual.driver import Driver
-from textual.events import Key
 from textual.filter import LineFilter
 from textual.screen import Screen
 from textual.theme import BUILTIN_THEMES, Theme
@@ -22,7 +20,9 @@ from themes import DIRECTORY
 from tui.main.main_screen import MainScreen
 from tui.state.context import Context, describe_error
 from tui.state.feeds import Connect
+from tui.state.opening import Opening
 from tui.terminal.driver import BlockingDriver
+from tui.terminal.ordered_keys import OrderedKeysApp
 from tui.themes.colourless import Colourless
 from tui.themes.preferences import config_file, read_preferences, themes_directory
 from tui.themes.theming import DEFAULT_THEME, ThemeError, chosen_theme, load_theme, load_themes
@@ -31,6 +31,9 @@ from tui.widgets.background_work import start_worker
 from tui.widgets.glyphs import glyphs_for
 from tui.widgets.messages import Notice, ThemeChosen
 from tui.widgets.notice_line import NoticeLine
+
+if TYPE_CHECKING:
+    from core.api.backend import BackendApi
 
 _THEME_SECONDS = 2.0
 """Seconds between two checks for changes in the user's own themes."""
@@ -42,14 +45,17 @@ def _actions_provider() -> type[Provider]:
     return ActionsProvider
 
 
-class GondolierApp(App[None], inherit_bindings=False):
+def _language(environ: Mapping[str, str]) -> str:
+    """The language of the user's locale: "ru" for ru_RU.UTF-8."""
+    chosen = environ.get("LC_ALL") or environ.get("LC_CTYPE") or environ.get("LANG") or ""
+    return chosen.partition("_")[0].partition(".")[0]
+
+
+class GondolierApp(OrderedKeysApp, inherit_bindings=False):
     """The console; `connect` returns the backend and is called only after the first paint."""
 
     TITLE = "Gondolier"
-    COMMANDS: ClassVar[set[type[Provider] | Callable[[], type[Provider]]]] = {
-        _actions_provider,
-        get_system_commands_provider,
-    }
+    COMMANDS: ClassVar[set[type[Provider] | Callable[[], type[Provider]]]] = {_actions_provider}
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+p", "command_palette", "Palette", id="app.palette", priority=True),
         Binding("question_mark", "help", "Help", id="app.help"),
@@ -63,14 +69,21 @@ class GondolierApp(App[None], inherit_bindings=False):
         environ: Mapping[str, str] = os.environ,
         context: Context | None = None,
         first_paint: Callable[[], None] | None = None,
+        first_view: Callable[[BackendApi], Awaitable[None]] | None = None,
         first: tuple[str, ...] = (),
+        opening: Opening | None = None,
     ) -> None:
-        super().__init__()
+        super().__init__(_language(environ))
         self._environ = environ
         self._preferences = read_preferences(config_file(environ))
         self._user_themes = UserThemes(themes_directory(environ))
         self.shared = context or Context(glyphs_for(environ, locale.getpreferredencoding(False)))
-        self.main = MainScreen(self.shared, connect, first)
+        self.shared.contexts.groups = self._preferences.groups
+        self.shared.aliases = self._preferences.aliases
+        self.shared.workspaces = self._preferences.workspaces
+        self.shared.keys = self._preferences.keys
+        self.main = MainScreen(self.shared, connect, first, opening)
+        self.main.contexts.after_first_view = first_view
         self._first_paint = first_paint
         self._theme_errors: list[ThemeError] = []
         self._last_notice = ""
@@ -100,6 +113,8 @@ class GondolierApp(App[None], inherit_bindings=False):
         if self._preferences.keys:
             self.set_keymap(self._preferences.keys)
             start_worker(self.main, self._check_keys, "keys")
+        if self._preferences.commands:
+            start_worker(self.main, self._bind_commands, "commands")
         self._show_errors([self._preferences.error, *map(str, self._theme_errors)])
         self.main.start()
 
@@ -139,6 +154,22 @@ class GondolierApp(App[None], inherit_bindings=False):
         known = await asyncio.to_thread(bindings)
         self._show_errors(find_keymap_errors(self._preferences.keys, known))
 
+    async def _bind_commands(self) -> None:
+        """Bind the user's own commands to keys that are free, in the background because this imports every module."""
+        import asyncio
+
+        from tui.keymap import bindings, find_taken_keys
+        from tui.objects.objects_tab import ObjectsTab
+        from tui.widgets.table_lines import TableLines
+
+        commands, known = self._preferences.commands, await asyncio.to_thread(bindings)
+        active = (type(self), MainScreen, ObjectsTab, TableLines)
+        taken = find_taken_keys({command.key: command.title for command in commands}, known, active)
+        for command in commands:
+            if command.key not in taken:
+                self.main.actions.bind_command(command)
+        self._show_errors(taken.values())
+
     def _reload_themes(self) -> None:
         """Load changed user themes and apply the active one again."""
         themes, errors = self._user_themes.load_changed()
@@ -148,17 +179,6 @@ class GondolierApp(App[None], inherit_bindings=False):
                 self.theme = theme.name
                 self.refresh_css()
         self._show_errors(map(str, errors))
-
-    def on_key(self, event: Key) -> None:
-        """Insert unhandled letters into the focused input: they were typed while it was opening.
-
-        Otherwise, letters of fast typists would act as keys.
-        """
-        from textual.widgets import Input
-
-        if event.is_printable and isinstance(self.focused, Input):
-            event.prevent_default()
-            self.focused.insert_text_at_cursor(event.character or "")
 
     def open_url(self, url: str, *, new_tab: bool = True) -> None:
         """Open a URL in a graphical browser, or in the browser that shows the console."""

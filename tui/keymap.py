@@ -73,6 +73,18 @@ def find_keymap_errors(chosen: Mapping[str, str], known: Iterable[KeyBinding]) -
     return list(dict.fromkeys(errors))
 
 
+def find_taken_keys(
+    chosen: Mapping[str, str], known: Iterable[KeyBinding], active: Iterable[type[DOMNode]]
+) -> dict[str, str]:
+    """An error for each of these keys that is invalid, or means something else in one of these classes."""
+    errors = {key: f'commands: "{key}" is not a valid key: {_SYNTAX}' for key in chosen if not _is_key(key)}
+    owners = {owner for widget in active for owner in widget.__mro__}
+    for binding in known:
+        for key in set(chosen) & set(binding.keys) if binding.owner in owners else ():
+            errors[key] = f"commands: {key} is {binding.title}: choose another key for {chosen[key]}"
+    return errors
+
+
 def _bindings_of(owner: type[DOMNode]) -> Iterator[KeyBinding]:
     for binding in owner.BINDINGS:
         if isinstance(binding, Binding) and binding.id:

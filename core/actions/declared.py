@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from core.actions.registry import Action, Selection, Subject, always
-from core.api.status import LIVE_RUN, ComponentStatus
+from core.api.status import LIVE_RUN, ComponentStatus, PoolStatus
 
 
 def _require_idle(selection: Selection) -> str | None:
@@ -20,13 +22,19 @@ def _require_deployed(selection: Selection) -> str | None:
 
 def _require_more_workers(selection: Selection) -> str | None:
     component = _component(selection)
-    if component.workers >= component.workers_max:
+    if pool := _pool(selection):
+        if pool.count >= pool.max:
+            return f"{pool.name}: maximum of {pool.max} reached – raise the pool's `max`"
+    elif component.workers >= component.workers_max:
         return f"workers: maximum of {component.workers_max} reached – raise `workers.max`"
     return _require_deployed(selection)
 
 
 def _require_fewer_workers(selection: Selection) -> str | None:
-    if _component(selection).workers <= 1:
+    pool = _pool(selection)
+    if pool and not pool.count:
+        return f"{pool.name} has no worker"
+    if not pool and _component(selection).workers <= 1:
         return "workers: at least one worker must stay"
     return _require_deployed(selection)
 
@@ -42,6 +50,17 @@ def _require_fewer_gateways(selection: Selection) -> str | None:
     if _component(selection).gateways <= 1:
         return "gateways: at least one gateway must stay"
     return _require_deployed(selection)
+
+
+def _require_removable(selection: Selection) -> str | None:
+    """Whether a machine may leave: the others of its group must be enough. Without a status, the run finds out."""
+    node = next((node for node in _component(selection).nodes if node.name == selection.part), None)
+    if node is None:
+        return _require_deployed(selection)
+    if node.role == "control-plane":
+        return f"{node.name} is a control plane: replace it, or change `control_plane.count`"
+    guard = _require_fewer_gateways if node.role == "gateway" else _require_fewer_workers
+    return guard(replace(selection, part=node.pool))
 
 
 def _require_scalable_pod(selection: Selection) -> str | None:
@@ -63,6 +82,8 @@ def _require_containers(selection: Selection) -> str | None:
     component = _component(selection)
     if component.kind == "DockerStandaloneHost" and component.replicas == 0:
         return f"{component.name} has no applications"
+    if component.kind == "KubernetesPod" and selection.environment.provider == "kubeconfig":
+        return "containers are restarted on their machines, to which Gondolier has no access: recreate the replicas"
     return _require_deployed(selection)
 
 
@@ -72,9 +93,15 @@ def _component(selection: Selection) -> ComponentStatus:
     return selection.component
 
 
+def _pool(selection: Selection) -> PoolStatus | None:
+    """The selected pool, None for the first one."""
+    return next((pool for pool in _component(selection).pools if pool.name == selection.part), None)
+
+
 _ENVIRONMENT: frozenset[Subject] = frozenset({"environment"})
-_WORKERS: frozenset[Subject] = frozenset({"cluster", "workers"})
+_WORKERS: frozenset[Subject] = frozenset({"cluster", "workers", "pool"})
 _GATEWAYS: frozenset[Subject] = frozenset({"gateways"})
+_MACHINE: frozenset[Subject] = frozenset({"machine"})
 _POD: frozenset[Subject] = frozenset({"pod"})
 _HOST: frozenset[Subject] = frozenset({"host", "container"})
 
@@ -87,6 +114,8 @@ DECLARED: tuple[Action, ...] = (
     Action("scale-workers-down", "Remove a worker", _WORKERS, "destroys", _require_fewer_workers, "-"),
     Action("scale-gateways-up", "Add a gateway", _GATEWAYS, "changes", _require_more_gateways, "+"),
     Action("scale-gateways-down", "Remove a gateway", _GATEWAYS, "destroys", _require_fewer_gateways, "-"),
+    Action("remove-node", "Remove this node", _MACHINE, "destroys", _require_removable, "_"),
+    Action("replace-node", "Replace its machine", _MACHINE, "destroys", _require_deployed, "R"),
     Action("scale-pod-up", "Add a replica", _POD, "changes", _require_scalable_pod, "+"),
     Action("scale-pod-down", "Remove a replica", _POD, "changes", _require_fewer_replicas, "-"),
     Action("recreate-pod", "Recreate the pod's replicas", _POD, "destroys", _require_deployed),

@@ -10,20 +10,25 @@ from collections.abc import Mapping
 from core.actions.live_guards import (
     each,
     refuse_declared_machine,
+    require_contents,
     require_controller,
     require_cordoned,
+    require_earlier_revision,
+    require_following,
     require_machine,
     require_no_controller,
     require_node,
     require_not_paused,
-    require_owner,
     require_pausable,
     require_replicas,
     require_restart,
     require_running,
     require_schedulable,
+    require_two_at_most,
 )
+from core.actions.managers import require_owner
 from core.actions.registry import Action, Ask, Need, Subject, always
+from core.api.releases import RELEASE
 
 SUBJECTS: Mapping[str, tuple[Subject, ...]] = {
     "Node": ("node",),
@@ -40,12 +45,22 @@ SUBJECTS: Mapping[str, tuple[Subject, ...]] = {
 }
 
 
-def subjects_of(kind: str) -> tuple[Subject, ...]:
-    """The subjects that a kind belongs to, the most specific first; every kind is an "object"."""
-    return (*SUBJECTS.get(kind, ()), "object")
+CUSTOM_SUBJECTS: Mapping[tuple[str, str], tuple[Subject, ...]] = {
+    ("Application", "argoproj.io"): ("application", "object"),
+    ("ApplicationSet", "argoproj.io"): ("applicationset", "object"),
+    (RELEASE.kind, RELEASE.group): ("release",),
+}
+
+
+def subjects_of(kind: str, group: str = "") -> tuple[Subject, ...]:
+    """The subjects that a kind belongs to, the most specific first; every kind of the API is an "object"."""
+    if group.endswith(".toolkit.fluxcd.io"):
+        return ("flux", "object")
+    return CUSTOM_SUBJECTS.get((kind, group), (*SUBJECTS.get(kind, ()), "object"))
 
 
 _OBJECT: frozenset[Subject] = frozenset({"object"})
+_EXPLAINED: frozenset[Subject] = frozenset({"object", "pod", "cluster", "environment"})
 _NODE: frozenset[Subject] = frozenset({"node"})
 _INSTANCE: frozenset[Subject] = frozenset({"instance"})
 _LOGGED: frozenset[Subject] = frozenset({"instance", "workload"})
@@ -53,7 +68,11 @@ _FORWARDED: frozenset[Subject] = frozenset({"instance", "workload", "service"})
 _SCALABLE: frozenset[Subject] = frozenset({"scalable"})
 _ROLLOUT: frozenset[Subject] = frozenset({"rollout"})
 _CRONJOB: frozenset[Subject] = frozenset({"cronjob"})
+_SUSPENDED: frozenset[Subject] = frozenset({"cronjob", "flux", "application"})
+_RECONCILED: frozenset[Subject] = frozenset({"flux", "applicationset"})
 _IMAGED: frozenset[Subject] = frozenset({"instance", "rollout"})
+_APPLICATION: frozenset[Subject] = frozenset({"application"})
+_RELEASE: frozenset[Subject] = frozenset({"release"})
 _VIEWED: frozenset[Subject] = frozenset({"cluster", "gateways", "node"})
 
 _GET = Need("get")
@@ -63,12 +82,20 @@ _LOG = Need("get", "log", "pods")
 _EXEC = Need("create", "exec", "pods")
 _SCALE = Need("patch", "scale")
 
+_KEEP_RELEASE = Need("create", "", "secrets")
+"""Helm keeps revisions in Secrets; deleting them usually comes with the same role."""
+
 _GRACE = Ask("grace", "Grace period in seconds", "number", optional=True, help="empty: the object's own setting")
 _FORCE = Ask("force", "Delete immediately", "flag", default=False, help="its processes may keep running unnoticed")
+
+_IMAGE = Ask("image", "Image", optional=True, help="with a shell; empty: debug_image of the settings")
+_PROFILES = ("general", "baseline", "restricted", "netadmin", "sysadmin")
+_PROFILE = Ask("profile", "Profile", "choice", "general", _PROFILES, help="what it may do, as in kubectl debug")
 
 LIVE: tuple[Action, ...] = (
     Action("describe", "Describe", _OBJECT, "none", always, "d", (_GET,), shows=True),
     Action("yaml", "YAML", _OBJECT, "none", always, "y", (_GET,), shows=True),
+    Action("why", "Why: what is wrong with it", _EXPLAINED, "none", always, "W", (_GET,), shows=True),
     Action("instance-logs", "Logs", _LOGGED, "none", always, "l", (_LOG,), bulk=True, shows=True),
     Action("service-logs", "Logs of system services", _NODE, "none", always, "l", shows=True),
     Action(
@@ -94,6 +121,28 @@ LIVE: tuple[Action, ...] = (
         shows=True,
     ),
     Action(
+        "debug",
+        "Debug container",
+        _INSTANCE,
+        "changes",
+        each(require_running),
+        "E",
+        (Need("patch", "ephemeralcontainers", "pods"), Need("create", "attach", "pods")),
+        (_IMAGE, _PROFILE),
+        shows=True,
+    ),
+    Action(
+        "debug-node",
+        "Debug pod",
+        _NODE,
+        "changes",
+        always,
+        "E",
+        (Need("create", "", "pods"),),
+        (_IMAGE, _PROFILE, Ask("namespace", "Namespace of the pod", default="default")),
+        shows=True,
+    ),
+    Action(
         "forward",
         "Port-forward",
         _FORWARDED,
@@ -105,9 +154,13 @@ LIVE: tuple[Action, ...] = (
         shows=True,
     ),
     Action("show-node", "Show its node", _INSTANCE, "none", each(require_node), "o", shows=True),
-    Action("show-owner", "Show its owner", _OBJECT, "none", each(require_owner), "O", shows=True),
+    Action("show-owner", "Show its owner", _OBJECT | _RELEASE, "none", each(require_owner), "O", shows=True),
     Action("used-by", "Used by", _OBJECT, "none", always, "u", shows=True),
+    Action("compare", "Compare", _OBJECT, "none", require_two_at_most, "V", (_GET,), bulk=True, shows=True),
+    Action("tree", "Tree", _OBJECT, "none", each(require_contents), "Z", shows=True),
     Action("history", "Rollout status and revisions", _ROLLOUT, "none", always, "h", shows=True),
+    Action("timeline", "Timeline", _OBJECT, "none", always, "L", (_GET,), shows=True),
+    Action("incident", "Incident bundle", _OBJECT, "none", always, "Y", (_GET,), shows=True),
     Action("reveal", "Show the values", frozenset({"secret"}), "none", always, "x", (_GET,), shows=True),
     Action("inside", "Gateway and etcd status", _VIEWED, "none", always, "v", shows=True),
     Action(
@@ -180,8 +233,55 @@ LIVE: tuple[Action, ...] = (
         (_PATCH,),
         bulk=True,
     ),
-    Action("suspend", "Suspend or resume", _CRONJOB, "changes", always, "H", (_PATCH,), bulk=True),
+    Action("suspend", "Suspend or resume", _SUSPENDED, "changes", always, "H", (_PATCH,), bulk=True),
     Action("trigger", "Run now", _CRONJOB, "changes", always, "R", (Need("create", "", "jobs", "batch"),), bulk=True),
+    Action(
+        "reconcile",
+        "Reconcile now",
+        _RECONCILED,
+        "changes",
+        each(require_following),
+        "R",
+        (_PATCH,),
+        bulk=True,
+    ),
+    Action(
+        "sync",
+        "Sync now",
+        _APPLICATION,
+        "changes",
+        always,
+        "R",
+        (_PATCH,),
+        (
+            Ask("mode", "What", "choice", "sync", ("sync", "refresh"), help="refresh: only compare with the source"),
+            Ask("prune", "Delete what is no longer declared", "flag", default=False),
+        ),
+        bulk=True,
+    ),
+    Action("release", "History and values", _RELEASE, "none", always, "h", shows=True),
+    Action("release-objects", "Its objects", _RELEASE, "none", always, "u", shows=True),
+    Action(
+        "rollback-release",
+        "Roll back to a revision",
+        _RELEASE,
+        "changes",
+        each(require_earlier_revision),
+        "U",
+        (_KEEP_RELEASE,),
+        (Ask("revision", "Revision", "number", default=0, help="0: the previous revision"),),
+    ),
+    Action(
+        "uninstall",
+        "Uninstall",
+        _RELEASE,
+        "destroys",
+        always,
+        "delete",
+        (_KEEP_RELEASE,),
+        (Ask("keep-history", "Keep the history", "flag", default=False, help="it can then be rolled back"),),
+        bulk=True,
+    ),
     Action(
         "set-image",
         "Set the image",

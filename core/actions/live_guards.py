@@ -48,6 +48,14 @@ def require_controller(target: Target) -> str | None:
     return f"{target.name} has no controller that would recreate it: delete it instead"
 
 
+def require_contents(target: Target) -> str | None:
+    """A tree begins with something that has pods, or with a namespace."""
+    kind = target.kind
+    if kind.kind in ("ConfigMap", "Secret", "PersistentVolumeClaim", "ServiceAccount", "Event", "EndpointSlice"):
+        return f"there is nothing below a {kind.kind}: “Used by” shows its pods"
+    return None if kind.namespaced or kind.kind == "Namespace" else f"a {kind.kind} has no tree: select a workload"
+
+
 def require_replicas(target: Target) -> str | None:
     """A workload with zero replicas cannot be scaled down."""
     return f"{target.name} already has 0 replicas" if field(target, "spec.replicas") == 0 else None
@@ -95,11 +103,14 @@ def require_cordoned(target: Target) -> str | None:
     return f"{target.name} is not cordoned" if field(target, "spec.unschedulable") is False else None
 
 
-def require_owner(target: Target) -> str | None:
-    """Only an object with owner references has an owner to show."""
-    if target.row is None or field(target, "metadata.owner_references"):
-        return None
-    return f"{target.name} has no owner"
+def require_following(target: Target) -> str | None:
+    """A suspended object of Flux ignores requests."""
+    return f"{target.name} is suspended: resume it first" if field(target, "spec.suspend") else None
+
+
+def require_earlier_revision(target: Target) -> str | None:
+    """The first revision has none before it."""
+    return f"{target.name} has only one revision" if field(target, "revision") == 1 else None
 
 
 def require_machine(selection: Selection) -> str | None:
@@ -108,6 +119,12 @@ def require_machine(selection: Selection) -> str | None:
     if selection.objects or host is None or host.nodes:
         return None
     return f"{host.name} has no known machine: deploy it first"
+
+
+def require_two_at_most(selection: Selection) -> str | None:
+    """A comparison has two sides."""
+    count = len(selection.objects)
+    return f"two at most, {count} are marked" if count > 2 else None
 
 
 def refuse_declared_machine(selection: Selection) -> str | None:

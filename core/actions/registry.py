@@ -6,14 +6,18 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from core.api.objects import Right, Rights, Target
+from core.actions import guardrails
+from core.api.objects import CONTEXT, Right, Rights, Target
 from core.api.status import ComponentStatus, EnvironmentStatus
+from core.model.guardrails import Guardrails
 
 Subject = Literal[
     "environment",
     "cluster",
     "workers",
+    "pool",
     "gateways",
+    "machine",
     "pod",
     "host",
     "container",
@@ -26,11 +30,17 @@ Subject = Literal[
     "cronjob",
     "service",
     "secret",
+    "flux",
+    "application",
+    "applicationset",
+    "release",
 ]
 """What an action is offered on: first the parts of a document, then the categories of live objects.
 
-A "container" runs an application on a Docker "host". An "instance" is a Kubernetes Pod, a "workload" has pods, and a
-"rollout" keeps revisions of its pods.
+A "pool" is one of the further pools of workers, a "machine" one of a cluster. A "container" runs an application on a
+Docker "host". An "instance" is a Kubernetes Pod, a "workload" has pods, and a
+"rollout" keeps revisions of its pods. "flux" is any object of Flux, an "application" and an "applicationset" are Argo
+CD's, and a "release" is Helm's.
 """
 
 Danger = Literal["none", "changes", "destroys"]
@@ -41,7 +51,8 @@ class Selection:
     """What an action applies to: an environment, one of its components, or live objects of its clusters.
 
     `rights` are the results of access reviews so far; `read_only` names the environments that may not be changed.
-    `application` is an application of a Docker host, or "" for all of them.
+    `part` is an application of a Docker host, a pool or a machine of a cluster, or "" for the whole component;
+    `guardrails` are those of the settings.
     """
 
     environment: EnvironmentStatus
@@ -49,13 +60,14 @@ class Selection:
     objects: tuple[Target, ...] = ()
     rights: Rights = field(default_factory=Rights)
     read_only: frozenset[str] = frozenset()
-    application: str = ""
+    part: str = ""
+    guardrails: Guardrails = field(default_factory=Guardrails)
 
     @property
     def place(self) -> str:
-        """The component, or "HOST/APPLICATION"; empty if the action applies to the environment."""
+        """The component, or "COMPONENT/PART"; empty if the action applies to the environment."""
         name = self.component.name if self.component else ""
-        return f"{name}/{self.application}" if self.application else name
+        return f"{name}/{self.part}" if self.part else name
 
 
 Guard = Callable[[Selection], str | None]
@@ -96,7 +108,9 @@ class Ask:
 _KINDS: dict[Subject, str] = {
     "cluster": "KubernetesCluster",
     "workers": "KubernetesCluster",
+    "pool": "KubernetesCluster",
     "gateways": "KubernetesCluster",
+    "machine": "KubernetesCluster",
     "pod": "KubernetesPod",
     "host": "DockerStandaloneHost",
     "container": "DockerStandaloneHost",
@@ -128,9 +142,10 @@ class Action:
         return frozenset(_KINDS[subject] for subject in self.subjects if subject in _KINDS)
 
     def refusal(self, selection: Selection) -> str | None:
-        """The first reason why it is not possible on this selection: read-only, count, rights or state."""
+        """The first reason why it is not possible on this selection: read-only, guardrails, count, rights or state."""
         return (
             self._read_only(selection)
+            or guardrails.refusal(self, selection)
             or self._too_many(selection)
             or self._not_allowed(selection)
             or self.guard(selection)
@@ -150,7 +165,8 @@ class Action:
         closed = sorted(names & selection.read_only)
         if self.danger == "none" or not closed:
             return None
-        return f"environment {closed[0]} is read-only: switch that off first"
+        what = "context" if closed[0].startswith(CONTEXT) else "environment"
+        return f"{what} {closed[0]} is read-only: switch that off first, with ctrl+r in the console"
 
     def _too_many(self, selection: Selection) -> str | None:
         if self.bulk or len(selection.objects) < 2:

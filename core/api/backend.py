@@ -6,10 +6,18 @@ import builtins
 from collections.abc import AsyncIterator, Sequence
 from typing import TYPE_CHECKING, Protocol
 
+from core.api.changes import ChangesApi
+from core.api.comparison import ComparisonApi
+from core.api.contexts import ContextsApi
+from core.api.debugging import DebuggingApi
+from core.api.diagnosis import DiagnosisApi
 from core.api.documents import DocumentsApi
-from core.api.live import LiveApi
+from core.api.incidents import IncidentsApi
+from core.api.live import LiveApi, TablesApi
 from core.api.logs import LogRecord
+from core.api.releases import ReleasesApi
 from core.api.runs import RunsApi
+from core.api.search import SearchApi
 from core.api.status import EndpointStatus, EnvironmentStatus
 
 if TYPE_CHECKING:
@@ -39,7 +47,42 @@ class BackendApi(Protocol):
     def runs(self) -> RunsApi: ...
 
     @property
+    def tables(self) -> TablesApi: ...
+
+    @property
     def live(self) -> LiveApi: ...
+
+    @property
+    def contexts(self) -> ContextsApi: ...
+
+    @property
+    def search(self) -> SearchApi: ...
+
+    @property
+    def comparison(self) -> ComparisonApi: ...
+
+    @property
+    def debugging(self) -> DebuggingApi: ...
+
+    @property
+    def incidents(self) -> IncidentsApi: ...
+
+    @property
+    def releases(self) -> ReleasesApi: ...
+
+    @property
+    def changes(self) -> ChangesApi: ...
+
+    @property
+    def diagnosis(self) -> DiagnosisApi: ...
+
+    async def finish_opening(self) -> None:
+        """Do what the first view does not need: import the other parts, and clean up after killed consoles."""
+        ...
+
+    async def close(self) -> None:
+        """End the port-forwards and close every connection."""
+        ...
 
 
 class EnvironmentsApi(Protocol):

@@ -125,8 +125,8 @@ class DocumentsApi(Protocol):
         """Read a file."""
         ...
 
-    async def sample(self, environment: str) -> str:
-        """An example document: a small cluster with a published pod."""
+    async def sample(self, environment: str, provider: str = "simulated") -> str:
+        """An example document: a small cluster with a published pod, for a provider that needs no settings."""
         ...
 
     async def choices(self, cloud: str, region: str | None = None, project: str | None = None) -> CloudChoices:

@@ -6,12 +6,14 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from typing import Protocol
 
+from core.api.access import AccessRules
 from core.api.logs import LogQuery, LogRecord
 from core.api.objects import ClusterRef, Kind, Right, Rights, Target
 from core.api.operations import EditConflict, Finished, Forward, JournalEntry, JournalQuery, Progress, Replaced
 from core.api.status import EndpointStatus
 from core.api.tables import LiveRow, SourceState, TableChanged, TableQuery, TableShape
 from core.api.views import EtcdView, GatewayView, Reachability, Usage
+from core.model.guardrails import Guardrails
 
 Arguments = Mapping[str, str | int | bool | None]
 
@@ -57,21 +59,15 @@ class Terminal(Protocol):
         ...
 
 
-class LiveApi(Protocol):
-    """Everything about live clusters; no method blocks the event loop.
+class TablesApi(Protocol):
+    """Clusters and tables of their objects; no method blocks the event loop.
 
     Raises (every method):
         Trouble: with a message for the user; Refusal if it is not allowed.
     """
 
-    async def close(self) -> None:
-        """End the port-forwards and close every connection."""
-        ...
-
-    # Clusters and tables
-
     async def clusters(self) -> Sequence[ClusterRef]:
-        """Every deployed cluster of every environment."""
+        """Every deployed cluster of every environment, then every context of the user's kubeconfigs."""
         ...
 
     async def kinds(self, cluster: ClusterRef) -> Sequence[Kind]:
@@ -96,7 +92,23 @@ class LiveApi(Protocol):
         """CPU and memory at intervals; if the cluster serves no metrics, each value says so."""
         ...
 
+
+class LiveApi(TablesApi, Protocol):
+    """Everything about live clusters; no method blocks the event loop.
+
+    Raises (every method):
+        Trouble: with a message for the user; Refusal if it is not allowed.
+    """
+
+    async def close(self) -> None:
+        """End the port-forwards and close every connection."""
+        ...
+
     # One object
+
+    async def access_rules(self, cluster: ClusterRef, namespace: str) -> AccessRules:
+        """What the user may do in a namespace."""
+        ...
 
     async def describe(self, target: Target) -> str:
         """A description with events, like `kubectl describe`."""
@@ -114,8 +126,8 @@ class LiveApi(Protocol):
         """
         ...
 
-    async def secret(self, target: Target) -> Mapping[str, str]:
-        """The decoded values of a Secret; binary values are shown as their size in bytes."""
+    async def secret(self, target: Target) -> Mapping[str, bytes]:
+        """The values of a Secret, byte for byte."""
         ...
 
     async def owners(self, target: Target) -> Sequence[Target]:
@@ -152,6 +164,10 @@ class LiveApi(Protocol):
         """Existing records in batches ordered by time, then new ones; reading pauses while the caller is busy."""
         ...
 
+    async def log_containers(self, query: LogQuery) -> Sequence[str]:
+        """The containers of the selected pods, in the order in which they start, also silent and finished ones."""
+        ...
+
     def service_logs(
         self,
         cluster: ClusterRef,
@@ -169,7 +185,7 @@ class LiveApi(Protocol):
         ...
 
     async def containers(self, target: Target) -> Sequence[str]:
-        """The containers of a pod, the default container first."""
+        """The containers of a pod, the default container first, running debug containers last."""
         ...
 
     def shell(
@@ -207,6 +223,13 @@ class LiveApi(Protocol):
         """
         ...
 
+    def program(self, target: Target, command: str) -> AbstractAsyncContextManager[Mapping[str, str]]:
+        """Environment variables for a program of the user's own: KUBECONFIG, and the object in NAME, NAMESPACE, KIND …
+
+        The kubeconfig exists only inside the block; the command is recorded in the journal.
+        """
+        ...
+
     async def gateway(self, cluster: ClusterRef, machine: str) -> GatewayView: ...
 
     async def etcd(self, cluster: ClusterRef) -> EtcdView: ...
@@ -217,6 +240,14 @@ class LiveApi(Protocol):
         """The entries, newest first."""
         ...
 
-    async def read_only(self, environment: str) -> bool: ...
+    async def read_only(self, environment: str) -> bool:
+        """Whether nothing may be changed in an environment or a context ("@prod")."""
+        ...
 
-    async def set_read_only(self, environment: str, on: bool) -> None: ...
+    async def set_read_only(self, environment: str, on: bool) -> None:
+        """Change that: for good for an environment, until the end of this process for a context."""
+        ...
+
+    async def guardrails(self) -> Guardrails:
+        """The guardrails of the settings file; every operation checks them again."""
+        ...

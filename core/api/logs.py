@@ -8,14 +8,15 @@ from typing import Literal
 
 from core.api.objects import ClusterRef, Target
 
-RecordKind = Literal["line", "restarted", "lost", "back"]
+RecordKind = Literal["line", "restarted", "lost", "back", "deleted"]
 
 
 @dataclass(frozen=True, slots=True)
 class LogQuery:
     """A query for logs: of the pods and workloads in `targets`, and of all pods in `clusters` that `labels` match.
 
-    The latter are limited to `namespaces`, if any; empty `labels` match every pod.
+    The latter are limited to `namespaces`, if any, and to pods whose names contain `name`; empty `labels` match every
+    pod.
     `since` is the maximum age in seconds, `tail` the number of lines for each container, at least 1.
     `previous` selects the finished run before the last restart. `container` is a name, "" for all.
     """
@@ -29,6 +30,7 @@ class LogQuery:
     tail: int | None = None
     previous: bool = False
     follow: bool = True
+    name: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +64,11 @@ class LogRecord:
 def lost_record(source: LogSource, reason: str) -> LogRecord:
     """A record that says that the source can no longer be read."""
     return LogRecord(source, time.time_ns(), reason, "lost")
+
+
+def deleted_record(source: LogSource) -> LogRecord:
+    """A record that says that the pod was deleted, after its last line."""
+    return LogRecord(source, time.time_ns(), "", "deleted")
 
 
 def back_record(source: LogSource, seconds: float) -> LogRecord:

@@ -5,16 +5,32 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+CONTEXT = "@"
+"""Precedes the name of a kubeconfig's context; no environment's name can contain it."""
+
 
 @dataclass(frozen=True, slots=True, order=True)
 class ClusterRef:
-    """A cluster of an environment; its text is "lab/alpha"."""
+    """A cluster of an environment, "lab/alpha", or of a kubeconfig's context, "@prod".
+
+    A context takes the place of the environment, with `CONTEXT` before its name; it has no `cluster`.
+    """
 
     environment: str
     cluster: str
 
     def __str__(self) -> str:
-        return f"{self.environment}/{self.cluster}"
+        return f"{self.environment}/{self.cluster}" if self.cluster else self.environment
+
+    @property
+    def context(self) -> str:
+        """The name of the context, "" for a cluster of an environment."""
+        return self.environment.removeprefix(CONTEXT) if self.environment.startswith(CONTEXT) else ""
+
+    @classmethod
+    def of_context(cls, name: str) -> ClusterRef:
+        """The cluster of this context."""
+        return cls(f"{CONTEXT}{name}", "")
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,6 +64,7 @@ class Target:
     """An object of a cluster as the target of an operation; `row` is its typed row if it is already loaded.
 
     A node has the name of its machine in the environment. `container` optionally names a container of a pod.
+    `confirmed` is what the user typed if a guardrail asks for it: the name, or the number of several objects.
     """
 
     cluster: ClusterRef
@@ -57,6 +74,7 @@ class Target:
     uid: str = ""
     container: str = ""
     row: object = field(default=None, compare=False, repr=False)
+    confirmed: str = field(default="", compare=False, repr=False)
 
     def __str__(self) -> str:
         inside = f"{self.namespace}/" if self.namespace else ""

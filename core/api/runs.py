@@ -27,7 +27,7 @@ class PlanChange:
 class PlanStep:
     """A step that would change something, or that could not be probed (`trouble`).
 
-    `seconds` is the duration of earlier steps of this type, None if there were none.
+    `seconds` is the duration of earlier steps of this type, None if there were none. `advice` is what to know before.
     """
 
     id: str
@@ -38,6 +38,7 @@ class PlanStep:
     trouble: str
     changes: tuple[PlanChange, ...]
     seconds: float | None = None
+    advice: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,6 +122,14 @@ class RunsApi(Protocol):
 
     async def cancel(self, environment: str) -> None:
         """Cancel the live run."""
+        ...
+
+    async def pause(self, environment: str) -> None:
+        """Let the live run start no further steps until `resume`; running ones go on to their end."""
+        ...
+
+    async def resume(self, environment: str) -> None:
+        """Let a paused run go on."""
         ...
 
     async def list(self, environment: str) -> builtins.list[DeploymentStatus]:

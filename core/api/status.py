@@ -22,13 +22,26 @@ class ConditionStatus:
 
 @dataclass(frozen=True, slots=True)
 class NodeStatus:
-    """A machine of a cluster; `ready` is its state in Kubernetes, `note` says why it is not ready, or "cordoned"."""
+    """A machine of a cluster; `ready` is its state in Kubernetes, `note` says why it is not ready, or "cordoned".
+
+    `pool` is the name of a worker's pool, empty for the first one.
+    """
 
     name: str
     role: Role
     ready: bool
     address: str
     note: str = ""
+    pool: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class PoolStatus:
+    """A further pool of workers, with its declared number and its maximum."""
+
+    name: str
+    count: int
+    max: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +62,10 @@ class EtcdStatus:
 
 @dataclass(frozen=True, slots=True)
 class InstanceStatus:
-    """A Kubernetes pod of a KubernetesPod component; `status` is the status in `kubectl get pods`."""
+    """A Kubernetes pod of a KubernetesPod component; `status` is the status in `kubectl get pods`.
+
+    The last restart was `restarted_seconds` ago, None if there was none or its time is unknown.
+    """
 
     name: str
     status: str
@@ -58,14 +74,17 @@ class InstanceStatus:
     restarts: int
     age_seconds: int
     containers: tuple[str, ...] = ()
+    restarted_seconds: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class ComponentStatus:
     """A component and its known state; fields that do not apply to its kind are empty.
 
-    `workload` is the kind of the Kubernetes object behind a pod: Deployment, ReplicationController or Pod. `seen` is
-    None if machines and replicas are current, otherwise the time when they were last read, 0 if never.
+    `workload` is the kind of the Kubernetes object behind a pod: Deployment, ReplicationController or Pod, and
+    `namespace` the namespace of that object. `seen` is None if machines and replicas are current, otherwise the time
+    when they were last read, 0 if never. A cluster's first certificate ends at `certificates_end`, in seconds since the
+    epoch.
     """
 
     name: str
@@ -75,6 +94,7 @@ class ComponentStatus:
     network: str = ""
     cluster: str = ""
     workload: str = ""
+    namespace: str = ""
     workers: int = 0
     workers_max: int = 0
     gateways: int = 0
@@ -85,6 +105,8 @@ class ComponentStatus:
     etcd: EtcdStatus = field(default_factory=EtcdStatus)
     instances: tuple[InstanceStatus, ...] = ()
     seen: float | None = None
+    certificates_end: float | None = None
+    pools: tuple[PoolStatus, ...] = ()
 
 
 LIVE_RUN = ("deploying", "deleting")
@@ -97,7 +119,8 @@ class EnvironmentStatus:
 
     `status` is one of "new", "pending", "deploying", "ready", "deploy failure", "deleting", "delete failure";
     `deployed` is True once it was deployed, `draft` if the draft differs from the deployed document. `taken` is the
-    time of this status, in seconds since the epoch; `trouble` is a message if a part of it could not be read.
+    time of this status, in seconds since the epoch; `trouble` is a message if a part of it could not be read;
+    `paused` is true while its run is paused.
     """
 
     environment: str
@@ -109,6 +132,7 @@ class EnvironmentStatus:
     draft: bool = False
     taken: float = 0.0
     trouble: str = ""
+    paused: bool = False
 
 
 @dataclass(frozen=True, slots=True)

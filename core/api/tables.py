@@ -13,6 +13,9 @@ Health = Literal["good", "busy", "warn", "bad", "done", "unknown"]
 
 SortKey = tuple[Any, ...]
 
+Resource = Literal["cpu", "memory"]
+Bound = Literal["requests", "limits"]
+
 
 @dataclass(frozen=True, slots=True)
 class TableQuery:
@@ -66,7 +69,8 @@ class Column:
     """A column: `text` takes a row and the current time in seconds since the epoch, `sort` returns the sort key.
 
     `wide` columns are only in the wide view, `right` columns are right-aligned. `ages` marks a text that depends on the
-    current time.
+    current time. Columns with numbers have an `amount`, with which filters compare: `seconds` if it is a duration,
+    None for rows without a value.
     """
 
     title: str
@@ -75,15 +79,23 @@ class Column:
     wide: bool = False
     right: bool = False
     ages: bool = False
+    amount: Callable[[LiveRow, float], float | None] | None = None
+    seconds: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class TableShape:
-    """The columns of a kind's table, in their order, and the function that rates the health of a row."""
+    """The columns of a kind's table, in their order, and the function that rates the health of a row.
+
+    Kinds with metrics have `reserved`, which returns the cores or bytes that a row requests or may use, 0 if unlimited.
+    The rows of a `tree` are `core.api.trees.TreeRow`s.
+    """
 
     kind: Kind
     columns: tuple[Column, ...]
     health: Callable[[LiveRow], Health]
+    reserved: Callable[[LiveRow, Resource, Bound], float] | None = None
+    tree: bool = False
 
 
 @dataclass(frozen=True, slots=True)

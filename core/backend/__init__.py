@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from core.operations.service import Live
+from core.kube.contexts import ContextFiles
+from core.operations.connections import Connections
+from core.operations.contexts import ContextConnections, UserContexts
+from core.operations.table_witness import TableWitness
+from core.operations.tables import LiveTables
 from core.store.store import Store
 
 if TYPE_CHECKING:
@@ -17,8 +22,19 @@ if TYPE_CHECKING:
     from core.backend.documents import Documents
     from core.backend.environments import Environments
     from core.backend.foreground import ForegroundRuns
+    from core.backend.maintenance import Maintenance
     from core.backend.records import Records
     from core.backend.runs import Runs
+    from core.backend.versions import Versions
+    from core.operations.changes import Changes
+    from core.operations.comparison import Comparison
+    from core.operations.debugging import Debugging
+    from core.operations.diagnosis import Diagnoses
+    from core.operations.incidents import Incidents
+    from core.operations.releases import Releases
+    from core.operations.search import Search
+    from core.operations.service import Live
+    from core.operations.stored_connections import StoredConnections
 
 __all__ = ["Backend"]
 
@@ -31,7 +47,23 @@ class Backend:
 
     def __init__(self, store: Store | None = None) -> None:
         self.store = store or Store()
-        self.live = Live(self.store)
+        contexts = ContextConnections(ContextFiles())
+        self.connections = Connections(self._open_stored, contexts)
+        self.contexts = UserContexts(contexts, self.store.home)
+        self._witness = TableWitness(self.store.home)
+        self.tables = LiveTables(self.connections, self._witness.note)
+
+    def _open_stored(self) -> StoredConnections:
+        from core.operations.stored_connections import StoredConnections
+
+        return StoredConnections(self.store)
+
+    @cached_property
+    def live(self) -> Live:
+        """Live objects: what can be seen and done."""
+        from core.operations.service import Live
+
+        return Live(self.store, self.connections)
 
     @cached_property
     def records(self) -> Records:
@@ -83,15 +115,92 @@ class Backend:
         return Runs(self.records, self.documents)
 
     @cached_property
+    def search(self) -> Search:
+        """Finds objects of all kinds."""
+        from core.operations.search import Search
+
+        return Search(self.connections)
+
+    @cached_property
+    def comparison(self) -> Comparison:
+        """Compares objects and namespaces."""
+        from core.operations.comparison import Comparison
+
+        return Comparison(self.connections)
+
+    @cached_property
+    def changes(self) -> Changes:
+        """What changed in clusters lately."""
+        from core.operations.changes import Changes
+
+        return Changes(self.store, self.connections)
+
+    @cached_property
+    def diagnosis(self) -> Diagnoses:
+        """Why live objects are not healthy."""
+        from core.operations.diagnosis import Diagnoses
+
+        return Diagnoses(self.connections)
+
+    @cached_property
     def foreground(self) -> ForegroundRuns:
         """Runs in this process."""
         from core.backend.foreground import ForegroundRuns
 
         return ForegroundRuns(self.records)
 
-    def import_parts(self) -> None:
-        """Import the parts that the console uses, so that no key waits for them."""
-        for name in ("environments", "runs", "documents", "catalogue"):
+    @cached_property
+    def maintenance(self) -> Maintenance:
+        """Regular care, for timers."""
+        from core.backend.maintenance import Maintenance
+
+        return Maintenance(self.records, self.foreground)
+
+    @cached_property
+    def debugging(self) -> Debugging:
+        """Debug containers in pods and on nodes."""
+        from core.operations.debug_pods import DebugPods
+        from core.operations.debugging import Debugging
+        from core.operations.journal import Journal
+
+        return Debugging(self.connections, Journal(self.store), DebugPods(self.store.home), self.live.check_allowed)
+
+    @cached_property
+    def incidents(self) -> Incidents:
+        """Incident reports without secrets."""
+        from core.operations.incidents import Incidents
+
+        return Incidents(self.connections, self.diagnosis)
+
+    @cached_property
+    def releases(self) -> Releases:
+        """Helm releases, and what manages an object."""
+        from core.operations.journal import Journal
+        from core.operations.releases import Releases
+
+        return Releases(self.connections, Journal(self.store))
+
+    @cached_property
+    def versions(self) -> Versions:
+        """Versions of software: known, installed, and offered."""
+        from core.backend.versions import Versions
+
+        return Versions(self.records)
+
+    async def close(self) -> None:
+        """End the port-forwards, keep what tables saw, and close every connection."""
+        await self._witness.close()
+        if "changes" in vars(self):
+            self.changes.close()
+        await (self.live if "live" in vars(self) else self.connections).close()
+
+    async def finish_opening(self) -> None:
+        """Import the parts that the console uses, so that no key waits for them, and remove forgotten debug pods."""
+        await asyncio.to_thread(self._import_parts)
+        self.debugging.begin_cleaning()
+
+    def _import_parts(self) -> None:
+        for name in ("live", "environments", "runs", "documents", "catalogue", "debugging"):
             getattr(self, name)
 
     @classmethod
@@ -103,4 +212,4 @@ class Backend:
             try:
                 yield backend
             finally:
-                await backend.live.close()
+                await backend.close()

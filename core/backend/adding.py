@@ -31,11 +31,13 @@ def entry_of(name: str) -> Entry:
 
 
 def only_cluster(declaration: Declaration) -> str:
-    """The environment's only cluster.
+    """The name of the environment's only cluster, "" if the provider is the cluster.
 
     Raises:
         Refusal: there is none, or more than one.
     """
+    if declaration.provider.HAS_CLUSTER:
+        return ""
     known = [cluster.name for cluster in declaration.clusters()]
     if len(known) != 1:
         what = f"it has {len(known)} clusters" if known else "it has no cluster"

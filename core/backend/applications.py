@@ -36,8 +36,8 @@ class Applications:
             if isinstance(found, KubernetesPod):
                 await context.observe()
                 with deployed_far_enough(found.cluster):
-                    api = await context.clusters[found.cluster].api()
-                told = pod_log(api, found.name, application, follow)
+                    api = await context.api(found.cluster)()
+                told = pod_log(api, context.place, found.name, application, follow)
             else:
                 told = log_of_host(context, found.name, application, follow)
             async with aclosing(told) as batches, aclosing(lines_of(batches)) as lines:

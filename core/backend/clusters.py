@@ -4,11 +4,18 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from pathlib import Path
+
+import yaml
 
 from core.backend.records import Records
+from core.cluster.api_server import named_server
+from core.cluster.context import ClusterContext
+from core.environment.context import EnvironmentContext
 from core.environment.deployed import deployed_far_enough
 from core.environment.pods import pod_site
-from core.support.errors import NotFound
+from core.kube.session import private_kubeconfig
+from core.support.errors import NotFound, Refusal
 from core.workloads.managed import ManagedCluster
 
 
@@ -24,13 +31,25 @@ class Clusters:
         async with self._records.context(declared) as context:
             context.machines = await context.cloud.machines()
             await context.observe()
-            found = context.clusters.get(cluster)
-            if found is None:
-                raise NotFound(f"there is no cluster {cluster} in environment {environment}")
+            found = _cluster(context, cluster)
             with deployed_far_enough(cluster):
-                return found.blueprint.kubeconfig(
-                    "admin", server=context.api_address(cluster), user="gondolier-admin"
-                ).decode()
+                address = named_server(found.blueprint.cluster) or await context.api_address(cluster)
+                return found.blueprint.kubeconfig("admin", address, user="gondolier-admin").decode()
+
+    @asynccontextmanager
+    async def kubeconfig_file(self, environment: str, cluster: str) -> AsyncIterator[Path]:
+        """An administrator's kubeconfig for programs of this computer, until the end of the block.
+
+        Its server is one that is ready, if needed at a port of this computer that leads there through a jump host.
+        """
+        async with self._records.context(self._records.deployed(environment)) as context:
+            context.recall()
+            found = _cluster(context, cluster)
+            with deployed_far_enough(cluster):
+                url = await (await context.api(cluster)()).url()
+                text = found.blueprint.kubeconfig("admin", url, user="gondolier-admin")
+            with private_kubeconfig(yaml.safe_load(text)) as path:
+                yield path
 
     @asynccontextmanager
     async def managed(self, environment: str, cluster: str) -> AsyncIterator[ManagedCluster]:
@@ -44,8 +63,21 @@ class Clusters:
         with self._records.journal.entry("managed", environment=environment, cluster=cluster, subject=cluster):
             async with self._records.context(declared) as context:
                 await context.observe()
-                found = context.clusters.get(cluster)
-                if found is None:
-                    raise NotFound(f"there is no cluster {cluster} in environment {environment}")
+                found = _cluster(context, cluster)
                 with deployed_far_enough(cluster):
                     yield ManagedCluster(pod_site(context, found), context.run_on)
+
+
+def _cluster(context: EnvironmentContext, name: str) -> ClusterContext:
+    """A cluster of the environment.
+
+    Raises:
+        Refusal: the environment uses a cluster that exists already.
+        NotFound: there is none of that name.
+    """
+    if context.existing is not None:
+        what = f"its cluster is that of context {context.existing.provider.context} in your own kubeconfig"
+        raise Refusal(what, where=context.name)
+    if name not in context.clusters:
+        raise NotFound(f"there is no cluster {name} in environment {context.name}")
+    return context.clusters[name]

@@ -27,7 +27,7 @@ _NAME = re.compile(r"^environment:.*$", re.MULTILINE)
 
 _SAMPLE = """\
 environment: {name}
-provider: {{kind: simulated}}
+provider: {{kind: {provider}}}
 components:
   - kind: KubernetesCluster
     name: alpha
@@ -152,8 +152,8 @@ class Documents:
         except OSError as error:
             raise Trouble(f"it cannot be read: {error.strerror}", where=str(target)) from error
 
-    async def sample(self, environment: str) -> str:
-        return _SAMPLE.format(name=environment)
+    async def sample(self, environment: str, provider: str = "simulated") -> str:
+        return _SAMPLE.format(name=environment, provider=provider)
 
     def _require_free(self, name: str) -> None:
         if self.store.environments.get(name) is not None:

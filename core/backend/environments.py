@@ -71,8 +71,8 @@ class Environments:
 
     def _told(self, before: EnvironmentStatus) -> EnvironmentStatus:
         """The status with the newest state of a live run from the database."""
-        status = self._records.record(before.environment).status
-        return replace(before, status=status) if status in LIVE_RUN else before
+        record = self._records.record(before.environment)
+        return replace(before, status=record.status, paused=record.paused) if record.status in LIVE_RUN else before
 
     async def _tell_stored(self, environment: str, tell: Callable[[], None]) -> None:
         """Call `tell` when the environment's record or newest run changes in the database, also by another process."""

@@ -11,14 +11,17 @@ from core.backend.records import Records
 from core.backend.removal import forget
 from core.engine.events import StepReported
 from core.engine.run import Run
+from core.environment.backups import Source, ordered, take_in
 from core.environment.build import refuse_early
 from core.environment.context import EnvironmentContext
 from core.environment.machine_ownership import refuse_destruction, refuse_others
-from core.environment.runs import LIVE, SCALINGS, deployment, destruction, live_action, scaling
+from core.environment.rotation import rotation
+from core.environment.runs import LIVE, REPLACE, SCALINGS, deployment, destruction, live_action, scaling
 from core.model.counts import Limit
 from core.model.document import dump
 from core.operations.journal import OpenEntry
-from core.support.errors import Refusal
+from core.store.replacements import forget_unwanted, is_unwanted, keep_unwanted
+from core.support.errors import NotFound, Refusal
 
 
 class ForegroundRuns:
@@ -42,6 +45,48 @@ class ForegroundRuns:
                 await refuse_early(context)
                 return await self._execute(context, deployment(context, text, draft), printer, entry)
 
+    async def deploy_again(self, context: EnvironmentContext, printer: Printer, entry: OpenEntry) -> Outcome:
+        """Deploy what is deployed, whatever drafts there are."""
+        await refuse_early(context)
+        document = self._records.store.environments.require(context.name).document or dump(context.declared)
+        return await self._execute(context, deployment(context, document, None), printer, entry)
+
+    async def restore(self, source: Source, printer: Printer) -> Outcome:
+        """Take clusters back to their snapshots, or make a backup's environment again, and deploy the document."""
+        environment, records = source.environment, self._records
+        if records.store.environments.get(environment):
+            records.writable(environment)
+            records.refuse_guarded("deploy", environment, "")
+        take_in(records.store, source)
+        wanted, text, draft = records.wanted(environment)
+        with records.journal.entry("restore", environment=environment, subject=environment) as entry:
+            async with self._records.context(wanted) as context:
+                await context.observe()
+                with ordered(context, source):
+                    await refuse_early(context)
+                return await self._execute(context, deployment(context, text, draft, "restore"), printer, entry)
+
+    async def rotate(self, environment: str, cluster: str, what: str, printer: Printer) -> Outcome:
+        """Exchange the authorities or the encryption key of a cluster, or of all clusters.
+
+        Raises:
+            NotFound: there is no such cluster.
+        """
+        declared, record = self._records.deployed(environment), self._records.record(environment)
+        names = [one.name for one in declared.clusters() if cluster in ("", one.name)]
+        if not names:
+            raise NotFound(f"there is no cluster {cluster} in environment {environment}".replace("  ", " "))
+        self._records.writable(environment)
+        self._records.refuse_guarded("deploy", environment, cluster)
+        target = f"{environment}/{cluster}" if cluster else environment
+        with self._records.journal.entry(
+            f"rotate-{what}", environment=environment, subject=target, command=f"gondolier rotate {target} {what}"
+        ) as entry:
+            async with self._records.context(declared) as context:
+                await refuse_early(context)
+                run = rotation(context, record.document or "", what, names)
+                return await self._execute(context, run, printer, entry)
+
     async def act(self, environment: str, component: str, name: str, printer: Printer) -> Outcome:
         """Run an action on a component, or on one application of a Docker host, as "HOST/APPLICATION"."""
         self._records.guard(environment, component, name)
@@ -62,8 +107,34 @@ class ForegroundRuns:
         except Limit as limit:
             raise Refusal(str(limit), where=environment) from None
         async with self._records.context(changed) as context:
+            if name == REPLACE:
+                await self._refuse_replacement(context, component)
+            else:
+                await refuse_early(context)
+            outcome = await self._execute(context, scaling(context, record, name), printer, entry)
+        if name == REPLACE and not outcome.good:
+            self._withdraw_replacement(environment, component)
+        return outcome
+
+    def _withdraw_replacement(self, environment: str, place: str) -> None:
+        """Let a machine stay that could not be replaced; if it is gone already, the next run puts another one there."""
+        store, (cluster, _, name) = self._records.store, place.partition("/")
+        machine = store.machines.get(environment, name)
+        if machine is not None and is_unwanted(store, machine):
+            forget_unwanted(store, environment, cluster, name)
+
+    async def _refuse_replacement(self, context: EnvironmentContext, place: str) -> None:
+        """Keep the request to replace a machine, unless that is not possible."""
+        store, name = self._records.store, place.partition("/")[2]
+        machine = store.machines.get(context.name, name)
+        if machine is None:
+            raise Refusal("it has no machine yet", where=name, fix=f"`gondolier deploy {context.name}`")
+        keep_unwanted(store, machine)
+        try:
             await refuse_early(context)
-            return await self._execute(context, scaling(context, record, name), printer, entry)
+        except Refusal:
+            self._withdraw_replacement(context.name, place)
+            raise
 
     async def destroy(self, environment: str, printer: Printer) -> Outcome:
         """Remove the environment: machines first, its record last."""

@@ -8,26 +8,26 @@ from contextlib import aclosing
 from core.kube import paths
 from core.kube.access import Cluster
 from core.kube.log_follow import follow
-from core.kube.log_lines import LogBack, LogItem, LogLine, LogLost, LogRestarted, source_name
+from core.kube.log_lines import LogBack, LogDeleted, LogItem, LogLine, LogLost, LogRestarted, source_name
 from core.kube.logs import history, sources
 from core.kube.rows import PodRow
-from core.workloads.manifest import NAMESPACE, pod_selector
+from core.workloads.place import Place
 
 
 async def pod_log(
-    cluster: Cluster, pod: str, application: str, following: bool
+    cluster: Cluster, place: Place, pod: str, application: str, following: bool
 ) -> AsyncGenerator[Sequence[LogItem], None]:
     """The log of all replicas by time; with `follow`, new lines without end.
 
     Only that of one application, unless `application` is empty.
     """
-    labels = pod_selector(pod)
+    labels = place.selector(pod)
     if following:
-        async with aclosing(follow(cluster, NAMESPACE, labels=labels, container=application)) as batches:
+        async with aclosing(follow(cluster, place.namespace, labels=labels, container=application)) as batches:
             async for batch in batches:
                 yield batch
         return
-    rows = await cluster.list(paths.pods(NAMESPACE), PodRow, labels=labels)
+    rows = await cluster.list(paths.pods(place.namespace), PodRow, labels=labels)
     found = [source for row in rows for source in sources(row, application)]
     async with aclosing(history(cluster, found)) as items:
         async for item in items:
@@ -52,3 +52,5 @@ def _line(item: LogItem) -> str:
             return f"── {name}: {item.reason} ──"
         case LogBack():
             return f"── {name}: is back ──"
+        case LogDeleted():
+            return f"── {name}: deleted ──"

@@ -27,7 +27,8 @@ def steps_as_json(steps: Iterable[PlanStep], *, simulated: bool) -> list[dict[st
 def _step(planned: PlannedStep, seconds: float | None) -> PlanStep:
     step = planned.step
     changes = tuple(_change(change) for change in planned.changes)
-    return PlanStep(step.id, step.component, step.target, step.phase, step.title, planned.trouble, changes, seconds)
+    known = (step.id, step.component, step.target, step.phase, step.title)
+    return PlanStep(*known, planned.trouble, changes, seconds, planned.advice)
 
 
 def _change(change: Change) -> PlanChange:
@@ -50,6 +51,7 @@ def _text(step: dict[str, Any]) -> list[str]:
     lines = [f"  {step['title']}  ({step['id']})"]
     if step["trouble"]:
         lines.append(f"    ? {step['trouble']}")
+    lines += [f"    ! {text}" for text in step["advice"]]
     for change in step["changes"]:
         hidden = "  (content hidden)" if change["secret"] else ""
         lines.append(f"    {MARKS[change['action']]} {change['action']} {change['subject']}{hidden}")

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from core.api.runs import PlanChange, PlanStep, Preview, Quorum
 from core.backend.plan_steps import plan_steps
-from core.cluster.membership import choose_voters, tolerance
+from core.cluster.membership import cluster_voters, tolerance
 from core.engine.plan import PlannedStep
 from core.model.environment import Environment
 from core.model.naming import machines
@@ -49,10 +49,7 @@ def _quorums(environment: Environment, deployed: Environment | None) -> Iterator
 
 
 def _voters(environment: Environment) -> dict[str, tuple[str, ...]]:
-    return {
-        cluster.name: choose_voters([machine.name for machine in machines(cluster)], cluster.etcd.voters)
-        for cluster in environment.clusters()
-    }
+    return {cluster.name: cluster_voters(machines(cluster), cluster.etcd.voters) for cluster in environment.clusters()}
 
 
 def _risks(steps: Sequence[PlanStep], quorums: Sequence[Quorum], deployed: Environment | None) -> Iterator[str]:
@@ -65,6 +62,7 @@ def _risks(steps: Sequence[PlanStep], quorums: Sequence[Quorum], deployed: Envir
                 yield f"etcd of {quorum.cluster} will tolerate the loss of {quorum.tolerates_after}, not of " + str(
                     quorum.tolerates_before
                 )
+    yield from (text for step in steps for text in step.advice)
     unseen = [step.id for step in steps if step.trouble]
     if unseen:
         yield f"{_counted(len(unseen), 'step')} could not be looked at: the plan may be longer"

@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator, Collection, Iterator
 from contextlib import asynccontextmanager, contextmanager
 from dataclasses import replace
 
-from core.actions import Selection, action
+from core.actions import Action, Selection, action, guardrails
 from core.api.status import EnvironmentStatus
 from core.engine.lock import mark_interrupted
 from core.environment.context import EnvironmentContext
@@ -14,8 +14,9 @@ from core.environment.logins import Ask, unlock
 from core.environment.status import declared_status
 from core.model.connections import ApplicationHost, application_hosts
 from core.model.environment import Environment
+from core.model.naming import machines
+from core.operations.guards import READ_ONLY, read_guardrails
 from core.operations.journal import Journal, OpenEntry
-from core.operations.performing import READ_ONLY
 from core.store.documents import parsed
 from core.store.drafts import Draft
 from core.store.environments import EnvironmentRecord
@@ -94,19 +95,36 @@ class Records:
         """Raises `Refusal` where an action is not possible there, with the reason."""
         declared = self.deployed(environment)
         status = declared_status(self.record(environment), declared)
-        component, _, application = place.partition("/")
-        found = next((part for part in status.components if part.name == component), None)
+        component, _, part = place.partition("/")
+        found = next((one for one in status.components if one.name == component), None)
         if found is None:
             raise NotFound(f"there is no component {component} in environment {environment}")
-        if application:
-            self.holder(declared, place)
         wanted = action(name)
         if found.kind not in wanted.kinds:
             raise Refusal(f"{name} is not an action of a {found.kind}", where=component)
-        if application and "container" not in wanted.subjects:
-            raise Refusal(f"{name} is not an action of a single application", where=place)
-        if reason := wanted.guard(Selection(status, found, application=application)):
+        if part:
+            self._require_part(declared, place, wanted)
+        elif "machine" in wanted.subjects:
+            fix = f"`gondolier action {environment}/{component}/NAME {name}`"
+            raise Refusal(f"{name} is an action of a single machine", where=place, fix=fix)
+        if reason := wanted.guard(Selection(status, found, part=part)):
             raise Refusal(reason, where=component)
+
+    def _require_part(self, declared: Environment, place: str, wanted: Action) -> None:
+        """Check that the action is one of this application, pool or machine, and that it exists."""
+        component, _, part = place.partition("/")
+        cluster = next((one for one in declared.clusters() if one.name == component), None)
+        if cluster is None:
+            self.holder(declared, place)
+            if "container" not in wanted.subjects:
+                raise Refusal(f"{wanted.id} is not an action of a single application", where=place)
+            return
+        known = {"pool": [pool.name for pool in cluster.pools], "machine": [one.name for one in machines(cluster)]}
+        sort = next((subject for subject in wanted.subjects if subject in known), None)
+        if sort is None:
+            raise Refusal(f"{wanted.id} is an action of the whole cluster", where=place)
+        if part not in known[sort]:
+            raise NotFound(f"there is no {sort} {part} in cluster {component}")
 
     @asynccontextmanager
     async def context(
@@ -130,6 +148,14 @@ class Records:
             fix = f"`gondolier read-only {environment} off` lets it be changed again"
             raise Refusal(f"environment {environment} is read-only", fix=fix)
 
+    def refuse_guarded(self, name: str, environment: str, place: str) -> None:
+        """Raises `Refusal` where a guardrail of the settings denies this action."""
+        status = self.status(self.record(environment))
+        component = next((part for part in status.components if part.name == place.partition("/")[0]), None)
+        selection = Selection(status, component, guardrails=read_guardrails())
+        if reason := guardrails.refusal(action(name), selection):
+            raise Refusal(reason, where=environment)
+
     def status(self, record: EnvironmentRecord) -> EnvironmentStatus:
         """The status of an environment, from the database alone."""
         try:
@@ -142,9 +168,10 @@ class Records:
         """An entry of the journal around an action.
 
         Raises:
-            Refusal: the environment is read-only.
+            Refusal: the environment is read-only, or a guardrail denies the action.
         """
         self.writable(environment)
+        self.refuse_guarded(name, environment, component)
         target = f"{environment}/{component}" if component else environment
         command = f"gondolier action {target} {name}" if component else f"gondolier {name} {environment}"
         with self.journal.entry(name, environment=environment, subject=target, command=command) as entry:

@@ -18,9 +18,8 @@ from core.backend.recorded import recorded_run, report_line
 from core.backend.records import Records
 from core.backend.removal import abandon, removal_lines
 from core.engine.events import Event
-from core.engine.plan import plan
-from core.engine.session import follow, request_cancel
-from core.environment.build import deployment_graph
+from core.engine.session import follow, request_cancel, request_pause
+from core.environment.build import planned_steps
 from core.model.environment import Environment
 from core.store.documents import parsed
 from core.store.home import private_directory
@@ -43,7 +42,7 @@ class Runs:
         """The steps of a deployment that takes over the machines `taken`, as `plan --json` prints them."""
         wanted, _, _ = self._records.wanted(environment)
         async with self._records.context(wanted, taken=taken) as context:
-            steps = plan_steps(await plan(await deployment_graph(context)), {})
+            steps = plan_steps(await planned_steps(context), {})
             return steps_as_json(steps, simulated=context.cloud.simulated)
 
     async def deploy(self, environment: str) -> None:
@@ -58,7 +57,15 @@ class Runs:
 
     async def cancel(self, environment: str) -> None:
         if not await request_cancel(self._store.home, environment):
-            raise Refusal(f"no run is in progress in environment {environment}")
+            raise _no_run(environment)
+
+    async def pause(self, environment: str) -> None:
+        if not await request_pause(self._store.home, environment, pause=True):
+            raise _no_run(environment)
+
+    async def resume(self, environment: str) -> None:
+        if not await request_pause(self._store.home, environment, pause=False):
+            raise _no_run(environment)
 
     async def _spawn(self, environment: str, *arguments: str) -> None:
         """Start a command in the background; returns when its run is recorded.
@@ -109,7 +116,7 @@ class Runs:
         wanted, _, _ = self._records.wanted(environment)
         durations = self._store.journal.durations(environment)
         async with self._records.context(wanted) as context:
-            steps = await plan(await deployment_graph(context))
+            steps = await planned_steps(context)
             found = preview_of(
                 wanted, self._last_deployed(environment), steps, durations, simulated=context.cloud.simulated
             )
@@ -138,3 +145,7 @@ class Runs:
 
     async def abandon(self, environment: str) -> str:
         return abandon(self._records, environment)
+
+
+def _no_run(environment: str) -> Refusal:
+    return Refusal(f"no run is in progress in environment {environment}")

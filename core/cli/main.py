@@ -12,17 +12,26 @@ import click
 
 from core.actions import COMPONENT_ACTIONS
 from core.api.printer import Printer
+from core.cli.backup import backup, recover, restore
 from core.cli.catalogue import catalogue
+from core.cli.changes import changes
+from core.cli.compare import compare
 from core.cli.demo import demo
 from core.cli.drafts import drafts, tell_drafts
+from core.cli.incident import incident
 from core.cli.journal import journal, read_only
+from core.cli.k9s import k9s
+from core.cli.kubectl import exec_, kubectl
+from core.cli.maintain import maintain
 from core.cli.openstack import image, orphans_
 from core.cli.output import columns, printer
+from core.cli.rotate import rotate
 from core.cli.running import (
     FAILED,
     REFUSED,
     WRONG_DOCUMENT,
     json_option,
+    place_of,
     print_json,
     run,
     run_here,
@@ -33,18 +42,28 @@ from core.cli.status_lines import history_lines, status_lines, usage_lines
 from core.cli.take_over import deploy_asking, take_over_option
 from core.cli.transfer import export_, import_
 from core.cli.unexpected import Commands
+from core.cli.versions import versions
+from core.cli.why import why
 
 if TYPE_CHECKING:
     from core.backend import Backend
     from core.backend.outcome import Outcome
 
 
-@click.group(cls=Commands, context_settings={"help_option_names": ["-h", "--help"]})
+_TABLES = """\b
+The console also opens on a table of any cluster in your kubeconfig:
+  gondolier pods                             of the current context
+  gondolier @prod/payments deployments       of another context and a namespace
+  gondolier --context prod -n payments       with the options of kubectl, also --kubeconfig and -A
+"""
+
+
+@click.group(cls=Commands, context_settings={"help_option_names": ["-h", "--help"]}, epilog=_TABLES)
 @click.version_option(package_name="gondolier", prog_name="gondolier")
 def main() -> None:
     """Create Kubernetes clusters, publish applications on them, and keep operating them.
 
-    Without a command, the console opens.
+    Without a command, the console opens, with the pods of your current kubectl context.
     """
 
 
@@ -64,16 +83,29 @@ def _text(file: Path) -> str:
         stop(FAILED, f"failed: {file}: {error.strerror}")
 
 
+main.add_command(backup)
+main.add_command(restore)
+main.add_command(recover)
+main.add_command(changes)
+main.add_command(compare)
 main.add_command(demo)
 main.add_command(export_)
 main.add_command(import_)
 main.add_command(drafts)
+main.add_command(exec_)
 main.add_command(image)
+main.add_command(incident)
 main.add_command(journal)
+main.add_command(k9s)
+main.add_command(kubectl)
+main.add_command(maintain)
 main.add_command(orphans_)
 main.add_command(read_only)
+main.add_command(rotate)
 main.add_command(simulator)
 main.add_command(catalogue)
+main.add_command(versions)
+main.add_command(why)
 
 
 @main.command()
@@ -151,12 +183,15 @@ def endpoints(environment: str, as_json: bool) -> None:
 
 
 @main.command()
-@click.argument("target", metavar="ENVIRONMENT/COMPONENT[/APPLICATION]")
+@click.argument("target", metavar="ENVIRONMENT/COMPONENT[/PART]")
 @click.argument("name", metavar="ACTION", type=click.Choice(COMPONENT_ACTIONS))
 @json_option
 def action(target: str, name: str, as_json: bool) -> None:
-    """Run ACTION on a component, for example `action lab/alpha scale-workers-up`."""
-    environment, component = _two(target)
+    """Run ACTION on a component, for example `action lab/alpha scale-workers-up`.
+
+    PART is an application of a Docker host, or a pool or machine of a cluster: `action lab/alpha/kube-3 remove-node`.
+    """
+    environment, component = place_of(target)
     run_here(lambda backend, out: backend.foreground.act(environment, component, name, out), printer(as_json=as_json))
 
 
@@ -178,7 +213,7 @@ def history(environment: str, number: int | None, as_json: bool) -> None:
 @click.argument("target", metavar="ENVIRONMENT/CLUSTER")
 def kubeconfig(target: str) -> None:
     """Print an administrator's kubeconfig of a cluster; it holds a private key."""
-    environment, cluster = _two(target)
+    environment, cluster = place_of(target)
 
     async def work(backend: Backend) -> str:
         return await backend.clusters.kubeconfig(environment, cluster)
@@ -191,7 +226,7 @@ def kubeconfig(target: str) -> None:
 @click.option("-f", "--follow", is_flag=True, help="Follow new lines until Ctrl-C.")
 def logs(target: str, follow: bool) -> None:
     """Print the log lines of a pod's replicas or of a Docker host's containers, oldest first."""
-    environment, place = _two(target)
+    environment, place = place_of(target)
 
     async def work(backend: Backend) -> None:
         async with aclosing(backend.applications.logs(environment, place, follow)) as lines:
@@ -206,7 +241,7 @@ def logs(target: str, follow: bool) -> None:
 @json_option
 def stats(target: str, as_json: bool) -> None:
     """Show the resource usage of a Docker host's containers."""
-    environment, place = _two(target)
+    environment, place = place_of(target)
     found = run(lambda backend: backend.applications.usage(environment, place))
     if as_json:
         print_json([asdict(usage) for usage in found])
@@ -259,11 +294,3 @@ def environments(as_json: bool) -> None:
     rows = [["environment", "status", "provider"], *([e.environment, e.status, e.provider] for e in found)]
     for line in columns(rows):
         click.echo(line)
-
-
-def _two(target: str) -> tuple[str, str]:
-    # Shell completion of names may add a slash.
-    environment, slash, component = target.rstrip("/").partition("/")
-    if not (environment and slash and component):
-        raise click.UsageError(f"{target!r}: expected ENVIRONMENT/COMPONENT, for example lab/alpha")
-    return environment, component

@@ -1,7 +1,7 @@
 """Runs a command with an open backend, and turns errors into a sentence and an exit code.
 
 Exit codes: 0 done and every condition holds; 1 failed; 2 wrong usage; 3 the document is wrong; 4 refused, with the
-reason; 5 no such environment, component or deployment; 130 cancelled.
+reason; 5 no such environment, component or deployment; 6 compared namespaces differ; 130 cancelled.
 
 The backend is imported when a command runs, so that help does not wait for its libraries.
 """
@@ -76,6 +76,15 @@ def run_here(start: Callable[[Backend, Printer], Coroutine[Any, Any, Outcome]], 
 
     outcome = run(work)
     sys.exit(0 if outcome.good else CANCELLED if outcome.state == "cancelled" else FAILED)
+
+
+def place_of(target: str) -> tuple[str, str]:
+    """The environment and the component of a command's argument."""
+    # Shell completion of names may add a slash.
+    environment, slash, component = target.rstrip("/").partition("/")
+    if not (environment and slash and component):
+        raise click.UsageError(f"{target!r}: expected ENVIRONMENT/COMPONENT, for example lab/alpha")
+    return environment, component
 
 
 def stop(code: int, *lines: str) -> NoReturn:

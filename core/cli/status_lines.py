@@ -6,7 +6,7 @@ import time
 from collections.abc import Iterable
 from typing import Any
 
-from core.api.status import ComponentStatus, EnvironmentStatus, UsageStatus, strip_name
+from core.api.status import ComponentStatus, EnvironmentStatus, InstanceStatus, UsageStatus, strip_name
 from core.cli.output import columns
 
 _GLYPHS = {"True": "●", "False": "✖", "Unknown": "·"}
@@ -14,7 +14,8 @@ _GLYPHS = {"True": "●", "False": "✖", "Unknown": "·"}
 
 def status_lines(status: EnvironmentStatus) -> list[str]:
     """The status of an environment, line by line."""
-    marks = dict.fromkeys([status.status, status.provider, *(["simulated"] if status.simulated else [])])
+    flags = {"simulated": status.simulated, "paused": status.paused}
+    marks = dict.fromkeys([status.status, status.provider, *(name for name, holds in flags.items() if holds)])
     lines = [f"{status.environment}  {'  '.join(mark for mark in marks if mark)}"]
     lines += [f"  {status.trouble}"] if status.trouble else []
     for component in status.components:
@@ -34,10 +35,17 @@ def _component(component: ComponentStatus) -> list[str]:
         [m.name, "learner" if m.learner else "voter", "healthy" if m.healthy else "down"]
         for m in component.etcd.members
     ]
-    replicas = [[i.name, i.status, i.node, f"{i.restarts} restarts"] for i in component.instances]
+    replicas = [[i.name, i.status, i.node, _restarts(i)] for i in component.instances]
     for title, rows in (("nodes", nodes), ("etcd", members), ("replicas", replicas)):
         lines += [f"    {title}", *(f"      {line}" for line in columns(rows))] if rows else []
     return lines
+
+
+def _restarts(instance: InstanceStatus) -> str:
+    from core.kube.words import age_text
+
+    last = instance.restarted_seconds
+    return f"{instance.restarts} restarts" + ("" if last is None else f" ({age_text(last)} ago)")
 
 
 def usage_lines(found: Iterable[UsageStatus]) -> list[str]:

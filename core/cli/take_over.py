@@ -19,7 +19,8 @@ take_over_option = click.option(
     "taken",
     metavar="NAME",
     multiple=True,
-    help="Use this machine although it belongs to somebody else; everything else on it is stopped.",
+    help="Use this machine although it belongs to somebody else, which stops everything else on it; or this context "
+    "although it leads to another cluster.",
 )
 
 

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 PASSPHRASE = "GONDOLIER_PASSPHRASE"
 
-_passphrase_option = click.option(
+passphrase_option = click.option(
     "--passphrase-file",
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
     help=f"Read the passphrase from this file instead of asking; or set {PASSPHRASE}.",
@@ -28,7 +28,7 @@ _passphrase_option = click.option(
 @click.command(name="export")
 @click.argument("environment")
 @click.argument("file", type=click.Path(dir_okay=False, path_type=Path))
-@_passphrase_option
+@passphrase_option
 def export_(environment: str, file: Path, passphrase_file: Path | None) -> None:
     """Export ENVIRONMENT with its keys to a new FILE, encrypted with a passphrase."""
 
@@ -36,8 +36,8 @@ def export_(environment: str, file: Path, passphrase_file: Path | None) -> None:
         from core.environment.exporting import export_to
 
         await backend.runs.list(environment)  # fails if the environment does not exist
-        _refuse_place(file)
-        passphrase = await _passphrase(passphrase_file, new=True)
+        refuse_place(file)
+        passphrase = await read_passphrase(passphrase_file, new=True)
         command = shlex.join(["gondolier", "export", environment, str(file)])
         with backend.records.journal.entry(
             "export", environment=environment, subject=environment, command=command
@@ -48,7 +48,7 @@ def export_(environment: str, file: Path, passphrase_file: Path | None) -> None:
     click.echo(run(work))
 
 
-def _refuse_place(file: Path) -> None:
+def refuse_place(file: Path) -> None:
     """Keys are written only to a new file in an existing directory."""
     if file.exists():
         raise Refusal(f"{file} exists already", fix="name a new file")
@@ -58,14 +58,14 @@ def _refuse_place(file: Path) -> None:
 
 @click.command(name="import")
 @click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
-@_passphrase_option
+@passphrase_option
 def import_(file: Path, passphrase_file: Path | None) -> None:
     """Import the environment in FILE, written by `gondolier export`, and operate it from here."""
 
     async def work(backend: Backend) -> str:
         from core.environment.importing import Carried, whole
 
-        carried = Carried(whole(file.read_bytes()), await _passphrase(passphrase_file, new=False))
+        carried = Carried(whole(file.read_bytes()), await read_passphrase(passphrase_file, new=False))
         name, command = carried.environment, shlex.join(["gondolier", "import", str(file)])
         with backend.records.journal.entry("import", environment=name, subject=name, command=command) as entry:
             carried.take_in(backend.store)
@@ -93,7 +93,7 @@ async def claimed(backend: Backend, name: str) -> str:
     return f"environment {name} was imported and is now operated from here"
 
 
-async def _passphrase(file: Path | None, *, new: bool) -> str:
+async def read_passphrase(file: Path | None, *, new: bool) -> str:
     """The passphrase from the file, the variable or the terminal, which asks for a new one twice."""
     from core.model.secret import SecretReference
     from core.store.secrets import read_secret

@@ -17,13 +17,12 @@ from core.store.home import expand_path
 from core.support.errors import Refusal
 
 _BLOCK = re.compile(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
-_NAME_A_PEM_FILE = "name a PEM file with the registry's certificate authority"
 _DER = b"\x30\x82"
 """First bytes of a DER certificate: a sequence whose length takes two bytes."""
 
 
-def read_authorities(file: str) -> bytes:
-    """The certificates in a file, as PEM; private keys and comments are left out.
+def read_authorities(file: str, owner: str = "the registry") -> bytes:
+    """The certificates of `owner` in a file, as PEM; private keys and comments are left out.
 
     Any certificate is accepted, because a registry's own certificate works as well as its authority's: Go trusts every
     valid certificate among the roots (crypto/x509, `Certificate.Verify`).
@@ -35,14 +34,15 @@ def read_authorities(file: str) -> bytes:
         data = expand_path(file).read_bytes()
     except OSError as error:
         fix = "put the file there, or correct the path in the document"
-        raise Refusal(f"cannot read the registry's CA file: {error.strerror}", where=file, fix=fix) from error
+        raise Refusal(f"cannot read {owner}'s CA file: {error.strerror}", where=file, fix=fix) from error
     try:
         certificates = _parse_certificates(data)
     except ValueError:
         raise Refusal("contains a damaged certificate", where=file, fix="save the complete file again") from None
     if not certificates:
-        raise Refusal(f"contains no certificate: {_describe_content(data)}", where=file, fix=_NAME_A_PEM_FILE)
-    _refuse_expired(certificates, file)
+        fix = f"name a PEM file with {owner}'s certificate authority"
+        raise Refusal(f"contains no certificate: {_describe_content(data)}", where=file, fix=fix)
+    _refuse_expired(certificates, file, owner)
     return b"".join(certificate.public_bytes(Encoding.PEM) for certificate in certificates)
 
 
@@ -82,10 +82,10 @@ def _describe_content(data: bytes) -> str:
     return "the file holds a private key" if "PRIVATE KEY-----" in text else "the file is neither PEM nor DER"
 
 
-def _refuse_expired(certificates: list[x509.Certificate], file: str) -> None:
+def _refuse_expired(certificates: list[x509.Certificate], file: str, owner: str) -> None:
     """Raise `Refusal` if all have expired; a few expired certificates are common in bundles and harmless."""
     last = max(certificate.not_valid_after_utc for certificate in certificates)
     if last < datetime.now(UTC):
         single = len(certificates) == 1
         what = f"the certificate expired on {last:%Y-%m-%d}" if single else "all certificates have expired"
-        raise Refusal(what, where=file, fix="get the registry's new CA certificate and name its file")
+        raise Refusal(what, where=file, fix=f"get {owner}'s new CA certificate and name its file")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +12,7 @@ import yaml
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 
 from core.cluster.layout import Layout, Node
+from core.cluster.membership import cluster_voters
 from core.cluster.pki import Pair, Pki
 from core.kube.embedded import API_PORT, EmbeddedCertificates, embedded_kubeconfig
 from core.machines.facts import HostFacts
@@ -19,6 +20,8 @@ from core.machines.observed import RESOLV_CONF
 from core.machines.state import File
 from core.machines.steps import Unknown
 from core.model.cluster import KubernetesCluster
+
+LOOPBACK = "127.0.0.1"
 
 _DUMPER = getattr(yaml, "CSafeDumper", yaml.SafeDumper)
 _TEMPLATES = Environment(
@@ -36,7 +39,8 @@ class Quirks:
     `cgroup_root` is the machine's own cgroup if several machines share one hierarchy. `nameservers` are those of its
     `resolv_conf` that pods can reach. `mtu` is the largest packet size to the outside, 0 if unknown. If
     `modules_loadable` is false, the machine's host has loaded the kernel modules. `network_manager` is true if
-    NetworkManager runs.
+    NetworkManager runs. `processors` and `memory` (in bytes) are 0 if unknown. `unreserved` is true if
+    its kubelet was set up without resources for daemons.
     """
 
     cgroup_root: str = ""
@@ -49,6 +53,9 @@ class Quirks:
     resolv_conf: str = RESOLV_CONF
     network_manager: bool = False
     mtu: int = 0
+    processors: int = 0
+    memory: int = 0
+    unreserved: bool = False
 
 
 def quirks_of(facts: HostFacts) -> Quirks:
@@ -65,6 +72,9 @@ def quirks_of(facts: HostFacts) -> Quirks:
         resolv_conf=facts.resolv_conf,
         network_manager=facts.network_manager,
         mtu=facts.mtu,
+        processors=facts.processors,
+        memory=facts.memory,
+        unreserved=facts.unreserved,
     )
 
 
@@ -101,9 +111,13 @@ class Blueprint:
         except KeyError:
             raise Unknown(f"the address of {node.name}") from None
 
+    def metrics_address(self, node: Node) -> str:
+        """Where daemons that only show metrics listen."""
+        return self.address(node) if self.cluster.expose_metrics else "127.0.0.1"
+
     def with_address(self, node: Node) -> Node:
         """The node with its current address."""
-        return Node(node.name, node.role, node.index, self.address(node))
+        return replace(node, address=self.address(node))
 
     def quirks_of(self, node: Node) -> Quirks:
         try:
@@ -130,14 +144,44 @@ class Blueprint:
             raise Unknown(f"the secret {name}") from None
 
     @property
-    def server(self) -> str:
-        """The API server's URL for the cluster's machines."""
-        return f"https://{self.address(self.layout.control_plane)}:{API_PORT}"
+    def voters(self) -> tuple[str, ...]:
+        """The names of the nodes that should vote in etcd."""
+        return cluster_voters(self.layout.nodes, self.cluster.etcd.voters)
+
+    @property
+    def balanced(self) -> bool:
+        """Whether machines without an API server of their own reach one through their balancer."""
+        return len(self.layout.control_planes) > 1
+
+    def server(self, node: Node) -> str:
+        """The API's URL for the daemons of a machine.
+
+        Control planes use their own API server: during an upgrade, a kubelet must not be newer than the API server that
+        it speaks to (kubernetes.io, "Version Skew Policy").
+        """
+        if node.role != "control-plane" and self.balanced:
+            return f"https://{LOOPBACK}:{API_PORT}"
+        return self.server_at(node if node.role == "control-plane" else self.layout.control_planes[0])
+
+    def server_at(self, control_plane: Node) -> str:
+        """The URL of one control plane's API server."""
+        return f"https://{self.address(control_plane)}:{API_PORT}"
 
     @property
     def etcd_endpoints(self) -> str:
-        """The etcd endpoint for the network's daemons: the control plane, because it is always a voter."""
-        return f"https://{self.address(self.layout.control_plane)}:2379"
+        """The etcd endpoints for the network's daemons: all control planes, which always vote.
+
+        Workers that vote are left out: each change of their number would restart the network's daemon on every machine.
+        """
+        return ",".join(f"https://{self.address(node)}:2379" for node in self.layout.control_planes)
+
+    def spared(self, node: Node) -> tuple[str, ...]:
+        """The setting with which systemd has a daemon killed after all pods if memory runs out, where it can be set.
+
+        Pods get -997 or more (kubernetes, pkg/kubelet/qos/policy.go). A machine without facts yet is an ordinary one.
+        """
+        limited = self.quirks.get(node.name, Quirks()).restrict_oom_score_adj
+        return () if limited else ("OOMScoreAdjust=-999",)
 
     def nameservers(self, node: Node) -> tuple[str, ...]:
         """The external DNS servers for pods on this machine: the declared ones, else the machine's."""
@@ -151,12 +195,12 @@ class Blueprint:
     def dns_service_address(self) -> str:
         return str(ipaddress.ip_network(self.cluster.service_cidr)[10])
 
-    def kubeconfig(self, file: str, *, server: str = "", user: str = "") -> bytes:
+    def kubeconfig(self, file: str, server: str, *, user: str = "") -> bytes:
         """A kubeconfig for this client certificate, with all credentials embedded."""
         pair = self.pair(file)
         name = self.cluster.name
         certificates = EmbeddedCertificates(self.authority("ca"), pair.certificate, pair.key)
-        return yaml_text(embedded_kubeconfig(name, server or self.server, user or file, certificates))
+        return yaml_text(embedded_kubeconfig(name, server, user or file, certificates))
 
 
 def render(template: str, **values: object) -> bytes:

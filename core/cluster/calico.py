@@ -10,6 +10,10 @@ from core.cluster.context import ClusterContext, single_change
 from core.cluster.network import calicoctl
 from core.cluster.objects import differing_paths
 from core.engine.step import Change, Report, Step
+from core.machines.connection import Connection
+from core.machines.outcome import last_lines
+from core.support.errors import Transient
+from core.support.programs import Completed
 
 CONTROLLERS: dict[str, Any] = {
     "apiVersion": "projectcalico.org/v3",
@@ -35,26 +39,40 @@ CONTROLLERS: dict[str, Any] = {
 }
 """Source of names: docs.tigera.io, "Kubernetes controllers configuration"."""
 
+_NO_PROGRAM = 127
+"""A shell's status for a missing program (sh(1p), "Exit status for commands")."""
+
 _SUBJECT = "KubeControllersConfiguration default"
+
+
+async def run_calicoctl(
+    context: ClusterContext, arguments: str, stdin: str | None = None, *, check: bool = False
+) -> Completed:
+    """Run calicoctl on any control plane that has it; commands may be repeated on another one."""
+
+    async def run(connection: Connection) -> Completed:
+        done = await connection.run(f"{calicoctl(context.blueprint)} {arguments}", stdin=stdin, check=False)
+        if done.status == _NO_PROGRAM or (check and done.status):
+            raise Transient(f"calicoctl {arguments}: {last_lines(done.stderr, 1)}", where=connection.name)
+        return done
+
+    return await context.ask_control_plane(run)
 
 
 def settings_step(context: ClusterContext, requires: Sequence[str]) -> Step:
     """Write the configuration of Calico's controllers before they start."""
 
     async def probe() -> Sequence[Change]:
-        if not context.exists(context.blueprint.layout.control_plane):
+        if not context.api_exists:
             return single_change("create", _SUBJECT)
-        voter = await context.voter()
-        command = f"{calicoctl(context.blueprint)} get kubecontrollersconfiguration default -o json"
-        result = await voter.run(command, check=False)
+        result = await run_calicoctl(context, "get kubecontrollersconfiguration default -o json")
         if result.status:
             return single_change("create", _SUBJECT)
         differing = differing_paths(CONTROLLERS["spec"], json.loads(result.stdout)["spec"])
         return single_change("update", _SUBJECT, ", ".join(differing)) if differing else []
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        voter = await context.voter()
-        await voter.run(f"{calicoctl(context.blueprint)} apply -f -", stdin=json.dumps(CONTROLLERS))
+        await run_calicoctl(context, "apply -f -", json.dumps(CONTROLLERS), check=True)
         report("configured Calico's controllers")
 
     return context.step("calico-settings", "Calico's settings", probe, apply, requires=frozenset(requires))

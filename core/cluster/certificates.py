@@ -40,11 +40,19 @@ _CLUSTER_LEAVES = (
     Leaf("etcd-operator", "etcd-ca", ETCD_OPERATOR),
     Leaf("calico-cni", "ca", "gondolier:calico-cni"),
     Leaf("etcd-network", "etcd-ca", ETCD_NETWORK),
+    Leaf("metrics-server", "ca", "metrics-server", uses=("server",), names=("gondolier-metrics.kube-system.svc",)),
+    # etcd has no such user: this certificate opens its metrics, and no key.
+    Leaf("etcd-metrics", "etcd-ca", "metrics"),
 )
 
 
 _NODE_KINDS = ("kubelet", "kubelet-serving", "etcd", "gateway")
 """File name prefixes of a node's certificates."""
+
+
+def api_certificate(node: Node) -> str:
+    """The file name of a control plane's serving certificate; the first one's has no suffix, as it was the only one."""
+    return "apiserver" if node.index == 1 else f"apiserver-{node.name}"
 
 
 def cluster_leaves() -> tuple[Leaf, ...]:
@@ -74,11 +82,12 @@ def node_leaves(blueprint: Blueprint, node: Node) -> tuple[Leaf, ...]:
     return tuple(leaves)
 
 
-def delete_leaves(pki: Pki, name: str) -> None:
+def delete_leaves(pki: Pki, node: Node) -> None:
     """Delete a removed node's certificates and keys."""
-    for kind in _NODE_KINDS:
+    files = [f"{kind}-{node.name}" for kind in _NODE_KINDS]
+    for file in [*files, api_certificate(node)] if node.role == "control-plane" else files:
         for end in ("crt", "key"):
-            (pki.directory / f"{kind}-{name}.{end}").unlink(missing_ok=True)
+            (pki.directory / f"{file}.{end}").unlink(missing_ok=True)
 
 
 def _api_leaf(blueprint: Blueprint, node: Node) -> Leaf:
@@ -87,6 +96,7 @@ def _api_leaf(blueprint: Blueprint, node: Node) -> Leaf:
         node.name,
         blueprint.address(node),
         *(floating for name, floating in blueprint.floating.items() if name == node.name),
+        *blueprint.cluster.api.names,
         "127.0.0.1",
         "localhost",
         blueprint.api_service_address,
@@ -95,7 +105,7 @@ def _api_leaf(blueprint: Blueprint, node: Node) -> Leaf:
         "kubernetes.default.svc",
         service,
     )
-    return Leaf("apiserver", "ca", "kube-apiserver", uses=("server",), names=names)
+    return Leaf(api_certificate(node), "ca", "kube-apiserver", uses=("server",), names=names)
 
 
 def missing_authorities(pki: Pki) -> list[str]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Sequence
+from collections.abc import Awaitable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -12,11 +12,17 @@ from core.api.status import ConditionStatus, EtcdStatus, MemberStatus, NodeStatu
 from core.cluster.context import ClusterContext
 from core.cluster.dns import query_dns
 from core.cluster.etcd import list_members
+from core.cluster.etcd_care import Alarm, cure, list_alarms
+from core.cluster.expiry import certificates_condition, first_to_end, observe_certificates
 from core.cluster.layout import Node
-from core.cluster.membership import Member, choose_voters, quorum, tolerance
-from core.cluster.network import network_problem, nodes_with_tunnel
+from core.cluster.membership import Member, quorum, tolerance
+from core.cluster.network import NodeNetwork, observe_network, tunnel_addresses
 from core.cluster.publishing import PublishingStatus, read_publishing_status
+from core.cluster.rescue import lost_voters, quorum_lost
+from core.cluster.succession import unfinished
+from core.cluster.turn import UPDATING
 from core.engine.step import Change
+from core.machines.connection import Connection
 from core.machines.steps import Unknown
 from core.support.errors import Trouble
 
@@ -33,7 +39,7 @@ class ClusterObservation:
     """The observed state of a cluster.
 
     `seen` is false if the API did not list the nodes; `nodes` are then the declared ones. `warnings` are problems that
-    do not make the cluster unhealthy.
+    do not make the cluster unhealthy. The first certificate ends at `certificates_end`, in seconds since the epoch.
     """
 
     conditions: tuple[ConditionStatus, ...]
@@ -41,6 +47,7 @@ class ClusterObservation:
     etcd: EtcdStatus
     seen: bool = True
     warnings: tuple[str, ...] = ()
+    certificates_end: float | None = None
 
     def missing(self) -> list[Change]:
         """The conditions that do not hold yet, as changes to wait for."""
@@ -53,23 +60,28 @@ class ClusterObservation:
 
 async def observe_cluster(context: ClusterContext) -> ClusterObservation:
     """Run all checks at once; a check without an answer gives an `Unknown` condition, never an error."""
-    nodes, etcd, network, dns, gateways = await asyncio.gather(
+    nodes, etcd, network, dns, gateways, certificates = await asyncio.gather(
         _run_check("NodesReady", _check_nodes(context)),
         _run_check("EtcdHealthy", _check_etcd(context)),
         _run_check("NetworkReady", _check_network(context)),
         _run_check("DnsReady", _check_dns(context)),
         _run_check("GatewaysServing", _check_gateways(context)),
+        _run_check("CertificatesValid", _check_certificates(context)),
     )
-    conditions = [nodes[0], etcd[0], network[0], *([dns[0]] if context.blueprint.cluster.dns else []), gateways[0]]
+    dns_condition = [dns[0]] if context.blueprint.cluster.dns else []
+    conditions = [nodes[0], etcd[0], network[0], *dns_condition, gateways[0], certificates[0]]
     found: Any = nodes[1]
     voters: Any = etcd[1]
     unpublished: Any = gateways[1]
+    ending: Any = certificates[1]
+    expiring = (certificates[0].message,) if certificates[0].reason == "EndingSoon" else ()
     return ClusterObservation(
         conditions=(summary(conditions), *conditions),
         nodes=found if found is not None else _declared_nodes(context),
         etcd=EtcdStatus(voters or ()),
         seen=found is not None,
-        warnings=unpublished or (),
+        warnings=(*(unpublished or ()), *expiring),
+        certificates_end=ending,
     )
 
 
@@ -97,14 +109,16 @@ async def _run_check(name: str, check: Awaitable[CheckResult]) -> CheckResult:
 
 
 def api_unavailable(context: ClusterContext, missing: str) -> ConditionStatus | None:
-    """A condition if the control plane's machine is not running; `missing` is the message if it does not exist."""
-    head = context.blueprint.layout.control_plane
-    machine = context.machines.get(head.name)
-    if machine is None:
-        return ConditionStatus("Ready", "False", "NotDeployed", missing)
-    if context.exists(head):
+    """A condition if no control plane's machine is running; `missing` is the message if none exists."""
+    if context.api_exists:
         return None
-    message = f"the control plane's machine {head.name} is {machine.status}; deploy the environment to start it"
+    planes = [
+        context.machines[node.name] for node in context.blueprint.layout.api_servers if node.name in context.machines
+    ]
+    if not planes:
+        return ConditionStatus("Ready", "False", "NotDeployed", missing)
+    states = ", ".join(f"{machine.name} is {machine.status}" for machine in planes)
+    message = f"the control plane's machine {states}; deploy the environment to start it"
     return ConditionStatus("Ready", "Unknown", "ControlPlaneStopped", message)
 
 
@@ -127,30 +141,45 @@ async def _check_nodes(context: ClusterContext) -> CheckResult:
 def _node_status(context: ClusterContext, node: Node, live: dict[str, Any] | None) -> NodeStatus:
     address = context.blueprint.addresses.get(node.name, node.address or "")
     if live is None:
-        return NodeStatus(node.name, node.role, False, address, "not registered")
+        return NodeStatus(node.name, node.role, False, address, "not registered", node.pool)
     conditions: list[dict[str, Any]] = live["status"].get("conditions", [])
     ready = next((c for c in conditions if c["type"] == "Ready"), {})
     if ready.get("status") != "True":
-        return NodeStatus(node.name, node.role, False, address, str(ready.get("message", "not ready")))
+        return NodeStatus(node.name, node.role, False, address, str(ready.get("message", "not ready")), node.pool)
     note = "cordoned" if live.get("spec", {}).get("unschedulable") else ""
-    return NodeStatus(node.name, node.role, True, address, note)
+    if UPDATING in live["metadata"].get("annotations", {}):
+        note = "its change has begun: deploy to finish it"
+    return NodeStatus(node.name, node.role, True, address, note, node.pool)
 
 
 def _declared_nodes(context: ClusterContext) -> tuple[NodeStatus, ...]:
     layout, addresses = context.blueprint.layout, context.blueprint.addresses
     return tuple(
-        NodeStatus(node.name, node.role, False, addresses.get(node.name, node.address or ""), "status unknown")
+        NodeStatus(
+            node.name, node.role, False, addresses.get(node.name, node.address or ""), "status unknown", node.pool
+        )
         for node in (*layout.nodes, *layout.leaving)
     )
 
 
 async def _check_etcd(context: ClusterContext) -> CheckResult:
-    known = await context.ask_voter(list_members)
-    cluster = context.blueprint.cluster
-    names = [node.name for node in context.blueprint.layout.nodes]
-    wanted = set(choose_voters(names, cluster.etcd.voters))
+    try:
+        async with asyncio.timeout(CHECK_TIMEOUT - 1):
+            known, alarms = await context.ask_voter(_members_and_alarms)
+    except (Trouble, TimeoutError):
+        if lost := lost_voters(context):
+            return ConditionStatus("EtcdHealthy", "False", "QuorumLost", quorum_lost(context, lost)), None
+        raise
     found = tuple(MemberStatus(member.name, member.learner, member.healthy) for member in known)
-    return _etcd_condition(known, wanted), found
+    if alarms:
+        names = {member.id: member.name for member in known}
+        texts = [cure(alarm, names.get(alarm.member, "a former member"), context.environment) for alarm in alarms]
+        return ConditionStatus("EtcdHealthy", "False", "Alarm", "; ".join(texts)), found
+    return _etcd_condition(known, set(context.blueprint.voters)), found
+
+
+async def _members_and_alarms(voter: Connection) -> tuple[Sequence[Member], Sequence[Alarm]]:
+    return await asyncio.gather(list_members(voter), list_alarms(voter))
 
 
 def _etcd_condition(known: Sequence[Member], wanted: set[str]) -> ConditionStatus:
@@ -172,29 +201,43 @@ def _etcd_condition(known: Sequence[Member], wanted: set[str]) -> ConditionStatu
 async def _check_network(context: ClusterContext) -> CheckResult:
     network = context.blueprint.cluster.network
     nodes = context.blueprint.layout.nodes
-    routed, *answers = await asyncio.gather(_routed_nodes(context), *(_node_problem(context, node) for node in nodes))
-    problems = {node.name: problem for node, problem in zip(nodes, answers, strict=True) if problem}
-    unrouted = {node.name: "the other nodes have no route to it yet" for node in nodes if node.name not in routed}
-    failing = [f"{name}: {problem}" for name, problem in (unrouted | problems).items()]
-    version = context.blueprint.versions[network]
+    looks = asyncio.gather(*(_node_network(context, node) for node in nodes))
+    tunnels, found = await asyncio.gather(_tunnels(context), looks)
+    problems = {node.name: _network_problem(node.name, tunnels, seen) for node, seen in zip(nodes, found, strict=True)}
+    failing = [f"{name}: {problem}" for name, problem in problems.items() if problem]
+    version = context.installed_version(network)
     if failing:
         return ConditionStatus("NetworkReady", "False", "NotReady", "; ".join(failing)), None
     message = f"{network} {version} on {len(nodes)} of {len(nodes)} nodes"
     return ConditionStatus("NetworkReady", "True", "Active", message), None
 
 
-async def _routed_nodes(context: ClusterContext) -> frozenset[str]:
-    """The nodes that the other nodes have a route to; a ready flanneld has already announced its own."""
-    if context.blueprint.cluster.network == "calico":
-        return await context.ask_voter(nodes_with_tunnel)
-    return frozenset(node.name for node in context.blueprint.layout.nodes)
+async def _tunnels(context: ClusterContext) -> dict[str, str] | None:
+    """The tunnel address of each node, "" if it has none yet; None for Flannel.
+
+    A ready flanneld has already announced its subnet.
+    """
+    if context.blueprint.cluster.network != "calico":
+        return None
+    known = await context.ask_voter(tunnel_addresses)
+    return {node.name: known.get(node.name, "") for node in context.blueprint.layout.nodes}
 
 
-async def _node_problem(context: ClusterContext, node: Node) -> str:
+def _network_problem(node: str, tunnels: Mapping[str, str] | None, seen: NodeNetwork) -> str:
+    """Why pods on this node cannot reach those on the others, or the reverse; empty if they can."""
+    if seen.problem or tunnels is None:
+        return seen.problem
+    if not tunnels[node]:
+        return "the other nodes have no route to it yet"
+    away = [name for name, address in tunnels.items() if name != node and address not in {"", *seen.neighbours}]
+    return f"it has no route to the pods on {', '.join(away)} yet" if away else ""
+
+
+async def _node_network(context: ClusterContext, node: Node) -> NodeNetwork:
     try:
-        return await network_problem(await context.connect(node))
+        return await observe_network(await context.connect(node))
     except Trouble as trouble:
-        return trouble.what
+        return NodeNetwork(trouble.what)
 
 
 async def _unit_state(context: ClusterContext, node: Node, unit: str) -> str:
@@ -216,9 +259,9 @@ async def _check_dns(context: ClusterContext) -> CheckResult:
 
 async def _check_gateways(context: ClusterContext) -> CheckResult:
     gateways = context.blueprint.layout.of("gateway")
-    states = await asyncio.gather(*(_read_gateway(context, node) for node in gateways))
+    states = await asyncio.gather(*(read_gateway(context, node) for node in gateways))
     # Gateways keep serving without the API, so a stopped control plane is no failure of theirs.
-    stopped = not context.exists(context.blueprint.layout.control_plane)
+    stopped = not context.api_exists
     failing = [
         f"{node.name}: {state.problem}"
         for node, state in zip(gateways, states, strict=True)
@@ -233,7 +276,15 @@ async def _check_gateways(context: ClusterContext) -> CheckResult:
     return ConditionStatus("GatewaysServing", "True", reason, "; ".join([*served, *unpublished])), unpublished
 
 
-async def _read_gateway(context: ClusterContext, node: Node) -> PublishingStatus:
+async def read_gateway(context: ClusterContext, node: Node) -> PublishingStatus:
+    """What a gateway serves."""
     connection = await context.connect(node)
     state = await _unit_state(context, node, "haproxy.service")
     return read_publishing_status(state, await connection.read(GATEWAY_STATUS))
+
+
+async def _check_certificates(context: ClusterContext) -> CheckResult:
+    found = await observe_certificates(context)
+    first, exchanges = first_to_end(found), unfinished(context.blueprint.pki)
+    condition = certificates_condition(found, context.environment, time.time(), exchanges)
+    return condition, first.ends if first else None

@@ -3,18 +3,20 @@
 from __future__ import annotations
 
 from asyncio.staggered import staggered_race
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from typing import TypeVar, cast
 
 from core.cluster.blueprint import Blueprint, quirks_of
-from core.cluster.membership import choose_voters
+from core.cluster.etcd import etcdctl
+from core.cluster.versions import recorded_versions
 from core.kube.access import Cluster
 from core.machines.connection import Connection
 from core.machines.facts import HostFacts
 from core.providers.base import CloudMachine
 from core.providers.machines import MachineContext, Node, single_change
+from core.support.errors import Transient, Trouble
 
 __all__ = ["ETCD_ROSTER", "ETCD_STARTED", "ClusterContext", "single_change"]
 
@@ -28,6 +30,10 @@ _VOTER_DELAY = 2.0
 """Seconds without an answer after which the next voter is asked as well."""
 
 Answer = TypeVar("Answer")
+
+
+def _no_voter(cluster: str) -> Trouble:
+    return Transient("no other machine with etcd is running", where=cluster)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -45,13 +51,38 @@ class ClusterContext(MachineContext):
     def name(self) -> str:
         return self.component
 
-    async def voter(self) -> Connection:
-        """A connection to a machine with etcd: the control plane, else the first voter that runs.
+    def installed_version(self, component: str) -> str:
+        """A component's version as of the last deployment; the blueprint's may be newer already."""
+        stored = self.store.values.all(self.environment, self.name)
+        return recorded_versions(stored).get(component, self.blueprint.versions[component])
+
+    def met(self, node: Node) -> bool:
+        """Whether a machine answered when the run looked at all of them; true if it has not looked yet."""
+        return not self.boots or node.name in self.boots
+
+    @property
+    def head(self) -> Node:
+        """The control plane whose steps those of the whole cluster wait for: the first one that answered."""
+        planes = self.blueprint.layout.control_planes
+        return next((node for node in planes if self.met(node)), planes[0])
+
+    @property
+    def api_exists(self) -> bool:
+        """Whether the machine of any API server runs."""
+        return any(self.exists(node) for node in self.blueprint.layout.api_servers)
+
+    async def voter(self, *, besides: str = "") -> Connection:
+        """A connection to a machine whose etcd answers, for changes; never the one named `besides`.
 
         Raises:
-            Trouble: no voter is running.
+            Trouble: no voter answers.
         """
-        return await self.connect(self._running_voters()[0])
+
+        async def itself(connection: Connection) -> Connection:
+            await etcdctl(connection, "member list")
+            return connection
+
+        return await self._ask([node for node in self._running_voters() if node.name != besides], itself)
 
     async def ask_voter(self, question: Callable[[Connection], Awaitable[Answer]]) -> Answer:
         """The first answer from any voter; the next one is asked when one fails or is slow.
@@ -59,27 +90,39 @@ class ClusterContext(MachineContext):
         Raises:
             Trouble: no voter answers; this is the last one's error.
         """
+        return await self._ask(self._running_voters(), question)
 
+    async def ask_control_plane(self, question: Callable[[Connection], Awaitable[Answer]]) -> Answer:
+        """The first answer from any control plane, including those that leave.
+
+        Raises:
+            Trouble: none answers; this is the last one's error.
+        """
+        planes = self.blueprint.layout.api_servers
+        return await self._ask([node for node in planes if self.exists(node)] or planes[:1], question)
+
+    async def _ask(self, nodes: Sequence[Node], question: Callable[[Connection], Awaitable[Answer]]) -> Answer:
         async def ask(node: Node) -> Answer:
             return await question(await self.connect(node))
 
-        questions = [partial(ask, node) for node in self._running_voters()]
+        # One that did not answer at the beginning of the run probably still does not.
+        questions = [partial(ask, node) for node in sorted(nodes, key=lambda node: not self.met(node))]
         answer, winner, failures = await staggered_race(questions, _VOTER_DELAY)
         if winner is None:
-            raise next(failure for failure in reversed(failures) if failure is not None)
+            raise next((failure for failure in reversed(failures) if failure is not None), _no_voter(self.name))
         return cast("Answer", answer)
 
     def _running_voters(self) -> list[Node]:
-        """The running voters: first the control plane, then those that bootstrapped etcd, then their replacements.
+        """The running machines that may vote: control planes, those that bootstrapped etcd, then their replacements.
 
-        Before etcd's bootstrap this is only the control plane.
+        Before etcd's bootstrap this is only the first control plane.
         """
         roster = self.store.values.get(self.environment, self.name, ETCD_ROSTER, [])
-        nodes = self.blueprint.layout.nodes
-        current = choose_voters([node.name for node in nodes], self.blueprint.cluster.etcd.voters) if roster else ()
-        others = [node for node in nodes[1:] if node.name in roster or node.name in current]
-        voters = (nodes[0], *sorted(others, key=lambda node: node.name not in roster))
-        return [node for node in voters if self.exists(node)] or [nodes[0]]
+        layout = self.blueprint.layout
+        current = self.blueprint.voters if roster else (layout.nodes[0].name,)
+        voters = [node for node in (*layout.nodes, *layout.leaving) if node.name in {*roster, *current}]
+        voters.sort(key=lambda node: (node.role != "control-plane", node.name not in roster))
+        return [node for node in voters if self.exists(node)] or [layout.nodes[0]]
 
     def record(self, node: Node, machine: CloudMachine) -> None:
         """Store a machine that the provider created."""

@@ -3,21 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
+from core.cluster.calico import run_calicoctl
 from core.cluster.certificates import delete_leaves
 from core.cluster.context import ClusterContext, single_change
+from core.cluster.draining import DRAIN_SECONDS, drain_changes
 from core.cluster.etcd import etcdctl
+from core.cluster.flannel import flannel_leases
 from core.cluster.layout import Node
-from core.cluster.network import CALICO_NODES, calicoctl
+from core.cluster.local_volumes import volume_warnings
+from core.cluster.network import CALICO_NODES
+from core.cluster.readiness import LEAVING
 from core.cluster.retire import retire
-from core.cluster.steps import LEAVING
 from core.engine.step import Change, Report, Step
 from core.kube import paths
-from core.kube.drain import NodePods, check_losses, drain, pod_name, sort_pods
-from core.kube.rows import PodRow
-
-DRAIN_SECONDS = 300.0
-"""How long a drain waits for pods protected by a PodDisruptionBudget."""
+from core.kube.drain import drain
+from core.machines.state import DesiredState, stopped_units
 
 
 def drain_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
@@ -29,22 +31,18 @@ def drain_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> 
         live = await (await context.api()).get(f"/api/v1/nodes/{node.name}")
         if live is None:
             return []
-        node_pods = await _leavers(context, node)
-        remaining = [pod_name(pod) for pod in (*node_pods.moved, *node_pods.orphans)]
-        if live["spec"].get("unschedulable") and not remaining:
-            return []
-        losses = [Change("delete", f"data in emptyDir volumes of pod {pod_name(pod)}") for pod in node_pods.unapproved]
-        moving = f"cordon and move {len(remaining)} pods: {', '.join(remaining)}"
-        return [*single_change("update", f"node {node.name}", moving), *losses]
+        return await drain_changes(context, node, live)
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         api = await context.api()
+        for warning in await volume_warnings(context, node):
+            report(warning, "warning")
         await api.patch(paths.node(node.name), {"metadata": {"annotations": {LEAVING: "true"}}})
         # `empty`: the machine's disk is deleted anyway, and the plan has listed the data on it.
-        await drain(api, node.name, report, deadline=DRAIN_SECONDS, empty=True)
+        await drain(api, node.name, report, deadline=DRAIN_SECONDS, empty=True, steady=True)
 
     # Longer than the drain, so that the drain's own error names the pods and what holds them.
-    return context.step(
+    step = context.step(
         "drain",
         f"drain {node.name}",
         probe,
@@ -53,6 +51,24 @@ def drain_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> 
         requires=frozenset(requires),
         deadline=DRAIN_SECONDS + 60,
     )
+    return replace(step, advice=lambda: volume_warnings(context, node))
+
+
+_STOPS: dict[str, tuple[str, DesiredState]] = {
+    "stop-controllers": (
+        "stop the controllers on {}",
+        stopped_units("kube-controller-manager.service", "kube-scheduler.service"),
+    ),
+    # It removes itself from the endpoints of the Service `kubernetes`.
+    "stop-api": ("stop the API server on {}", stopped_units("kube-apiserver.service")),
+}
+"""Title and desired state of each phase that stops daemons of a leaving control plane."""
+
+
+def stop_step(context: ClusterContext, phase: str, node: Node, requires: Sequence[str]) -> Step:
+    """Stop daemons of a leaving control plane before others depend on their absence."""
+    title, state = _STOPS[phase]
+    return context.state_step(phase, title.format(node.name), node, lambda: state, requires=frozenset(requires))
 
 
 def node_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
@@ -86,11 +102,11 @@ def network_step(context: ClusterContext, node: Node, requires: Sequence[str]) -
         return [Change("delete", f"etcd key {key}") for key in keys]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        voter = await context.voter()
         if calico:
             # calicoctl also releases the node's address blocks and its tunnel's address.
-            await voter.run(f"{calicoctl(context.blueprint)} delete node {node.name} --skip-not-exists")
+            await run_calicoctl(context, f"delete node {node.name} --skip-not-exists", check=True)
         else:
+            voter = await context.voter()
             for change in changes:
                 await etcdctl(voter, f"del '{change.subject.removeprefix('etcd key ')}'")
         report(f"network data of {node.name} deleted")
@@ -112,9 +128,11 @@ def machine_step(context: ClusterContext, node: Node, requires: Sequence[str]) -
     async def apply(changes: Sequence[Change], report: Report) -> None:
         if context.cloud.keeps_machines and context.exists(node):
             await _retire_unless_taken(context, node, report)
+        elif context.cloud.keeps_machines:
+            report(f"{node.name} does not answer: its daemons keep running, or start again when it does", "warning")
         await context.connections.drop(node.name)
         await context.cloud.delete(node.name, report)
-        delete_leaves(context.blueprint.pki, node.name)
+        delete_leaves(context.blueprint.pki, node)
         context.forget(node)
         report(f"machine {node.name} released")
 
@@ -131,35 +149,11 @@ async def _retire_unless_taken(context: ClusterContext, node: Node, report: Repo
         await retire(context.connections, context.environment, node.name, report)
 
 
-async def _leavers(context: ClusterContext, node: Node) -> NodePods:
-    cluster = await context.api()
-    pods = await cluster.list(paths.collection("v1", "pods"), PodRow, fields=f"spec.nodeName={node.name}")
-    node_pods = sort_pods(pods)
-    check_losses(node_pods, node.name, cluster.name, empty=True)
-    return node_pods
-
-
 async def _flannel_keys(context: ClusterContext, node: Node) -> list[str]:
     address = context.blueprint.addresses.get(node.name) or node.address
-    if address is None:
-        return []
-    voter = await context.voter()
-    listed = await etcdctl(voter, "get --prefix /coreos.com/network/subnets/ -w fields")
-    return _keys_with_value(listed, f'"PublicIP\\":\\"{address}\\"')
+    return [key for key, leased in (await flannel_leases(context)).items() if leased == address]
 
 
 async def _calico_keys(context: ClusterContext, node: Node) -> list[str]:
-    voter = await context.voter()
-    listed = await etcdctl(voter, f"get --keys-only {CALICO_NODES}{node.name}")
+    listed = await context.ask_voter(lambda voter: etcdctl(voter, f"get --keys-only {CALICO_NODES}{node.name}"))
     return [line for line in listed.splitlines() if line.strip()]
-
-
-def _keys_with_value(fields: str, text: str) -> list[str]:
-    keys, key = [], ""
-    for line in fields.splitlines():
-        name, _, value = line.partition(" : ")
-        if name.strip('"') == "Key":
-            key = value.strip('"')
-        elif name.strip('"') == "Value" and text in value:
-            keys.append(key)
-    return keys

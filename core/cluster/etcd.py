@@ -21,7 +21,7 @@ INITIAL = "/etc/etcd/initial.env"
 _ETCDCTL = (
     "/usr/local/bin/etcdctl --endpoints={endpoints} --cacert=/etc/etcd/pki/ca.crt "
     "--cert=/etc/etcd/pki/operator.crt --key=/etc/etcd/pki/operator.key "
-    "--dial-timeout=3s --command-timeout=8s "
+    "--dial-timeout=3s --command-timeout={seconds}s "
 )
 LOCAL = "https://127.0.0.1:2379"
 
@@ -30,8 +30,12 @@ _CHECKS = (
     "Environment=ETCD_FEATURE_GATES=InitialCorruptCheck=true",
     "# Lets the API server answer lists out of its cache.",
     "Environment=ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL=5s",
+    "# The largest database that etcd suggests, instead of 2 GiB.",
+    f"Environment=ETCD_QUOTA_BACKEND_BYTES={8 * 1024**3}",
 )
-"""Same settings as kubeadm's (kubernetes, cmd/kubeadm/app/phases/etcd/local.go)."""
+"""The first two are kubeadm's (kubernetes, cmd/kubeadm/app/phases/etcd/local.go), the quota that of etcd.io, "System
+limits".
+"""
 
 
 def etcd_state(blueprint: Blueprint, node: Node) -> DesiredState:
@@ -51,7 +55,7 @@ def etcd_state(blueprint: Blueprint, node: Node) -> DesiredState:
         binaries=tuple(
             Binary(f"/usr/local/bin/{name}", "etcd", version, name) for name in ("etcd", "etcdctl", "etcdutl")
         ),
-        files=(*files, drop_in_file("etcd", *_CHECKS)),
+        files=(*files, drop_in_file("etcd", *_CHECKS, *blueprint.spared(node))),
         units=(Unit("etcd.service", reads=(*reads, "/usr/local/bin/etcd")),),
     )
 
@@ -80,9 +84,10 @@ def peer_url(blueprint: Blueprint, node: Node) -> str:
     return f"https://{blueprint.address(node)}:2380"
 
 
-async def etcdctl(connection: Connection, arguments: str, *, endpoints: str = LOCAL) -> str:
+async def etcdctl(connection: Connection, arguments: str, *, endpoints: str = LOCAL, seconds: int = 8) -> str:
     """Run etcdctl on a voter. Raises `Transient` with etcd's error message if it fails."""
-    done = await connection.run(_ETCDCTL.format(endpoints=endpoints) + arguments, check=False, timeout=20)
+    command = _ETCDCTL.format(endpoints=endpoints, seconds=seconds) + arguments
+    done = await connection.run(command, check=False, timeout=seconds + 12)
     if done.status:
         raise Transient(
             f"etcdctl {arguments.split(' -', maxsplit=1)[0]}: {_last_line(done.stderr)}", where=connection.name
@@ -98,8 +103,10 @@ async def list_members(connection: Connection) -> tuple[Member, ...]:
     """
     listed = await _fetch_members(connection)
     urls = _voting_urls(listed)
-    healthy, leader = await asyncio.gather(_healthy_endpoints(connection, urls), _leader_id(connection, urls))
-    return tuple(_parse_member(entry, healthy, leader) for entry in listed)
+    healthy, states = await asyncio.gather(
+        _healthy_endpoints(connection, urls), _query_endpoints(connection, urls, "status")
+    )
+    return tuple(_parse_member(entry, healthy, states) for entry in listed)
 
 
 async def find_member_at(connection: Connection, peer: str) -> Member | None:
@@ -110,7 +117,7 @@ async def find_member_at(connection: Connection, peer: str) -> Member | None:
     """
     listed = [entry for entry in await _fetch_members(connection) if entry["peerURLs"][0] == peer]
     healthy = await _healthy_endpoints(connection, _voting_urls(listed))
-    return next((_parse_member(entry, healthy, leader=0) for entry in listed), None)
+    return next((_parse_member(entry, healthy, ()) for entry in listed), None)
 
 
 async def _fetch_members(connection: Connection) -> list[dict[str, Any]]:
@@ -126,23 +133,21 @@ async def _healthy_endpoints(connection: Connection, urls: Sequence[str]) -> set
     return {entry["endpoint"] for entry in await _query_endpoints(connection, urls, "health") if entry.get("health")}
 
 
-async def _leader_id(connection: Connection, urls: Sequence[str]) -> int:
-    leaders = {entry["Status"].get("leader", 0) for entry in await _query_endpoints(connection, urls, "status")}
-    return next(iter(leaders - {0}), 0)
-
-
 async def _query_endpoints(connection: Connection, urls: Sequence[str], what: str) -> list[dict[str, Any]]:
     """The answers of `etcdctl endpoint health` or `status`; endpoints that do not answer are left out."""
     if not urls:
         return []
-    # This second timeout overrides the first, so that one dead endpoint does not delay the other answers for long.
-    command = f"{_ETCDCTL.format(endpoints=','.join(urls))} --command-timeout=3s endpoint {what} -w json"
+    # A short timeout, so that one dead endpoint does not delay the other answers for long.
+    command = f"{_ETCDCTL.format(endpoints=','.join(urls), seconds=3)}endpoint {what} -w json"
     return _json_list((await connection.run(command, check=False, timeout=25)).stdout)
 
 
-def _parse_member(entry: dict[str, Any], healthy: set[str], leader: int) -> Member:
+def _parse_member(entry: dict[str, Any], healthy: set[str], states: Sequence[dict[str, Any]]) -> Member:
+    """A member as listed; `states` are the answers of `endpoint status`."""
     learner = bool(entry.get("isLearner"))
     urls = entry.get("clientURLs", [])
+    versions = {state["Endpoint"]: state["Status"].get("version", "") for state in states}
+    leaders = [leader for state in states if (leader := state["Status"].get("leader"))]
     return Member(
         id=f"{entry['ID']:x}",
         name=entry.get("name", ""),
@@ -150,7 +155,8 @@ def _parse_member(entry: dict[str, Any], healthy: set[str], leader: int) -> Memb
         learner=learner,
         # Learners do not serve linearizable reads; whether one is in sync shows when it is promoted.
         healthy=bool(urls) and (learner or urls[0] in healthy),
-        leader=entry["ID"] == leader,
+        leader=entry["ID"] in leaders[:1],
+        version=next((versions[url] for url in urls if url in versions), ""),
     )
 
 

@@ -29,10 +29,10 @@ def access_step(context: ClusterContext, requires: Sequence[str]) -> Step:
     prefix = PREFIXES[context.blueprint.cluster.network]
 
     async def probe() -> Sequence[Change]:
-        if not context.exists(context.blueprint.layout.control_plane):
+        if not context.api_exists:
             return [Change("create", "etcd access control", after=f"user {ETCD_NETWORK} limited to {prefix}")]
         try:
-            missing = await _missing_commands(await context.voter(), prefix)
+            missing = await context.ask_voter(lambda voter: _missing_commands(voter, prefix))
         except Transient as trouble:
             return [Change("wait", "etcd access control", after=trouble.what)]
         return [Change("create", f"etcd {command}") for command in missing]

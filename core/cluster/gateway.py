@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
+from functools import cache
 from pathlib import Path
 from typing import Any
 
+from core.cluster.agent.gondolier_gateway.objects import GATEWAYS_NAME
+from core.cluster.blueprint import Blueprint
 from core.cluster.certificates import GATEWAYS
+from core.cluster.objects import LABELS
 from core.machines.state import DesiredState, Directory, File, Unit
 
 AGENT = "/usr/local/lib/gondolier/gateway.py"
@@ -16,6 +20,7 @@ STATUS = "/var/lib/gondolier-gateway/status.json"
 """The agent's status file: `updated`, `api`, `services`, `reloads`, `last_reload`, `errors`."""
 
 _PARTS = Path(__file__).with_name("agent")
+_PACKAGE = "/usr/local/lib/gondolier/gondolier_gateway"
 _KEYS = "/etc/gondolier/pki"
 _UNIT = "/etc/systemd/system/gondolier-gateway.service"
 _DROP_IN = "/etc/systemd/system/haproxy.service.d/gondolier.conf"
@@ -41,6 +46,9 @@ RESERVED_PORTS: dict[str, str] = {
 }
 """Gateway ports that no Service can use, and what uses them; without a protocol, TCP and UDP are reserved."""
 
+PACKAGES = ("haproxy", "nftables", "conntrack", "python3", "procps")
+"""What a gateway needs of its distribution."""
+
 
 def gateway_state(
     *, node: str, server: str, authority: bytes, certificate: bytes, key: bytes, reserved: Iterable[str | int] = ()
@@ -48,16 +56,21 @@ def gateway_state(
     """The desired state of a gateway, without HAProxy's configuration, which only the agent writes.
 
     `server` is the API's URL; `certificate` and `key` (PEM) belong to a client in the group that `gateway_rbac`
-    grants read access; `reserved` are ports in addition to `RESERVED_PORTS`, such as 8080 or "5353/UDP".
+    grants access; `reserved` are ports in addition to `RESERVED_PORTS`, such as 8080 or "5353/UDP".
     """
     configuration = _configuration(node, server, [*RESERVED_PORTS, *map(str, reserved)])
     return DesiredState(
         # procps: the distribution's haproxy.service reloads with /bin/kill.
-        packages=("haproxy", "nftables", "conntrack", "python3", "procps"),
+        packages=PACKAGES,
         sysctls={"net.ipv4.ip_forward": "1"},
-        directories=(Directory("/usr/local/lib/gondolier"), Directory("/etc/gondolier"), Directory(_KEYS, 0o700)),
+        directories=(
+            Directory("/usr/local/lib/gondolier"),
+            Directory(_PACKAGE),
+            Directory("/etc/gondolier"),
+            Directory(_KEYS, 0o700),
+        ),
         files=(
-            File(AGENT, _part("gondolier_gateway.py"), 0o755),
+            *agent_files(),
             File(CONFIGURATION, (json.dumps(configuration, indent=2) + "\n").encode()),
             File(f"{_KEYS}/ca.crt", authority),
             File(f"{_KEYS}/gateway.crt", certificate),
@@ -67,18 +80,29 @@ def gateway_state(
         ),
         units=(
             # The certificate is read again for every connection, so a new one needs no restart.
-            Unit("gondolier-gateway.service", reads=(AGENT, CONFIGURATION, _UNIT)),
+            Unit("gondolier-gateway.service", reads=(*(file.path for file in agent_files()), CONFIGURATION, _UNIT)),
             Unit("haproxy.service", reads=(_DROP_IN,)),
         ),
     )
 
 
+@cache
+def agent_files() -> tuple[File, ...]:
+    """The agent's program on a gateway."""
+    modules = sorted((_PARTS / "gondolier_gateway").glob("*.py"))
+    package = (File(f"{_PACKAGE}/{module.name}", module.read_bytes()) for module in modules)
+    return *package, File(AGENT, _part("gateway.py"), 0o755)
+
+
 def gateway_rbac() -> list[dict[str, Any]]:
-    """Manifests that allow the gateways' group to read Services and EndpointSlices, and nothing else."""
+    """Manifests that allow the gateways' group to read what they publish and to report on it, and nothing else."""
     group, name = "rbac.authorization.k8s.io", "gondolier:gateway"
     rules = [
         {"apiGroups": [""], "resources": ["services"], "verbs": ["list", "watch"]},
         {"apiGroups": ["discovery.k8s.io"], "resources": ["endpointslices"], "verbs": ["list", "watch"]},
+        {"apiGroups": [""], "resources": ["configmaps"], "resourceNames": [GATEWAYS_NAME], "verbs": ["list", "watch"]},
+        {"apiGroups": [""], "resources": ["services/status"], "verbs": ["patch"]},
+        {"apiGroups": [""], "resources": ["events"], "verbs": ["create"]},
     ]
     return [
         {"apiVersion": f"{group}/v1", "kind": "ClusterRole", "metadata": {"name": name}, "rules": rules},
@@ -90,6 +114,22 @@ def gateway_rbac() -> list[dict[str, Any]]:
             "subjects": [{"apiGroup": group, "kind": "Group", "name": GATEWAYS}],
         },
     ]
+
+
+def addresses_object(addresses: Mapping[str, str]) -> dict[str, Any]:
+    """The ConfigMap from which agents learn the address of each gateway for load balancers."""
+    metadata = {"name": GATEWAYS_NAME, "namespace": "kube-system", "labels": dict(LABELS)}
+    data = {"addresses": json.dumps(addresses, sort_keys=True)}
+    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}
+
+
+def balancer_addresses(blueprint: Blueprint) -> dict[str, str]:
+    """The address at which clients reach each gateway; none if another controller serves load balancers."""
+    gateways = blueprint.cluster.gateways
+    nodes = blueprint.layout.of("gateway") if gateways.load_balancers else ()
+    return {
+        node.name: gateways.address or blueprint.floating.get(node.name) or blueprint.address(node) for node in nodes
+    }
 
 
 def _configuration(node: str, server: str, reserved: list[str]) -> dict[str, Any]:

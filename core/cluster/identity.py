@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from core.cluster.certificates import cluster_leaves, make_authorities, missing_authorities, node_leaves, stale_leaves
 from core.cluster.context import ETCD_STARTED, ClusterContext, single_change
 from core.cluster.layout import Node
+from core.cluster.pki import Leaf, Pki
 from core.engine.step import Change, Report, Step
 from core.machines.steps import Unknown
 from core.support.errors import Refusal
@@ -22,10 +23,7 @@ def pki_step(context: ClusterContext) -> Step:
             raise _keys_lost(context, missing)
         return [
             *(Change("create", f"authority {name}", secret=True) for name in missing),
-            *(
-                Change("create", f"certificate {leaf.file}", secret=True)
-                for leaf in stale_leaves(pki, cluster_leaves())
-            ),
+            *_changes(pki, cluster_leaves()),
         ]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
@@ -35,6 +33,16 @@ def pki_step(context: ClusterContext) -> Step:
         report("issued authorities and client certificates")
 
     return context.step("pki", "issue the cluster's certificates", probe, apply)
+
+
+def _changes(pki: Pki, leaves: Iterable[Leaf]) -> list[Change]:
+    """The certificates to issue; for those that replace an old one, with the reason."""
+    return [
+        Change("update", f"certificate {leaf.file}", after=f"renewed: {pki.reason_to_issue(leaf)}")
+        if (pki.directory / f"{leaf.file}.crt").exists()
+        else Change("create", f"certificate {leaf.file}", secret=True)
+        for leaf in stale_leaves(pki, leaves)
+    ]
 
 
 def _keys_lost(context: ClusterContext, missing: Sequence[str]) -> Refusal:
@@ -55,9 +63,7 @@ def certificates_step(context: ClusterContext, node: Node) -> Step:
             leaves = node_leaves(blueprint, node)
         except Unknown as unknown:
             return single_change("create", f"certificates of {node.name}", f"when {unknown} is known")
-        return [
-            Change("create", f"certificate {leaf.file}", secret=True) for leaf in stale_leaves(blueprint.pki, leaves)
-        ]
+        return _changes(blueprint.pki, leaves)
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         for leaf in stale_leaves(blueprint.pki, node_leaves(blueprint, node)):

@@ -2,23 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from core.cluster.blueprint import Blueprint, Quirks, pair_files, secret_file, unit_file, yaml_file
-from core.cluster.layout import Node, Role
+from core.cluster.layout import Node
+from core.cluster.node_labels import ROLE_TAINTS, registration_arguments
+from core.cluster.reserved import reserved_resources
 from core.cluster.runtime import SOCKET
 from core.machines.observed import RESOLV_CONF
 from core.machines.state import Binary, DesiredState, Directory, File, Unit
-
-CONTROL_PLANE_TAINT = "node-role.kubernetes.io/control-plane"
-GATEWAY_TAINT = "gondolier.io/gateway"
-
-_TAINTS: dict[Role, list[dict[str, str]]] = {
-    "control-plane": [{"key": CONTROL_PLANE_TAINT, "effect": "NoSchedule"}],
-    "worker": [],
-    "gateway": [{"key": GATEWAY_TAINT, "effect": "NoSchedule"}],
-}
 
 _RESOLV_CONF = "/etc/kubernetes/resolv.conf"
 """The resolv.conf for pods with `dnsPolicy: Default` if the cluster's spec names DNS servers."""
@@ -30,17 +23,18 @@ _PROXY_FILES = ("/etc/kubernetes/kube-proxy.yaml", "/etc/kubernetes/kube-proxy.k
 def kubelet_state(blueprint: Blueprint, node: Node) -> DesiredState:
     """The kubelet and kube-proxy of one node."""
     version = blueprint.versions["kubernetes"]
-    quirks = blueprint.quirks_of(node)
+    quirks, server = blueprint.quirks_of(node), blueprint.server(node)
     serving = pair_files("/etc/kubernetes/pki/kubelet", blueprint.pair(f"kubelet-serving-{node.name}"))
     files = (
         File("/etc/kubernetes/pki/ca.crt", blueprint.authority("ca")),
         *serving,
         yaml_file("/etc/kubernetes/kubelet.yaml", kubelet_configuration(blueprint, node, quirks)),
-        secret_file("/etc/kubernetes/kubelet.kubeconfig", blueprint.kubeconfig(f"kubelet-{node.name}")),
-        yaml_file("/etc/kubernetes/kube-proxy.yaml", proxy_configuration(blueprint, quirks)),
-        secret_file("/etc/kubernetes/kube-proxy.kubeconfig", blueprint.kubeconfig("kube-proxy")),
+        secret_file("/etc/kubernetes/kubelet.kubeconfig", blueprint.kubeconfig(f"kubelet-{node.name}", server)),
+        yaml_file("/etc/kubernetes/kube-proxy.yaml", proxy_configuration(blueprint, node, quirks)),
+        secret_file("/etc/kubernetes/kube-proxy.kubeconfig", blueprint.kubeconfig("kube-proxy", server)),
         unit_file("kubelet.service", node=blueprint.with_address(node)),
         unit_file("kube-proxy.service", node=blueprint.with_address(node)),
+        _registration_file(blueprint, node),
         *_resolver_files(blueprint.cluster.nameservers),
     )
     return DesiredState(
@@ -51,6 +45,14 @@ def kubelet_state(blueprint: Blueprint, node: Node) -> DesiredState:
             _unit("kubelet", (*_KUBELET_FILES, *(file.path for file in serving))),
             _unit("kube-proxy", _PROXY_FILES),
         ),
+    )
+
+
+def _registration_file(blueprint: Blueprint, node: Node) -> File:
+    """What the kubelet needs only to register a new node, so that a change needs no restart."""
+    return File(
+        "/etc/kubernetes/registration.env",
+        f'REGISTRATION="{registration_arguments(blueprint.cluster, node)}"\n'.encode(),
     )
 
 
@@ -78,7 +80,7 @@ def kubelet_configuration(blueprint: Blueprint, node: Node, quirks: Quirks) -> d
         "containerRuntimeEndpoint": SOCKET,
         "healthzBindAddress": "127.0.0.1",
         "readOnlyPort": 0,
-        "registerWithTaints": _TAINTS[node.role],
+        "registerWithTaints": [*ROLE_TAINTS[node.role]],
         "rotateCertificates": False,
         "serializeImagePulls": False,
         "staticPodPath": "/etc/kubernetes/manifests",
@@ -87,6 +89,7 @@ def kubelet_configuration(blueprint: Blueprint, node: Node, quirks: Quirks) -> d
         "tlsMinVersion": "VersionTLS12",
         "failSwapOn": False,
     }
+    document |= reserved_resources(node, quirks)
     resolv_conf = _RESOLV_CONF if blueprint.cluster.nameservers else quirks.resolv_conf
     if resolv_conf != RESOLV_CONF:
         document["resolvConf"] = resolv_conf
@@ -94,18 +97,18 @@ def kubelet_configuration(blueprint: Blueprint, node: Node, quirks: Quirks) -> d
         document["failCgroupV1"] = False
     if quirks.cgroup_root:
         document["cgroupRoot"] = quirks.cgroup_root
-    return document
+    return document | _chosen(blueprint, blueprint.cluster.daemons.kubelet)
 
 
-def proxy_configuration(blueprint: Blueprint, quirks: Quirks) -> dict[str, Any]:
-    """KubeProxyConfiguration, kubeproxy.config.k8s.io/v1alpha1; kube-proxy listens only on loopback."""
+def proxy_configuration(blueprint: Blueprint, node: Node, quirks: Quirks) -> dict[str, Any]:
+    """KubeProxyConfiguration, kubeproxy.config.k8s.io/v1alpha1; kube-proxy does not authenticate its clients."""
     document: dict[str, Any] = {
         "apiVersion": "kubeproxy.config.k8s.io/v1alpha1",
         "kind": "KubeProxyConfiguration",
         "clientConnection": {"kubeconfig": "/etc/kubernetes/kube-proxy.kubeconfig"},
         "clusterCIDR": str(blueprint.cluster.pod_cidr),
         "healthzBindAddress": "127.0.0.1:10256",
-        "metricsBindAddress": "127.0.0.1:10249",
+        "metricsBindAddress": f"{blueprint.metrics_address(node)}:10249",
         "mode": "iptables",
     }
     if quirks.conntrack_unwritable:
@@ -115,7 +118,13 @@ def proxy_configuration(blueprint: Blueprint, quirks: Quirks) -> dict[str, Any]:
             "tcpEstablishedTimeout": "0s",
             "tcpCloseWaitTimeout": "0s",
         }
-    return document
+    return document | _chosen(blueprint, blueprint.cluster.daemons.kube_proxy)
+
+
+def _chosen(blueprint: Blueprint, settings: Mapping[str, Any]) -> dict[str, Any]:
+    """What the document sets, which replaces defaults."""
+    gates = blueprint.cluster.daemons.feature_gates
+    return {**settings, **({"featureGates": gates} if gates else {})}
 
 
 def _unit(name: str, reads: tuple[str, ...]) -> Unit:

@@ -20,8 +20,13 @@ class Layout:
     leaving: tuple[Node, ...] = ()
 
     @property
-    def control_plane(self) -> Node:
-        return self.nodes[0]
+    def control_planes(self) -> tuple[Node, ...]:
+        return self.of("control-plane")
+
+    @property
+    def api_servers(self) -> tuple[Node, ...]:
+        """The nodes that may have an API server: the control planes, and those that leave."""
+        return (*self.control_planes, *(node for node in self.leaving if node.role == "control-plane"))
 
     def of(self, role: Role) -> tuple[Node, ...]:
         return tuple(node for node in self.nodes if node.role == role)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
-from typing import Literal
+from typing import Literal, Protocol
 
 MOST_VOTERS = 5
 """More voters add latency and no useful fault tolerance here; etcd recommends at most seven."""
@@ -18,7 +18,10 @@ Policy = Literal["auto", "all"]
 
 @dataclass(frozen=True, slots=True)
 class Member:
-    """An etcd member as listed by the cluster; `name` is empty until its first start, `id` is hexadecimal."""
+    """An etcd member as listed by the cluster; `name` is empty until its first start, `id` is hexadecimal.
+
+    `version` is that of its program, empty if it does not answer.
+    """
 
     id: str
     name: str
@@ -26,6 +29,7 @@ class Member:
     learner: bool = False
     healthy: bool = True
     leader: bool = False
+    version: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,6 +70,26 @@ def choose_voters(names: Sequence[str], policy: Policy) -> tuple[str, ...]:
         return tuple(names)
     size = min(MOST_VOTERS, len(names))
     return tuple(names[: size if size % 2 else size - 1])
+
+
+class Machine(Protocol):
+    """What the choice of voters depends on."""
+
+    @property
+    def name(self) -> str: ...
+    @property
+    def role(self) -> str: ...
+
+
+def cluster_voters(machines: Sequence[Machine], policy: Policy) -> tuple[str, ...]:
+    """The machines that should vote, in the order of a cluster's layout.
+
+    Several control planes keep the votes to themselves with "auto", because etcd must not compete with users' pods
+    (kubernetes.io, "Operating etcd clusters for Kubernetes").
+    """
+    control_planes = [machine.name for machine in machines if machine.role == "control-plane"]
+    alone = policy == "auto" and len(control_planes) > 1
+    return choose_voters(control_planes if alone else [machine.name for machine in machines], policy)
 
 
 def plan_moves(current: Sequence[str], wanted: Sequence[str], lost: Collection[str] = ()) -> tuple[Move, ...]:

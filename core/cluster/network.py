@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -24,6 +25,9 @@ _SUBNET = "/run/flannel/subnet.env"
 _FELIX_PORT = 9099
 """Port of Felix's health endpoint, only on loopback."""
 
+_TUNNEL = "vxlan.calico"
+"""Calico's tunnel device."""
+
 _FOLDER = "/etc/kubernetes/network"
 _NODE_KUBECONFIG = f"{_FOLDER}/node.kubeconfig"
 """calico-node uses the node's own identity to set its NetworkUnavailable condition; without a kubeconfig it retries
@@ -42,19 +46,43 @@ def network_state(blueprint: Blueprint, node: Node) -> DesiredState:
     return builder(blueprint, node)
 
 
+@dataclass(frozen=True, slots=True)
+class NodeNetwork:
+    """The pod network on one machine: the problem of its daemon, if any, and the tunnel addresses that it can reach."""
+
+    problem: str
+    neighbours: frozenset[str] = frozenset()
+
+
 async def network_problem(connection: Connection) -> str:
     """Why the pod network is not ready on this machine, empty if its daemon reports that it is."""
-    result = await connection.run("systemctl is-active calico-node.service flanneld.service", check=False)
-    calico, flannel = (result.stdout.splitlines() + ["unknown"] * 2)[:2]
+    return (await observe_network(connection)).problem
+
+
+async def observe_network(connection: Connection) -> NodeNetwork:
+    """The state of the pod network on this machine.
+
+    Raises:
+        Unreachable: the machine does not respond.
+    """
+    command = "systemctl is-active calico-node.service flanneld.service; cat /proc/net/arp"
+    states, _, neighbours = (await connection.run(command, check=False)).stdout.partition("IP address")
+    calico, flannel, *_ = [*states.split(), "unknown", "unknown"]
     if flannel == "active":
         found = await connection.run(f"test -s {_SUBNET}", check=False)
-        return "" if found.status == 0 else "flanneld has no subnet yet"
+        return NodeNetwork("" if found.status == 0 else "flanneld has no subnet yet")
     if calico != "active":
-        return f"calico-node is {calico}"
+        return NodeNetwork(f"calico-node is {calico}")
     try:
-        return await _felix_problem(connection)
+        return NodeNetwork(await _felix_problem(connection), _tunnel_neighbours(neighbours))
     except Unreachable as error:
-        return f"calico-node does not answer: {error.what}"
+        return NodeNetwork(f"calico-node does not answer: {error.what}")
+
+
+def _tunnel_neighbours(table: str) -> frozenset[str]:
+    """The tunnel addresses whose machine the kernel knows; `table` is /proc/net/arp, see proc_pid_net(5)."""
+    rows = [line.split() for line in table.splitlines()]
+    return frozenset(row[0] for row in rows if row[-1:] == [_TUNNEL] and row[2] != "0x0")
 
 
 async def _felix_problem(connection: Connection) -> str:
@@ -64,15 +92,27 @@ async def _felix_problem(connection: Connection) -> str:
     return "" if status[1:2] in ([b"200"], [b"204"]) else "calico-node is not ready"
 
 
-async def nodes_with_tunnel(voter: Connection) -> frozenset[str]:
-    """The nodes whose tunnel is in Calico's datastore; the other machines have no route to nodes without one.
+async def tunnel_addresses(voter: Connection) -> dict[str, str]:
+    """The tunnel addresses of the nodes in Calico's datastore; the other machines have no route to nodes without one.
 
     Raises:
         Transient: etcd does not answer.
     """
     listed = await etcdctl(voter, f"get --prefix {CALICO_NODES} --print-value-only")
     nodes = [json.loads(line) for line in listed.splitlines() if line.strip()]
-    return frozenset(node["metadata"]["name"] for node in nodes if node["spec"].get("ipv4VXLANTunnelAddr"))
+    addresses = {node["metadata"]["name"]: node["spec"].get("ipv4VXLANTunnelAddr", "") for node in nodes}
+    return {name: address for name, address in addresses.items() if address}
+
+
+async def remove_tunnel(connection: Connection) -> None:
+    """Stop calico-node and delete its tunnel device, which it creates when it starts.
+
+    A node that was deleted may get another tunnel address. When the last address of a device is removed, the kernel
+    also drops its ARP entries (`fib_inetaddr_event` in Linux's net/ipv4/fib_frontend.c). If calico-node gave the
+    existing device the new address, it would often notice that only at its next check, up to 90 s later
+    (`RouteRefreshInterval` in Calico's felix/config/config_params.go); until then no other machine reaches its pods.
+    """
+    await connection.run(f"systemctl stop calico-node.service; ip link delete {_TUNNEL}", check=False)
 
 
 def flannel_configuration(blueprint: Blueprint) -> str:
@@ -113,18 +153,19 @@ def _calico(blueprint: Blueprint, node: Node) -> DesiredState:
     version = blueprint.versions["calico"]
     credentials = _credentials(blueprint)
     env = File(f"{_FOLDER}/calico.env", _calico_env(blueprint, node).encode())
-    quirks = blueprint.quirks_of(node)
+    quirks, server = blueprint.quirks_of(node), blueprint.server(node)
+    node_image, plugins_image = network_images(blueprint)
     cgroup = f"{quirks.cgroup_root}/calico-node" if quirks.cgroup_root else ""
     units = (
-        unit_file("calico-node.service", image=f"quay.io/calico/node:v{version}", cgroup=cgroup),
-        unit_file("calico-cni.service", image=f"quay.io/calico/cni:v{version}"),
+        unit_file("calico-node.service", image=node_image, cgroup=cgroup),
+        unit_file("calico-cni.service", image=plugins_image),
     )
     installer = File(
         _INSTALLER, Path(__file__).with_name("templates").joinpath("calico-cni-install.sh").read_bytes(), 0o755
     )
     manager = (File(_UNMANAGED, _UNMANAGED_TEXT),) if quirks.network_manager else ()
-    kubeconfig = secret_file(f"{_FOLDER}/cni.kubeconfig", blueprint.kubeconfig("calico-cni"))
-    own = secret_file(_NODE_KUBECONFIG, blueprint.kubeconfig(f"kubelet-{node.name}"))
+    kubeconfig = secret_file(f"{_FOLDER}/cni.kubeconfig", blueprint.kubeconfig("calico-cni", server))
+    own = secret_file(_NODE_KUBECONFIG, blueprint.kubeconfig(f"kubelet-{node.name}", server))
     return DesiredState(
         directories=(Directory("/usr/local/lib/gondolier"),),
         binaries=_calicoctl_binary(node, version),
@@ -146,13 +187,20 @@ def _calico(blueprint: Blueprint, node: Node) -> DesiredState:
     )
 
 
+def network_images(blueprint: Blueprint) -> tuple[str, ...]:
+    """The images of Calico on each machine: calico-node, and the CNI plug-ins; Flannel has none."""
+    if blueprint.cluster.network != "calico":
+        return ()
+    return tuple(f"quay.io/calico/{name}:v{blueprint.versions['calico']}" for name in ("node", "cni"))
+
+
 def _calicoctl_binary(node: Node, version: str) -> tuple[Binary, ...]:
-    # Gondolier runs calicoctl only on the control plane.
+    # Gondolier runs calicoctl only on control planes.
     return (Binary("/usr/local/bin/calicoctl", "calicoctl", version),) if node.role == "control-plane" else ()
 
 
 def calicoctl(blueprint: Blueprint) -> str:
-    """The calicoctl command on the control plane, without arguments."""
+    """The calicoctl command on a control plane, without arguments."""
     settings = [f"{name}={value}" for name, value in _datastore(blueprint).items()]
     return " ".join([*settings, "/usr/local/bin/calicoctl"])
 

@@ -9,7 +9,8 @@ from typing import Any
 
 from core.cluster.blueprint import Blueprint
 from core.cluster.certificates import ADMINISTRATORS
-from core.cluster.kubelet import CONTROL_PLANE_TAINT
+from core.cluster.node_labels import CONTROL_PLANE_TAINT
+from core.model.cluster import KubernetesCluster
 
 Manifest = dict[str, Any]
 
@@ -33,21 +34,39 @@ def access_objects(blueprint: Blueprint) -> list[Manifest]:
             _role("gondolier:calico-cni", rules),
             _binding("gondolier:calico-cni", "gondolier:calico-cni", "User", "gondolier:calico-cni"),
         ]
+    if blueprint.cluster.expose_metrics:
+        objects += _metrics_objects(blueprint)
     return objects
+
+
+def _metrics_objects(blueprint: Blueprint) -> list[Manifest]:
+    """The right to read metrics, for whomever the cluster's users bind to it, and the certificate for those of etcd."""
+    rules = [
+        _rule(["nodes/metrics"], ["get"]),
+        _rule(["nodes", "pods"], ["get", "list", "watch"]),
+        {"nonResourceURLs": ["/metrics"], "verbs": ["get"]},
+    ]
+    pair = blueprint.pair("etcd-metrics")
+    files = {"ca.crt": blueprint.authority("etcd-ca"), "tls.crt": pair.certificate, "tls.key": pair.key}
+    data = {name: _base64(content) for name, content in files.items()}
+    return [
+        _role("gondolier:metrics", rules),
+        _object("v1", "Secret", "etcd-metrics", "kube-system", type="kubernetes.io/tls", data=data),
+    ]
 
 
 def dns_objects(blueprint: Blueprint, nameservers: Sequence[str]) -> list[Manifest]:
     """CoreDNS at the tenth address of the service range, with two replicas on different nodes if possible."""
-    domain = blueprint.cluster.dns_domain
     rules = [
         _rule(["endpoints", "services", "pods", "namespaces"], ["list", "watch"]),
         {"apiGroups": ["discovery.k8s.io"], "resources": ["endpointslices"], "verbs": ["list", "watch"]},
     ]
+    corefile = _corefile(blueprint.cluster, nameservers)
     return [
         _object("v1", "ServiceAccount", "coredns", "kube-system"),
         _role("gondolier:coredns", rules),
         _binding("gondolier:coredns", "gondolier:coredns", "ServiceAccount", "coredns"),
-        _object("v1", "ConfigMap", "coredns", "kube-system", data={"Corefile": _corefile(domain, nameservers)}),
+        _object("v1", "ConfigMap", "coredns", "kube-system", data={"Corefile": corefile}),
         _dns_deployment(blueprint),
         _dns_service(blueprint.dns_service_address),
     ]
@@ -80,7 +99,7 @@ def calico_objects(blueprint: Blueprint) -> list[Manifest]:
     ]
 
 
-def _corefile(domain: str, nameservers: Sequence[str]) -> str:
+def _corefile(cluster: KubernetesCluster, nameservers: Sequence[str]) -> str:
     forward = [f"    forward . {' '.join(nameservers)}"] if nameservers else []
     lines = [
         ".:53 {",
@@ -89,11 +108,12 @@ def _corefile(domain: str, nameservers: Sequence[str]) -> str:
         "        lameduck 5s",
         "    }",
         "    ready",
-        f"    kubernetes {domain} in-addr.arpa ip6.arpa {{",
+        f"    kubernetes {cluster.dns_domain} in-addr.arpa ip6.arpa {{",
         "        pods insecure",
         "        fallthrough in-addr.arpa ip6.arpa",
         "        ttl 30",
         "    }",
+        *(["    prometheus :9153"] if cluster.expose_metrics else []),
         *forward,
         "    cache 30",
         "    loop",

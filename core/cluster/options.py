@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from core.cluster.context import ClusterContext
+from core.cluster.versions import INSTALLED, recorded_versions, version_problem
 from core.engine.step import Change, Report, Step
 from core.model.cluster import KubernetesCluster
 from core.model.cluster_checks import service_network
 from core.model.providers import ProviderModel
+from core.model.versions import minor_of
 
 OPTIONS = "options"
 """Key in the store: the options with which a cluster was created."""
@@ -44,38 +46,36 @@ def forbidden_changes(cluster: KubernetesCluster, stored: Mapping[str, object]) 
         for name, value in fixed_options(cluster).items()
         if before.get(name, value) != value and (name != "service_cidr" or name in cluster.model_fields_set)
     ]
-    version = stored.get(VERSION)
-    problem = _version_problem(version, cluster.version) if isinstance(version, str) else ""
+    minor = stored.get(VERSION)
+    problem = version_problem(minor if isinstance(minor, str) else None, recorded_versions(stored), cluster.version)
     return [*messages, problem] if problem else messages
-
-
-def _version_problem(before: str, after: str) -> str:
-    """Kubernetes' version skew policy: a control plane is upgraded by one minor version at a time, never downgraded."""
-    old, new = (int(version.split(".")[1]) for version in (before, after))
-    if new < old:
-        return f"version cannot be downgraded from {before} to {after}"
-    return f"version cannot skip a minor version from {before} to {after}" if new > old + 1 else ""
 
 
 def options_step(context: ClusterContext, requires: Sequence[str]) -> Step:
     """Store the cluster's options before they are used."""
-    options = fixed_options(context.blueprint.cluster)
+    options = {OPTIONS: fixed_options(context.blueprint.cluster)}
     return _store_step(context, OPTIONS, "store the cluster's options", options, requires)
 
 
 def version_step(context: ClusterContext, requires: Sequence[str]) -> Step:
-    """Store the control plane's version once its API answers."""
-    return _store_step(context, VERSION, "store the cluster's version", context.blueprint.cluster.version, requires)
+    """Store the control plane's version once its API answers, and those of all components."""
+    blueprint = context.blueprint
+    versions = {VERSION: minor_of(blueprint.cluster.version), INSTALLED: dict(blueprint.versions)}
+    return _store_step(context, VERSION, "store the cluster's version", versions, requires)
 
 
-def _store_step(context: ClusterContext, key: str, title: str, value: object, requires: Sequence[str]) -> Step:
+def _store_step(
+    context: ClusterContext, phase: str, title: str, wanted: Mapping[str, object], requires: Sequence[str]
+) -> Step:
     values = context.store.values
 
     async def probe() -> Sequence[Change]:
-        known = values.get(context.environment, context.name, key)
-        return [] if known == value else [Change("update", f"record of the cluster's {key}")]
+        known = values.all(context.environment, context.name)
+        done = all(known.get(key) == value for key, value in wanted.items())
+        return [] if done else [Change("update", f"record of the cluster's {phase}")]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        values.set(context.environment, context.name, key, value)
+        for key, value in wanted.items():
+            values.set(context.environment, context.name, key, value)
 
-    return context.step(key, title, probe, apply, requires=frozenset(requires))
+    return context.step(phase, title, probe, apply, requires=frozenset(requires))

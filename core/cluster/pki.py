@@ -7,17 +7,20 @@ kubernetes.io, "PKI certificates and requirements".
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Sequence
+import re
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from cryptography import x509
+from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from core.store.keys import write_private
+from core.store.keys import read_private, write_private
+from core.support.errors import Refusal
 
 BACKDATED = timedelta(minutes=10)
 """Certificates are valid from this much earlier, so that machines with a slow clock accept them."""
@@ -27,6 +30,9 @@ AUTHORITY_LIFE = timedelta(days=3650)
 
 RENEW_BEFORE = timedelta(days=90)
 """The remaining validity below which a run renews a leaf certificate."""
+
+_BRIDGE = ".bridge.crt"
+_KEYS = re.compile(rb"-----BEGIN PRIVATE KEY-----.+?-----END PRIVATE KEY-----\n?", re.DOTALL)
 
 _USES = {"server": ExtendedKeyUsageOID.SERVER_AUTH, "client": ExtendedKeyUsageOID.CLIENT_AUTH}
 
@@ -69,17 +75,50 @@ class Pki:
             return
         key = ec.generate_private_key(ec.SECP256R1())
         subject = _name(common_name, "")
-        certificate = (
-            _builder(subject, subject, key, AUTHORITY_LIFE)
-            .add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
-            .add_extension(_key_usage(authority=True), critical=True)
-            .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
-            .sign(key, hashes.SHA256())
-        )
-        self._write(name, certificate, key)
+        self._write(name, _sign_authority(subject, key, subject, key), key)
+
+    def generations(self, name: str) -> list[int]:
+        """The numbers of the authorities that are accepted; the first one issues."""
+        return [_generation(one) for one in self._authorities(name)]
+
+    def add_successor(self, name: str, common_name: str) -> None:
+        """Create an authority's successor, to be accepted beside it."""
+        present = self._authorities(name)[0]
+        signer, key = self._signer(name, present), ec.generate_private_key(ec.SECP256R1())
+        subject = _name(f"{common_name}-{_generation(present) + 1}", "")
+        bridge = _sign_authority(subject, key, present.subject, signer)
+        write_private(self.directory / f"{name}{_BRIDGE}", _certificate_pem(bridge))
+        write_private(self.directory / f"{name}.key", _pem(signer) + _pem(key))
+        # The last write: until then, nothing has changed.
+        successor = _sign_authority(subject, key, subject, key)
+        write_private(self.directory / f"{name}.crt", _certificate_pem(present) + _certificate_pem(successor))
+
+    def keep_authorities(
+        self, name: str, choose: Callable[[Sequence[x509.Certificate]], Sequence[x509.Certificate]]
+    ) -> None:
+        """Keep the chosen authorities in their order, and delete the keys of the others."""
+        chosen = choose(self._authorities(name))
+        keys = [self._signer(name, certificate) for certificate in chosen]
+        write_private(self.directory / f"{name}.crt", b"".join(map(_certificate_pem, chosen)))
+        write_private(self.directory / f"{name}.key", b"".join(map(_pem, keys)))
+
+    def _authorities(self, name: str) -> list[x509.Certificate]:
+        return x509.load_pem_x509_certificates(self.authority(name))
+
+    def _signer(self, name: str, certificate: x509.Certificate) -> ec.EllipticCurvePrivateKey:
+        """The private key of an authority; while it is exchanged, the file has that of its successor as well."""
+        for text in _KEYS.findall((self.directory / f"{name}.key").read_bytes()):
+            key = serialization.load_pem_private_key(text, None)
+            if isinstance(key, ec.EllipticCurvePrivateKey) and key.public_key() == certificate.public_key():
+                return key
+        raise Refusal("the key does not belong to the certificate", where=str(self.directory / f"{name}.key"))
 
     def authority(self, name: str) -> bytes:
-        """The authority's certificate, PEM. Raises FileNotFoundError if it was never created."""
+        """The authority's certificate, PEM; while it is exchanged, that of the other one follows.
+
+        Raises:
+            FileNotFoundError: it was never created.
+        """
         return (self.directory / f"{name}.crt").read_bytes()
 
     def pair(self, file: str) -> Pair:
@@ -89,21 +128,30 @@ class Pki:
 
     def current(self, leaf: Leaf) -> bool:
         """Whether the leaf on disk matches its spec, is signed by the current authority, and does not expire soon."""
+        return not self.reason_to_issue(leaf)
+
+    def reason_to_issue(self, leaf: Leaf) -> str:
+        """Why the leaf must be issued or renewed; empty if the one on disk is current."""
         try:
             certificate = x509.load_pem_x509_certificate(self.pair(leaf.file).certificate)
             authority = x509.load_pem_x509_certificate(self.authority(leaf.authority))
+        except FileNotFoundError:
+            return "it was not issued yet"
+        except ValueError:
+            return "it is damaged"
+        try:
             certificate.verify_directly_issued_by(authority)
-        except (OSError, ValueError, TypeError):
-            return False
-        lasting = certificate.not_valid_after_utc - datetime.now(UTC) > RENEW_BEFORE
+        except (ValueError, TypeError, InvalidSignature):
+            return "another authority issued it"
+        if certificate.not_valid_after_utc - datetime.now(UTC) <= RENEW_BEFORE:
+            return f"the old one ends on {certificate.not_valid_after_utc:%Y-%m-%d}"
         same = certificate.subject == _name(leaf.common_name, leaf.organization)
-        return lasting and same and _names_of(certificate) == frozenset(leaf.names)
+        return "" if same and _names_of(certificate) == frozenset(leaf.names) else "its names or addresses changed"
 
     def issue(self, leaf: Leaf) -> None:
         """Issue the leaf certificate with a new key."""
         authority = x509.load_pem_x509_certificate(self.authority(leaf.authority))
-        signer = serialization.load_pem_private_key((self.directory / f"{leaf.authority}.key").read_bytes(), None)
-        assert isinstance(signer, ec.EllipticCurvePrivateKey)
+        signer = self._signer(leaf.authority, authority)
         key = ec.generate_private_key(ec.SECP256R1())
         builder = (
             _builder(_name(leaf.common_name, leaf.organization), authority.subject, key, LEAF_LIFE)
@@ -119,7 +167,17 @@ class Pki:
             builder = builder.add_extension(
                 x509.SubjectAlternativeName([_general_name(name) for name in leaf.names]), critical=False
             )
-        self._write(leaf.file, builder.sign(signer, hashes.SHA256()), key)
+        self._write(leaf.file, builder.sign(signer, hashes.SHA256()), key, self._bridge(leaf.authority, authority))
+
+    def _bridge(self, name: str, authority: x509.Certificate) -> bytes:
+        """The authority's certificate by the one before it, empty if it is the first.
+
+        Sent with each certificate, it lets those who know only the former authority accept the new one, such as pods
+        that have read it when they started.
+        """
+        bridge = read_private(self.directory / f"{name}{_BRIDGE}") or b""
+        known = bridge and x509.load_pem_x509_certificate(bridge).subject == authority.subject
+        return bridge if known else b""
 
     def make_signing_pair(self, name: str) -> None:
         """Create a key pair without certificate, for service account tokens; an existing one is kept."""
@@ -141,13 +199,36 @@ class Pki:
         if not (self.directory / name).exists():
             write_private(self.directory / name, content)
 
-    def _write(self, file: str, certificate: x509.Certificate, key: ec.EllipticCurvePrivateKey) -> None:
+    def _write(
+        self, file: str, certificate: x509.Certificate, key: ec.EllipticCurvePrivateKey, chain: bytes = b""
+    ) -> None:
         path = self.directory / file
         # A crash between the two writes must not leave a pair that does not match, and `current` checks only the
         # certificate: so remove the old one before writing the new key.
         path.with_suffix(".crt").unlink(missing_ok=True)
         write_private(path.with_suffix(".key"), _pem(key))
-        write_private(path.with_suffix(".crt"), certificate.public_bytes(serialization.Encoding.PEM))
+        write_private(path.with_suffix(".crt"), _certificate_pem(certificate) + chain)
+
+
+def _sign_authority(
+    subject: x509.Name, key: ec.EllipticCurvePrivateKey, issuer: x509.Name, signer: ec.EllipticCurvePrivateKey
+) -> x509.Certificate:
+    """An authority's certificate, signed by itself or by another one."""
+    return (
+        _builder(subject, issuer, key, AUTHORITY_LIFE)
+        .add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
+        .add_extension(_key_usage(authority=True), critical=True)
+        .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
+        .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(signer.public_key()), critical=False)
+        .sign(signer, hashes.SHA256())
+    )
+
+
+def _generation(authority: x509.Certificate) -> int:
+    """The number at the end of an authority's name; the first one has none."""
+    name = str(authority.subject.get_attributes_for_oid(NameOID.COMMON_NAME)[0].value)
+    number = name.rpartition("-")[2]
+    return int(number) if number.isdecimal() else 1
 
 
 def _builder(
@@ -200,6 +281,10 @@ def _names_of(certificate: x509.Certificate) -> frozenset[str]:
         return frozenset()
     addresses: Sequence[object] = found.get_values_for_type(x509.IPAddress)
     return frozenset(found.get_values_for_type(x509.DNSName)) | {str(address) for address in addresses}
+
+
+def _certificate_pem(certificate: x509.Certificate) -> bytes:
+    return certificate.public_bytes(serialization.Encoding.PEM)
 
 
 def _pem(key: ec.EllipticCurvePrivateKey) -> bytes:

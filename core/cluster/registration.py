@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.layout import Node
+from core.cluster.network import remove_tunnel
 from core.engine.step import Change, Report
 from core.kube import paths
 from core.kube.rows import AnyRow
@@ -55,6 +56,8 @@ class KubeletRestarter:
         running = [unit for unit, state in states if state == "active"]
         if _KUBELET not in running:
             return False
+        if _CALICO in running:
+            await remove_tunnel(connection)
         await connection.run(f"systemctl restart {' '.join(running)}")
         name = self._node.name
         self._report(f"{name}: restarted {', '.join(running)}, because the node was missing in Kubernetes")

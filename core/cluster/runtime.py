@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+import base64
+from urllib.parse import urlsplit
+
 from core.cluster.authorities import authority_host, read_authorities, url_matches_host
-from core.cluster.blueprint import Blueprint, render, unit_file
+from core.cluster.blueprint import Blueprint, render, secret_file, unit_file
 from core.cluster.layout import Node
 from core.machines.state import Binary, DesiredState, Directory, File, Unit
 from core.model.cluster import KubernetesCluster
+from core.model.registry import MirrorLogin
+from core.providers.proxy import proxy_settings
+from core.store.secrets import read_secret
 
 SOCKET = "unix:///run/containerd/containerd.sock"
 
@@ -16,7 +22,8 @@ _CA = "/etc/containerd/registry-ca.crt"
 
 def runtime_state(blueprint: Blueprint, node: Node) -> DesiredState:
     """The container runtime of one machine."""
-    quirks = blueprint.quirks_of(node)
+    quirks, cluster = blueprint.quirks_of(node), blueprint.cluster
+    inside = (cluster.pod_cidr, cluster.service_cidr, f".{cluster.dns_domain}", ".svc")
     config = render(
         "containerd.toml.j2",
         pause=f"registry.k8s.io/pause:{blueprint.versions['pause']}",
@@ -25,7 +32,7 @@ def runtime_state(blueprint: Blueprint, node: Node) -> DesiredState:
     )
     files = (
         File("/etc/containerd/config.toml", config),
-        unit_file("containerd.service"),
+        unit_file("containerd.service", proxy=proxy_settings(cluster.http_proxy, (*inside, *cluster.no_proxy))),
         File("/etc/crictl.yaml", f"runtime-endpoint: {SOCKET}\nimage-endpoint: {SOCKET}\n".encode()),
         *registry_files(blueprint.cluster),
     )
@@ -72,12 +79,25 @@ def registry_files(cluster: KubernetesCluster) -> tuple[File, ...]:
     authority = f'  ca = "{_CA}"\n'
     files = []
     if registry.mirror:
-        text = f'[host."{registry.mirror}"]\n  capabilities = ["pull", "resolve"]\n'
         trusted = authority if host and url_matches_host(registry.mirror, host) else ""
-        files.append(File(f"{_CERTS_D}/_default/hosts.toml", f"{text}{trusted}".encode()))
+        files.append(_mirror_file(registry.mirror, trusted, registry.mirror_login))
     if host and registry.ca:
         url = f"https://{host}"
         text = f'server = "{url}"\n\n[host."{url}"]\n{authority}'
         files.append(File(f"{_CERTS_D}/{host}/hosts.toml", text.encode()))
         files.append(File(_CA, read_authorities(registry.ca)))
     return tuple(files)
+
+
+def _mirror_file(mirror: str, trusted: str, login: MirrorLogin | None) -> File:
+    """Source: containerd, docs/hosts.md, "override_path field" and "header fields"."""
+    path, text = (
+        f"{_CERTS_D}/_default/hosts.toml",
+        f'[host."{mirror}"]\n  capabilities = ["pull", "resolve"]\n{trusted}',
+    )
+    if "/v2/" in urlsplit(mirror).path.rstrip("/"):
+        text += "  override_path = true\n"
+    if login is None:
+        return File(path, text.encode())
+    token = base64.b64encode(f"{login.username}:{read_secret(login.password)}".encode()).decode()
+    return secret_file(path, f'{text}  [host."{mirror}".header]\n    Authorization = "Basic {token}"\n'.encode())

@@ -5,54 +5,55 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
-from typing import Any
 
+from core.cluster.balancer import balancer_state, drop_unneeded
 from core.cluster.blueprint import Blueprint
 from core.cluster.conditions import ClusterObservation
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.control_plane import control_plane_state
-from core.cluster.etcd import etcdctl
-from core.cluster.gateway import gateway_rbac, gateway_state
+from core.cluster.gateway import addresses_object, balancer_addresses, gateway_rbac, gateway_state
 from core.cluster.kubelet import kubelet_state
 from core.cluster.layout import Node
-from core.cluster.network import FLANNEL_KEY, flannel_configuration, network_problem, network_state
+from core.cluster.network import network_problem, network_state
 from core.cluster.objects import Manifest, access_objects, calico_objects, differing_paths, dns_objects
 from core.cluster.registration import KubeletRestarter, pending_registration
 from core.cluster.registry import registry_objects
 from core.cluster.runtime import runtime_state
+from core.cluster.shared_address import shared_address_state
 from core.cluster.system import system_state
-from core.engine.step import Change, Probe, Report, Step
+from core.cluster.waiting import api_problem, wait_until_done
+from core.engine.step import Change, Report, Step
 from core.kube import paths
 from core.kube.access import Cluster
 from core.machines.connection import Connection
-from core.machines.facts import gather_host
-from core.machines.state import DesiredState
+from core.machines.state import DesiredState, combine
 from core.machines.steps import Unknown, Verify
 from core.model.secret import Credentials
 from core.support.backoff import Backoff
-from core.support.errors import Transient, Trouble
-
-ROLE_LABEL = "node-role.kubernetes.io/"
-
-LEAVING = "gondolier.io/leaving"
-"""Annotation of a node that Gondolier cordoned for removal; if the node stays after all, it is uncordoned."""
 
 
 def _gateway_state(blueprint: Blueprint, node: Node) -> DesiredState:
     pair = blueprint.pair(f"gateway-{node.name}")
-    return gateway_state(
+    state = gateway_state(
         node=node.name,
-        server=blueprint.server,
+        server=blueprint.server(node),
         authority=blueprint.authority("ca"),
         certificate=pair.certificate,
         key=pair.key,
     )
+    return combine([state, shared_address_state(blueprint, node)])
+
+
+def _network_state(blueprint: Blueprint, node: Node) -> DesiredState:
+    # The last daemons of a machine that used the balancer of a cluster with several control planes.
+    return drop_unneeded(blueprint, node, network_state(blueprint, node))
 
 
 _STATES: dict[str, tuple[str, Callable[[Blueprint, Node], DesiredState]]] = {
     "system": ("prepare {}", system_state),
     "runtime": ("containerd on {}", runtime_state),
-    "network": ("pod network on {}", network_state),
+    "balancer": ("API balancer on {}", balancer_state),
+    "network": ("pod network on {}", _network_state),
     "control-plane": ("control plane on {}", control_plane_state),
     "kubelet": ("kubelet and kube-proxy on {}", kubelet_state),
     "gateway": ("HAProxy and its agent on {}", _gateway_state),
@@ -85,11 +86,11 @@ def network_step(context: ClusterContext, node: Node, requires: Sequence[str]) -
     step = node_step(context, "network", node, requires)
 
     async def probe() -> Sequence[Change]:
-        problem = await _api_problem(context)
+        problem = await api_problem(context)
         return single_change("wait", "Kubernetes API", problem) if problem else await _registration(context, node)
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        await _wait_until_done(probe, report, KubeletRestarter(context, node, report))
+        await wait_until_done(probe, report, KubeletRestarter(context, node, report))
         await step.apply(changes, report)
 
     return replace(step, apply=apply)
@@ -107,80 +108,31 @@ async def _network_up(connection: Connection, report: Report) -> None:
         await pauses.wait()
 
 
-_VERIFICATIONS: dict[str, Verify] = {"network": _network_up}
-
-
-class WaitReasons:
-    """Reports the reasons for waiting, each only once."""
-
-    def __init__(self, report: Report) -> None:
-        self._report = report
-        self._reported: set[str] = set()
-
-    def report_new(self, pending: Sequence[Change]) -> None:
-        lines = [f"waiting for {change.subject}{f': {change.after}' if change.after else ''}" for change in pending]
-        for line in lines:
-            if line not in self._reported:
-                self._report(line)
-        self._reported.update(lines)
-
-
-async def _wait_until_done(probe: Probe, report: Report, restarter: KubeletRestarter | None = None) -> None:
-    """Wait until a probe finds no more changes, and report what is pending."""
-    reasons, pauses = WaitReasons(report), Backoff()
-    while pending := await probe():
-        reasons.report_new(pending)
-        if restarter:
-            await restarter.observe(pending)
+async def _api_server_up(connection: Connection, report: Report) -> None:
+    """Wait until this machine's own API server is ready, whether or not others are."""
+    pauses = Backoff()
+    while (await connection.run(_OWN_READYZ, check=False)).status:
         await pauses.wait()
 
 
-def flannel_step(context: ClusterContext, requires: Sequence[str]) -> Step:
-    """Write Flannel's configuration to etcd, which every flanneld waits for."""
-    configuration = flannel_configuration(context.blueprint)
+_OWN_READYZ = "/usr/local/bin/kubectl --kubeconfig=/etc/kubernetes/controller-manager.kubeconfig get --raw=/readyz"
 
-    async def probe() -> Sequence[Change]:
-        if not context.exists(context.blueprint.layout.control_plane):
-            return single_change("create", f"etcd key {FLANNEL_KEY}", configuration)
-        try:
-            found = (await etcdctl(await context.voter(), f"get --print-value-only {FLANNEL_KEY}")).strip()
-        except Transient as trouble:
-            return single_change("create", f"etcd key {FLANNEL_KEY}", trouble.what)
-        if found == configuration:
-            return []
-        return [Change("update", f"etcd key {FLANNEL_KEY}", found, configuration)]
-
-    async def apply(changes: Sequence[Change], report: Report) -> None:
-        voter = await context.voter()
-        await etcdctl(voter, f"put {FLANNEL_KEY} '{configuration}'")
-        report("wrote Flannel's configuration to etcd")
-
-    return context.step("flannel", "Flannel's configuration", probe, apply, requires=frozenset(requires))
+_VERIFICATIONS: dict[str, Verify] = {"network": _network_up, "control-plane": _api_server_up}
 
 
 def api_step(context: ClusterContext, requires: Sequence[str]) -> Step:
     """Wait until the API server reports that it is ready."""
 
     async def probe() -> Sequence[Change]:
-        problem = await _api_problem(context)
+        problem = await api_problem(context)
         return single_change("wait", "Kubernetes API", problem) if problem else []
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        await _wait_until_done(probe, report)
-        report(f"the Kubernetes API is ready at {context.blueprint.server}")
+        await wait_until_done(probe, report)
+        servers = ", ".join(map(context.blueprint.server_at, context.blueprint.layout.control_planes))
+        report(f"the Kubernetes API is ready at {servers}")
 
     return context.step("api", "wait for the Kubernetes API", probe, apply, requires=frozenset(requires), deadline=180)
-
-
-async def _api_problem(context: ClusterContext) -> str:
-    """Why the API cannot be used yet, empty if it can."""
-    if not context.exists(context.blueprint.layout.control_plane):
-        return "the control plane does not exist yet"
-    try:
-        await (await context.api()).fetch("/readyz")
-    except (Trouble, OSError, Unknown) as trouble:
-        return str(trouble)
-    return ""
 
 
 def objects_step(
@@ -195,9 +147,9 @@ def objects_step(
     async def probe() -> Sequence[Change]:
         try:
             desired = manifests()
-            if await _api_problem(context):
-                return [Change("create", _object_name(manifest)) for manifest in desired]
-            return await _object_changes(context, desired)
+            if await api_problem(context):
+                return [Change("create", object_name(manifest)) for manifest in desired]
+            return await object_changes(context, desired)
         except Unknown as unknown:
             return single_change("create", title, f"when {unknown} is known")
 
@@ -210,23 +162,23 @@ def objects_step(
     return context.step(phase, title, probe, apply, requires=frozenset(requires), deadline=120)
 
 
-async def _object_changes(context: ClusterContext, manifests: list[Manifest]) -> list[Change]:
+async def object_changes(context: ClusterContext, manifests: list[Manifest]) -> list[Change]:
     cluster = await context.api()
-    found = await asyncio.gather(*(_get_live(cluster, manifest) for manifest in manifests))
+    found = await asyncio.gather(*(get_live(cluster, manifest) for manifest in manifests))
     changes = []
     for manifest, live in zip(manifests, found, strict=True):
         if live is None:
-            changes.append(Change("create", _object_name(manifest)))
+            changes.append(Change("create", object_name(manifest)))
         elif differing := differing_paths(manifest, live):
-            changes.append(Change("update", _object_name(manifest), after=", ".join(differing)))
+            changes.append(Change("update", object_name(manifest), after=", ".join(differing)))
     return changes
 
 
-async def _get_live(cluster: Cluster, manifest: Manifest) -> Manifest | None:
+async def get_live(cluster: Cluster, manifest: Manifest) -> Manifest | None:
     return await cluster.get(await cluster.path_of(manifest))
 
 
-def _object_name(manifest: Manifest) -> str:
+def object_name(manifest: Manifest) -> str:
     return f"{manifest['kind']} {manifest['metadata']['name']}"
 
 
@@ -237,8 +189,20 @@ def access_step(context: ClusterContext, requires: Sequence[str]) -> Step:
     return objects_step(context, "access", "access rules", manifests, requires)
 
 
+def gateway_addresses_step(context: ClusterContext) -> Step:
+    """Tell the gateways' agents which addresses load balancers get."""
+    created = [context.id("create", node) for node in context.blueprint.layout.of("gateway")]
+
+    def manifests() -> list[Manifest]:
+        return [addresses_object(balancer_addresses(context.blueprint))]
+
+    return objects_step(
+        context, "addresses", "addresses for load balancers", manifests, [context.id("access"), *created]
+    )
+
+
 def dns_step(context: ClusterContext, requires: Sequence[str]) -> Step:
-    node = context.blueprint.layout.control_plane
+    node = context.head
 
     def manifests() -> list[Manifest]:
         return dns_objects(context.blueprint, context.blueprint.nameservers(node))
@@ -265,65 +229,6 @@ def calico_step(context: ClusterContext, requires: Sequence[str]) -> Step:
     return objects_step(context, "calico", "Calico's controllers", lambda: calico_objects(context.blueprint), requires)
 
 
-def ready_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
-    """Label the node with its role, and wait until Kubernetes reports it as ready."""
-
-    async def probe() -> Sequence[Change]:
-        if await _api_problem(context):
-            return single_change("wait", f"node {node.name}")
-        return await _node_changes(context, node)
-
-    async def apply(changes: Sequence[Change], report: Report) -> None:
-        reasons, restarter, pauses = WaitReasons(report), KubeletRestarter(context, node, report), Backoff()
-        while pending := await _node_changes(context, node):
-            if pending[0].action == "update":
-                metadata = {"labels": {f"{ROLE_LABEL}{node.role}": ""}, "annotations": {LEAVING: None}}
-                body = {"metadata": metadata} | ({"spec": {"unschedulable": None}} if len(pending) > 1 else {})
-                await (await context.api()).patch(f"/api/v1/nodes/{node.name}", body)
-            else:
-                reasons.report_new(pending)
-                await restarter.observe(pending)
-                await pauses.wait()
-        report(f"node {node.name} is ready")
-
-    return context.step("ready", f"wait for node {node.name}", probe, apply, node=node, requires=frozenset(requires))
-
-
-async def _node_changes(context: ClusterContext, node: Node) -> list[Change]:
-    cluster = await context.api()
-    live = await cluster.get(f"/api/v1/nodes/{node.name}")
-    if live is None:
-        return pending_registration(node)
-    if updates := _node_updates(node, live["metadata"]):
-        return updates
-    if await _is_outdated(context, node, live["status"]):
-        return single_change("wait", f"node {node.name}", "its kubelet has not reported since the machine started")
-    ready = next((c for c in live["status"].get("conditions", []) if c["type"] == "Ready"), None)
-    if ready is None or ready["status"] != "True":
-        return single_change("wait", f"node {node.name}", (ready or {}).get("message", "no Ready condition"))
-    return []
-
-
-async def _is_outdated(context: ClusterContext, node: Node, status: dict[str, Any]) -> bool:
-    """Whether the node's status is from an earlier boot of its machine, or from a previous machine."""
-    boot_id = status.get("nodeInfo", {}).get("bootID", "")
-    if boot_id in ("", context.boots.get(node.name, boot_id)):
-        return False
-    # The machine may have restarted since its facts were gathered.
-    context.record_facts(node, await gather_host(await context.connect(node)))
-    return bool(boot_id != context.boots[node.name])
-
-
-def _node_updates(node: Node, metadata: dict[str, Any]) -> list[Change]:
-    """The updates of the Node object: its role's label, and uncordoning if it is no longer to be removed."""
-    subject, label = f"node {node.name}", f"{ROLE_LABEL}{node.role}"
-    stays = LEAVING in metadata.get("annotations", {})
-    if not stays and label in metadata.get("labels", {}):
-        return []
-    labelled = Change("update", subject, after=f"label {label}")
-    return [labelled, Change("update", subject, after="schedulable again")] if stays else [labelled]
-
-
 def conditions_step(
     context: ClusterContext, observe: Callable[[], Awaitable[ClusterObservation]], requires: Sequence[str]
 ) -> Step:
@@ -337,7 +242,7 @@ def conditions_step(
         return observed.missing()
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        await _wait_until_done(probe, report)
+        await wait_until_done(probe, report)
         for warning in warnings:
             report(warning, "warning")
         report(f"cluster {context.name} is up and running")

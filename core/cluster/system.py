@@ -5,6 +5,7 @@ from __future__ import annotations
 from core.cluster.blueprint import Blueprint, Quirks, drop_in_file
 from core.cluster.layout import Node
 from core.machines.state import DesiredState, Directory
+from core.providers.proxy import APT_PROXY
 
 PACKAGES = ("conntrack", "iptables", "ipset", "nftables", "socat", "ethtool", "iproute2", "kmod", "procps")
 
@@ -27,6 +28,7 @@ def system_state(blueprint: Blueprint, node: Node) -> DesiredState:
     quirks = blueprint.quirks.get(node.name, Quirks())
     return DesiredState(
         packages=PACKAGES,
+        absent=() if blueprint.cluster.http_proxy else (APT_PROXY,),
         modules=(BRIDGE_MODULE,) if bridged and quirks.modules_loadable else (),
         sysctls=SYSCTLS | (BRIDGE_SYSCTLS if bridged else {}),
         directories=(
@@ -37,6 +39,6 @@ def system_state(blueprint: Blueprint, node: Node) -> DesiredState:
             Directory("/opt/cni/bin", 0o755),
             Directory("/var/lib/gondolier", 0o700),
         ),
-        # If memory runs out, pods are killed before containerd, as with containerd's upstream unit file.
-        files=() if quirks.restrict_oom_score_adj else (drop_in_file("containerd", "OOMScoreAdjust=-999"),),
+        # As in containerd's upstream unit file.
+        files=tuple(drop_in_file("containerd", setting) for setting in blueprint.spared(node)),
     )

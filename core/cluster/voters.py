@@ -19,7 +19,7 @@ from core.cluster.etcd import (
     peer_url,
 )
 from core.cluster.layout import Node
-from core.cluster.membership import Member, Move, all_voters_started, choose_voters, reason_against
+from core.cluster.membership import Member, Move, all_voters_started, reason_against
 from core.engine.step import Change, Report, Step
 from core.machines.apply_state import apply_state
 from core.machines.connection import Connection
@@ -61,7 +61,7 @@ def leave_step(context: ClusterContext, node: Node, requires: frozenset[str], mo
     """
 
     async def probe() -> Sequence[Change]:
-        known = await list_members(await _find_other_voter(context, node))
+        known = await list_members(await context.voter(besides=node.name))
         if _member_of(context, known, node) is None:
             return []
         return single_change("delete", f"etcd member {node.name}", move.preview() if move else "")
@@ -81,7 +81,7 @@ def strays_step(context: ClusterContext, names: Sequence[str]) -> Step:
     """
 
     async def probe() -> Sequence[Change]:
-        found = stray_learners(context, await list_members(await context.voter()), names)
+        found = stray_learners(context, await context.ask_voter(list_members), names)
         return [Change("delete", f"etcd learner {member.name or member.peer}") for member in found]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
@@ -132,7 +132,7 @@ async def _was_bootstrapped(context: ClusterContext) -> bool:
     if context.store.values.get(context.environment, context.name, ETCD_STARTED):
         return True
     try:
-        known = await list_members(await context.voter())
+        known = await context.ask_voter(list_members)
     except (Trouble, OSError):
         return False
     return all_voters_started(known)
@@ -169,8 +169,12 @@ async def _store_roster(context: ClusterContext, roster: Sequence[str]) -> None:
 
 async def _join(context: ClusterContext, node: Node, report: Report) -> None:
     connection = await context.connect(node)
+    if await has_data(connection):
+        await _start_with_data(context, connection, node, report)
+        if not await _membership_changes(context, connection, node):
+            return
     peer = peer_url(context.blueprint, node)
-    voter = await _find_other_voter(context, node)
+    voter = await context.voter(besides=node.name)
     own = await _ensure_member(context, voter, connection, node, report)
     if not await has_data(connection):
         known = await list_members(voter)
@@ -182,27 +186,15 @@ async def _join(context: ClusterContext, node: Node, report: Report) -> None:
     await _wait_until_member(context, connection, node)
 
 
-async def _find_other_voter(context: ClusterContext, node: Node) -> Connection:
-    """A connection to another voter; for the control plane, the first other machine whose etcd answers."""
-    if node.name != context.blueprint.layout.control_plane.name:
-        return await context.voter()
-    trouble: Trouble = Transient("no other machine with etcd is running", where=node.name)
-    for other in _other_nodes(context, node):
-        try:
-            connection = await context.connect(other)
-            await list_members(connection)
-            return connection
-        except Transient as error:
-            trouble = error
-    raise trouble
-
-
-def _other_nodes(context: ClusterContext, node: Node) -> list[Node]:
-    """The other running machines, intended voters first."""
-    layout = context.blueprint.layout
-    voters = choose_voters([other.name for other in layout.nodes], context.blueprint.cluster.etcd.voters)
-    others = [other for other in (*layout.nodes, *layout.leaving) if other.name != node.name and context.exists(other)]
-    return sorted(others, key=lambda other: other.name not in voters)
+async def _start_with_data(context: ClusterContext, connection: Connection, node: Node, report: Report) -> None:
+    """Write etcd's files and start it before any member is asked: with expired certificates, none of them answers."""
+    try:
+        await _start_etcd(context, connection, node, report)
+    except (Transient, Refusal):
+        raise
+    except Trouble as trouble:
+        # The data of a removed member does not start. The others tell, and then it is set aside.
+        report(f"etcd on {node.name} does not start with the data that it has: {trouble.what}", "warning")
 
 
 async def _ensure_member(
@@ -211,12 +203,17 @@ async def _ensure_member(
     """The node's own membership: an existing one is kept, otherwise the node is added as a learner."""
     peer = peer_url(context.blueprint, node)
     known = await list_members(voter)
-    own = find_member(known, peer)
+    own = _member_of(context, known, node)
     data = await has_data(connection)
     if own is not None and own.name and not data:
         report(f"etcd: {node.name} has lost its data; removing its old membership", "warning")
         await _change_membership(voter, f"member remove {own.id}", report)
         known, own = await list_members(voter), None
+    elif own is not None and own.peer != peer:
+        # It still reaches the others, but they use the address that the membership has (etcd.io, "Runtime
+        # reconfiguration", "Update advertise peer URLs").
+        report(f"etcd: {node.name} has moved from {own.peer} to {peer}")
+        await _change_membership(voter, f"member update {own.id} --peer-urls={peer}", report)
     if own is None:
         _refuse_unsafe(known, "join", node)
         if data:
@@ -256,7 +253,7 @@ async def _promote(voter: Connection, peer: str, node: Node, report: Report) -> 
 
 
 async def _leave(context: ClusterContext, node: Node, report: Report) -> None:
-    voter = await _find_other_voter(context, node)
+    voter = await context.voter(besides=node.name)
     known = await list_members(voter)
     own = _member_of(context, known, node)
     if own is None:
@@ -307,10 +304,17 @@ async def _change_membership(voter: Connection, command: str, report: Report) ->
 
 
 def _member_of(context: ClusterContext, known: Sequence[Member], node: Node) -> Member | None:
+    """A node's member: the one with its name, as its address may be another one by now.
+
+    A member that has never started has no name, only the address that it was added with.
+    """
+    if named := next((member for member in known if member.name == node.name), None):
+        return named
     try:
-        return find_member(known, peer_url(context.blueprint, node))
+        found = find_member(known, peer_url(context.blueprint, node))
     except Unknown:
-        return next((member for member in known if member.name == node.name), None)
+        return None
+    return found if found and not found.name else None
 
 
 def _refuse_unsafe(known: Sequence[Member], kind: str, node: Node) -> None:

@@ -104,6 +104,18 @@ class RunCancelled(Message, frozen=True, kw_only=True):
     grace: float
 
 
+class RunPaused(Message, frozen=True, kw_only=True):
+    """No further step starts until the run is resumed; running steps go on to their end."""
+
+    reason: str
+
+
+class RunResumed(Message, frozen=True, kw_only=True):
+    """Steps start again after a pause."""
+
+    reason: str
+
+
 class RunFinished(Message, frozen=True, kw_only=True):
     """The run finished: its result is stored and the lock is released."""
 
@@ -134,6 +146,8 @@ Event: TypeAlias = (
     | StepRetried
     | StepFinished
     | RunCancelled
+    | RunPaused
+    | RunResumed
     | RunFinished
     | EventsMissed
     | RequestRefused

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from types import MappingProxyType
 
-from core.engine.early_probes import EarlyProbes
+from core.engine.early_probes import EarlyProbe, EarlyProbes
 from core.engine.events import Outcome, RunState
 from core.engine.execution import Ending, Execution, conclude
 from core.engine.journal import Journal
@@ -50,8 +50,9 @@ class Runner:
     """Runs one graph once.
 
     All steps are probed at the beginning. A step is probed again in its turn if something that it waits for has changed
-    since. A failed step only prevents the steps that depend on it. After `cancel` no step starts; running steps may
-    finish within the policy's grace period and are then stopped, and the journal records what is partly applied.
+    since. A failed step only prevents the steps that depend on it or stand behind it. After `cancel` no step starts;
+    running steps may finish within the policy's grace period and are then stopped, and the journal records what is
+    partly applied. After `pause` no step starts until `resume`.
     """
 
     def __init__(
@@ -65,7 +66,10 @@ class Runner:
         self._policy = policy or Policy()
         self._cancelled = asyncio.Event()
         self._at_once = asyncio.Event()
+        self._going = asyncio.Event()
+        self._going.set()
         self._slots = asyncio.Semaphore(self._policy.concurrency)
+        self._steps = {step.id: step for step in graph.steps}
         self._ended = {step.id: asyncio.Event() for step in graph.steps}
         self._endings: dict[str, Ending] = {}
         self._standing: set[str] = set()
@@ -73,8 +77,17 @@ class Runner:
     def cancel(self, at_once: bool = False) -> None:
         """Start no further steps; `at_once` ends the grace period of running steps, also in a second call."""
         self._cancelled.set()
+        self._going.set()
         if at_once:
             self._at_once.set()
+
+    def pause(self) -> None:
+        """Start no further steps until `resume`; running ones go on to their end."""
+        if not self._cancelled.is_set():
+            self._going.clear()
+
+    def resume(self) -> None:
+        self._going.set()
 
     async def run(self) -> Result:
         """Run the graph to its end; errors in steps are never raised.
@@ -145,21 +158,49 @@ class Runner:
     async def _outcome(self, step: Step, look: EarlyProbes) -> Ending:
         for need in sorted(step.awaited):
             await self._ended[need].wait()
-        reason = self._reason_to_skip(step)
+        standing = step.awaited <= self._standing
+        first = look.at(step) if standing else None
+        reason = self._reason_to_skip(step.requires)
+        if step.behind and not reason:
+            first = first or asyncio.ensure_future(step.probe())
+            if await self._has_changes(step, first):
+                first, reason = None, await self._stand_in_line(step)
         if reason:
             return await conclude(self._journal, step, Ending("skipped", reason))
         async with self._slots:
+            await self._going.wait()
             if self._cancelled.is_set():
                 return await conclude(self._journal, step, Ending("skipped", NOT_STARTED))
-            first = look.at(step) if step.awaited <= self._standing else None
             ending = await Execution(step, self._journal, self._policy, self._cancelled, first).run()
-            if first is not None and ending.outcome == "unchanged":
+            if standing and ending.outcome == "unchanged":
                 self._standing.add(step.id)
             return ending
 
-    def _reason_to_skip(self, step: Step) -> str:
-        """Why the step must not start: the failed steps that caused it, or the cancellation; "" if it may start."""
-        endings = [(need, self._endings[need]) for need in sorted(step.requires)]
+    async def _has_changes(self, step: Step, probe: EarlyProbe) -> bool:
+        """Whether a step must stand in line; one that cannot be probed must."""
+        try:
+            async with asyncio.timeout(step.deadline):
+                found = await probe
+                return bool(await step.probe() if found is None else found)
+        except Exception:
+            return True
+
+    async def _stand_in_line(self, step: Step) -> str:
+        """Wait for all steps in front of this one; returns why it must not start, or "" if it may."""
+        front, seen = list(step.behind), set(step.behind)
+        while front:
+            ahead = front.pop()
+            await self._ended[ahead].wait()
+            if reason := self._reason_to_skip({ahead}):
+                return reason
+            further = self._steps[ahead].behind - seen
+            front += further
+            seen |= further
+        return ""
+
+    def _reason_to_skip(self, needs: Collection[str]) -> str:
+        """Why a step that needs others must not start: those that failed, or the cancellation; "" if it may start."""
+        endings = [(need, self._endings[need]) for need in sorted(needs)]
         failed = [need for need, ending in endings if ending.outcome == "failed"]
         if failed:
             return f"not started: {', '.join(failed)} failed"

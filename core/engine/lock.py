@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
 import secrets
 import time
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
 
 from core.store import Deployment, LockRecord, Store
-from core.support.errors import Refusal
+from core.support.errors import Refusal, Trouble
 from core.support.processes import Process, this_process
 from core.support.user import current_user
 
@@ -46,6 +49,25 @@ def acquire(store: Store, environment: str, owner: str | None = None) -> Lock:
         record = _new_record(environment, owner or current_user())
         store.locks.put(record)
         return Lock(store, record, tuple(store.deployments.interrupt(environment)))
+
+
+@asynccontextmanager
+async def holding(store: Store, environment: str) -> AsyncIterator[None]:
+    """Hold the environment's lock during work that is no run. Raises `Refusal` if a run holds it."""
+
+    async def beat() -> None:
+        while True:
+            await asyncio.sleep(BEAT_SECONDS)
+            with suppress(Trouble):  # The database may be busy for a moment.
+                await asyncio.to_thread(lock.beat)
+
+    lock = acquire(store, environment)
+    beating = asyncio.create_task(beat())
+    try:
+        yield
+    finally:
+        beating.cancel()
+        lock.release()
 
 
 def live_holder(store: Store, environment: str) -> LockRecord | None:

@@ -12,11 +12,12 @@ from core.support.redact import redact
 
 @dataclass(frozen=True, slots=True)
 class PlannedStep:
-    """A step with the changes found by its probe; `trouble` is the error message if the probe failed."""
+    """A step with the changes found by its probe, and its advice; `trouble` is the error message if one failed."""
 
     step: Step
     changes: tuple[Change, ...] = ()
     trouble: str = ""
+    advice: tuple[str, ...] = ()
 
 
 AT_ONCE = 256
@@ -34,14 +35,17 @@ async def plan(graph: Graph, limit: int = AT_ONCE) -> list[PlannedStep]:
 
 
 async def _plan_step(step: Step, slots: asyncio.Semaphore) -> PlannedStep:
+    changes: tuple[Change, ...] = ()
     async with slots:
         try:
             async with asyncio.timeout(step.deadline) as deadline:
-                return PlannedStep(step, tuple(await step.probe()))
+                changes = tuple(await step.probe())
+                advice = tuple(await step.advice()) if changes and step.advice else ()
+                return PlannedStep(step, changes, advice=advice)
         except Exception as error:
             if deadline.expired():
-                return PlannedStep(step, trouble=f"the probe did not finish within {step.deadline:.0f} s")
-            return PlannedStep(step, trouble=describe_error(error))
+                return PlannedStep(step, changes, f"the probe did not finish within {step.deadline:.0f} s")
+            return PlannedStep(step, changes, describe_error(error))
 
 
 def describe_error(error: BaseException) -> str:

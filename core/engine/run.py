@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from types import MappingProxyType
 
 from core.engine.bus import Bus
-from core.engine.events import RunCancelled, RunFinished, RunStarted, StageStarted, StepInfo
+from core.engine.events import RunCancelled, RunFinished, RunPaused, RunResumed, RunStarted, StageStarted, StepInfo
 from core.engine.graph_run import Result, Runner
 from core.engine.journal import Journal
 from core.engine.lock import BEAT_SECONDS, Lock, acquire
@@ -44,7 +44,7 @@ class Order:
 
 
 class Run:
-    """A run that can be cancelled; `execute` may only be called once."""
+    """A run that can be paused and cancelled; `execute` may only be called once."""
 
     def __init__(
         self,
@@ -61,6 +61,8 @@ class Run:
         self.bus = bus or Bus()
         self._reason = ""
         self._at_once = False
+        self._paused = False
+        self._journal: Journal | None = None
         self._runner: Runner | None = None
         self._building: asyncio.Future[Graph] | None = None
 
@@ -78,6 +80,26 @@ class Run:
             self._building.cancel()  # building a graph changes nothing
         if self._runner is not None:
             self._runner.cancel(self._at_once)
+
+    def pause(self, reason: str = "paused by the operator") -> None:
+        """Start no further steps until `resume`; must be called in the run's event loop, as `cancel`."""
+        if not self._paused and not self._reason:
+            self._set_paused(True, f"{reason}: running steps end, no other one starts until the run is resumed")
+        self.bus.publish(RunPaused(time=self._policy.now(), reason=reason))
+
+    def resume(self, reason: str = "resumed by the operator") -> None:
+        """Go on after a pause."""
+        if self._paused:
+            self._set_paused(False, reason)
+        self.bus.publish(RunResumed(time=self._policy.now(), reason=reason))
+
+    def _set_paused(self, paused: bool, text: str) -> None:
+        self._paused = paused
+        self._store.environments.mark_paused(self._order.environment, paused)
+        if self._journal is not None:
+            self._journal.line("", text, "warning" if paused else "info")
+        if self._runner is not None:
+            (self._runner.pause if paused else self._runner.resume)()
 
     async def execute(self) -> Result:
         """Run all stages; when this returns or raises, the result is stored and the lock is released.
@@ -109,7 +131,11 @@ class Run:
 
     async def _run_locked(self, lock: Lock, deployment: Deployment) -> Result:
         journal = Journal(self._store, deployment, self.bus, self._policy.now)
-        session = Session(self._store.home, deployment.environment, self.bus, self.cancel)
+        self._journal = journal
+        if self._store.environments.require(deployment.environment).paused:
+            # Left by a run that was killed during its pause.
+            self._store.environments.mark_paused(deployment.environment, False)
+        session = Session(self._store.home, deployment.environment, self.bus, self)
         beating = asyncio.create_task(self._beat(lock))
         result = Result("cancelled", trouble="the process was stopped")
         try:
@@ -182,6 +208,8 @@ class Run:
             return Result("failed", trouble=self._describe_failure(journal, number, error))
         self._publish_stage(graph, number)
         self._runner = Runner(journal, graph, self._policy)
+        if self._paused:
+            self._runner.pause()
         try:
             return await self._runner.run()
         finally:

@@ -1,4 +1,4 @@
-"""A run's local socket: followers receive its events as lines of JSON, and may cancel it."""
+"""A run's local socket: followers receive its events as lines of JSON, and may pause and cancel it."""
 
 from __future__ import annotations
 
@@ -6,14 +6,15 @@ import asyncio
 import hashlib
 import logging
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Callable
+from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import suppress
 from pathlib import Path
+from typing import Protocol
 
 import msgspec
 
 from core.engine.bus import Bus, Subscription
-from core.engine.events import Event, RequestRefused, RunCancelled, decode, encode
+from core.engine.events import Event, RequestRefused, RunCancelled, RunPaused, RunResumed, decode, encode
 from core.store.home import private_directory, socket_address
 from core.support.errors import Trouble
 
@@ -27,9 +28,20 @@ _log = logging.getLogger(__name__)
 
 
 class Request(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A request from a follower: one JSON object per line."""
+    """A request from a follower: one JSON object per line; `pause` is false to resume."""
 
-    cancel: bool
+    cancel: bool = False
+    pause: bool | None = None
+
+
+class Controls(Protocol):
+    """What followers can do with a run."""
+
+    def cancel(self, reason: str) -> None: ...
+
+    def pause(self, reason: str) -> None: ...
+
+    def resume(self, reason: str) -> None: ...
 
 
 def socket_path(home: Path, environment: str) -> Path:
@@ -45,10 +57,10 @@ def _hash(environment: str) -> str:
 class Session:
     """Serves the events of one run. The caller holds the environment's lock, so an existing socket is a leftover."""
 
-    def __init__(self, home: Path, environment: str, bus: Bus, cancel: Callable[[str], None]) -> None:
+    def __init__(self, home: Path, environment: str, bus: Bus, run: Controls) -> None:
         self._path = socket_path(home, environment)
         self._bus = bus
-        self._cancel = cancel
+        self._run = run
         self._server: asyncio.Server | None = None
         self._inode = 0
         self._followers: set[asyncio.Task[None]] = set()
@@ -121,7 +133,11 @@ class Session:
             _refuse(events, f"not a valid request: {error}")
             return
         if request.cancel:
-            self._cancel("cancelled by a follower")
+            self._run.cancel("cancelled by a follower")
+        elif request.pause is not None:
+            (self._run.pause if request.pause else self._run.resume)(
+                f"{'paused' if request.pause else 'resumed'} by a follower"
+            )
 
 
 def _refuse(events: Subscription, text: str) -> None:
@@ -167,14 +183,26 @@ async def request_cancel(home: Path, environment: str) -> bool:
     Raises:
         Trouble: the socket is not accessible.
     """
+    return await _request(home, environment, Request(cancel=True), RunCancelled)
+
+
+async def request_pause(home: Path, environment: str, *, pause: bool) -> bool:
+    """Pause the active run, or resume it, like `request_cancel`."""
+    return await _request(home, environment, Request(pause=pause), RunPaused if pause else RunResumed)
+
+
+async def _request(home: Path, environment: str, request: Request, confirmation: type[Event]) -> bool:
     connection = await _connect(home, environment)
     if connection is None:
         return False
     reader, writer = connection
+    asked = time.time()
     try:
-        writer.write(msgspec.json.encode(Request(cancel=True)) + b"\n")
+        writer.write(msgspec.json.encode(request) + b"\n")
         async for line in _lines(reader):
-            if isinstance(decode(line), RunCancelled):
+            event = decode(line)
+            # All former events come first, among them the answers to former requests.
+            if isinstance(event, confirmation) and (request.cancel or event.time >= asked):
                 return True
     finally:
         writer.close()

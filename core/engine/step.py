@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import dataclass
+from graphlib import CycleError, TopologicalSorter
 from typing import Literal, Protocol
 
 Action = Literal["create", "update", "delete", "start", "restart", "stop", "run", "wait"]
@@ -34,6 +35,7 @@ class Report(Protocol):
 
 Probe = Callable[[], Awaitable[Sequence[Change]]]
 Apply = Callable[[Sequence[Change], Report], Awaitable[None]]
+Advice = Callable[[], Awaitable[Sequence[str]]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,6 +47,10 @@ class Step:
     "etcd", …). `requires` are ids of steps that must succeed first, `after` ids of steps that must only end first.
     `deadline` is in seconds, for all attempts together. `probe` changes nothing; for a machine that does not exist yet
     it returns everything that would be created. `apply` gets the changes that the probe has just found.
+
+    `behind` puts the step in a line: it changes nothing until the steps with these ids, and those that they are behind
+    themselves, have succeeded. If it has nothing to change, it does not wait for them. `advice` is what somebody should
+    know before the changes are made; only plans ask for it.
     """
 
     id: str
@@ -57,6 +63,8 @@ class Step:
     requires: frozenset[str] = frozenset()
     deadline: float = 300.0
     after: frozenset[str] = frozenset()
+    behind: frozenset[str] = frozenset()
+    advice: Advice | None = None
 
     @property
     def awaited(self) -> frozenset[str]:
@@ -77,15 +85,18 @@ class Graph:
         Raises:
             ValueError: an id is used twice, a dependency is unknown, or the dependencies are circular.
         """
-        waiting = _by_id(steps)
-        ordered: dict[str, Step] = {}
-        while waiting:
-            ready = [step for step in waiting.values() if step.awaited <= ordered.keys()]
-            if not ready:
-                raise ValueError(f"steps wait for each other: {', '.join(sorted(waiting))}")
-            for step in ready:
-                ordered[step.id] = waiting.pop(step.id)
-        return cls(tuple(ordered.values()))
+        found = _by_id(steps)
+        places = {name: place for place, name in enumerate(found)}
+        sorter = TopologicalSorter({step.id: step.awaited | step.behind for step in found.values()})
+        try:
+            sorter.prepare()
+        except CycleError as error:
+            raise ValueError(f"steps wait for each other: {', '.join(sorted(set(error.args[1])))}") from error
+        ordered: list[Step] = []
+        while ready := sorted(sorter.get_ready(), key=places.__getitem__):
+            ordered += (found[name] for name in ready)
+            sorter.done(*ready)
+        return cls(tuple(ordered))
 
 
 def _by_id(steps: Iterable[Step]) -> dict[str, Step]:
@@ -94,7 +105,7 @@ def _by_id(steps: Iterable[Step]) -> dict[str, Step]:
         if step.id in found:
             raise ValueError(f"duplicate step {step.id}")
         found[step.id] = step
-    unknown = {need for step in found.values() for need in step.awaited} - found.keys()
+    unknown = {need for step in found.values() for need in step.awaited | step.behind} - found.keys()
     if unknown:
         raise ValueError(f"unknown steps: {', '.join(sorted(unknown))}")
     return found

@@ -19,9 +19,10 @@ _HOST = "host "
 
 
 class Ways:
-    """Access to an environment's machines; `records` lists their database records, `record` finds one by name.
+    """Access to an environment's machines.
 
-    Every use of a connection asks for its way: with many machines, the list of all is too long for that.
+    `records` lists their database records, `record` finds one by name, `former` the login of a host that an inventory
+    no longer has. Every use of a connection asks for its way: with many machines, the list of all is too long for that.
     """
 
     def __init__(
@@ -30,11 +31,13 @@ class Ways:
         keys: Path,
         records: Callable[[], Sequence[MachineRecord]],
         record: Callable[[str], MachineRecord | None],
+        former: Callable[[str], Login | None] = lambda label: None,
     ) -> None:
         self._environment = environment
         self._keys = keys
         self._records = records
         self._record = record
+        self._former = former
 
     def access(self, name: str) -> Access:
         """Access to a machine, or to a host named by `host_way`. Raises `Trouble` if its address is unknown."""
@@ -43,7 +46,7 @@ class Ways:
         record = self._record(name)
         if record is None or record.address is None or record.host_key is None:
             raise Trouble("this machine has no address yet", where=name, fix="deploy the environment")
-        declared = self.declared(record.cloud_id)
+        declared = self._login(record.cloud_id)
         found = self.way(record)
         access = Access(
             name=name,
@@ -64,6 +67,10 @@ class Ways:
         """The login that the document declares under this label."""
         return next((login for login in self._environment.provider.logins.values() if login.label == identity), None)
 
+    def _login(self, identity: str | None) -> Login | None:
+        known = self._environment.provider.kind == "inventory" and identity
+        return self.declared(identity) or (self._former(identity) if known and identity else None)
+
     def pinned(self, machine: str, identity: str | None, known: str | None) -> str:
         """The host key to expect: the declared one, the known one, or a new one."""
         declared = self.declared(identity)
@@ -75,7 +82,7 @@ class Ways:
         provider = self._environment.provider
         if provider.cloud_reach is not None:
             return _bastion(provider.bastion_login) if label == BASTION else self.access(label)
-        declared = self.declared(label)
+        declared = self._login(label)
         return entry(host_way(declared.label), declared, self._jump(declared.jump_label)) if declared else None
 
 

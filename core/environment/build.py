@@ -3,18 +3,27 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
+from core.cluster.addon_steps import addon_steps
 from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.etcd import list_members
+from core.cluster.etcd_plan import etcd_moves
+from core.cluster.installed import settle_versions
 from core.cluster.membership import Member, all_voters_started, first_unsafe_move
-from core.cluster.plan import cluster_steps, etcd_moves
+from core.cluster.plan import cluster_steps
+from core.cluster.rescue import lost_voters
+from core.cluster.restoring import pending_restore, with_restore
+from core.cluster.rolling import observed_line
+from core.cluster.upgrade import with_upgrade
+from core.engine.plan import PlannedStep, plan
 from core.engine.step import Graph, Step
 from core.environment.context import EnvironmentContext
 from core.environment.document_checks import refuse_host_paths
+from core.environment.existing_steps import existing_cluster_steps
 from core.environment.hosts import all_host_steps
 from core.environment.logins import refuse_unusable_keys
 from core.environment.machine_ownership import refuse_displaced_nodes, refuse_others
@@ -24,15 +33,22 @@ from core.environment.permitted import refuse_changes
 from core.environment.pods import pod_site
 from core.environment.published import published_steps
 from core.environment.removal import abandoned_steps
+from core.environment.replacements import has_unwanted, refuse_replacements, replaced_places, replacement_graph
+from core.model.addons import ingress_ports
 from core.model.naming import declared_machines
 from core.providers.base import Obstacle
 from core.providers.ownership import AlreadyOwned
 from core.support.errors import Refusal, Trouble
+from core.workloads.claims import claim_manifests
 from core.workloads.manifests.steps import manifest_steps
 from core.workloads.pod import pod_steps
+from core.workloads.site import Site
 
 _LOOKS, _LOOK_PAUSE = 3, 2.0
 """How often etcd is checked before a membership change is refused, and the seconds between two checks."""
+
+_REPLACING = {"APIService": "metrics", "StorageClass": "storage", "IngressClass": "ingress"}
+"""The kinds of a document's objects for which an add-on may have to make way."""
 
 
 async def deployment_graph(context: EnvironmentContext) -> Graph:
@@ -43,28 +59,54 @@ async def deployment_graph(context: EnvironmentContext) -> Graph:
     """
     await context.observe()
     await check(context)
-    steps: list[Step] = []
+    steps: list[Step] = existing_cluster_steps(context, context.existing) if context.existing else []
     for cluster in context.clusters.values():
         spec = partial(context.machine_spec, cluster.blueprint.cluster)
-        steps += cluster_steps(cluster, spec, await observed_members(cluster))
+        members, line = await asyncio.gather(observed_members(cluster, context.assumed_gone), observed_line(cluster))
+        installed = await settle_versions(cluster, members or ())
+        steps += with_restore(cluster, with_upgrade(cluster, installed, cluster_steps(cluster, spec, members, line)))
     steps += all_host_steps(context)
     steps = with_network_step(context, steps)
     for cluster in context.clusters.values():
         site = pod_site(context, cluster)
         raw = manifest_steps(site, _before_pods(cluster))
         # Pods may need raw objects, such as storage classes and service accounts.
-        steps += [*raw, *judged_late(cluster, pod_steps(site, frozenset({raw[-1].id})))]
+        pods = _after_new_workers(cluster, judged_late(cluster, pod_steps(site, frozenset({raw[-1].id}))))
+        steps += _with_addons(cluster, site, raw, pods)
         steps += published_steps(context, cluster)
         steps += _open_ports(context, cluster)
     steps += abandoned_steps(context)
     return Graph.of(steps)
 
 
+async def planned_steps(context: EnvironmentContext) -> list[PlannedStep]:
+    """What a run would change: first the removal of machines that are replaced, then the deployment without them.
+
+    Raises:
+        Refusal: something stands in the way.
+    """
+    if context.cloud.keeps_machines:
+        await context.find_machines()
+    if not (context.former or has_unwanted(context)):
+        return await plan(await deployment_graph(context))
+    await context.observe()
+    await check(context)
+    places = replaced_places(context)
+    removal = await plan(await replacement_graph(context, places))
+    context.assumed_gone = frozenset(node.name for _, nodes in places for node in nodes)
+    known = {planned.step.id for planned in removal}
+    return removal + [
+        planned for planned in await plan(await deployment_graph(context)) if planned.step.id not in known
+    ]
+
+
 def _open_ports(context: EnvironmentContext, cluster: ClusterContext) -> list[Step]:
     """Open the ports that gateways publish, and close those that they no longer do."""
     pods = [pod.name for pod in context.environment.pods(cluster.name)]
     requires = [f"{cluster.name}/pods/removed", *(f"{pod}/endpoints" for pod in pods)]
-    return ports_steps(context, cluster.name, lambda: published_ports(context, pods), requires)
+    further = [(one.port, str(one.protocol)) for one in cluster.blueprint.cluster.gateways.open_ports]
+    further += [(port, "TCP") for port in ingress_ports(context.environment, cluster.name)]
+    return ports_steps(context, cluster.name, lambda: published_ports(context, pods, further), requires)
 
 
 def _before_pods(cluster: ClusterContext) -> frozenset[str]:
@@ -76,6 +118,21 @@ def _before_pods(cluster: ClusterContext) -> frozenset[str]:
     drained = {cluster.id("drain", node) for node in layout.leaving}
     registry = {cluster.id("registry")} if cluster.blueprint.cluster.registry.credentials else set()
     return frozenset({cluster.id("access"), *gateways, *drained, *registry})
+
+
+def _with_addons(cluster: ClusterContext, site: Site, raw: Sequence[Step], pods: Sequence[Step]) -> list[Step]:
+    """The steps of add-ons, manifests and pods; only those that use an add-on, or may take its place, wait for it."""
+    # An add-on may take the place of raw objects, too: the first of their steps removes them.
+    addons = [replace(step, after=step.after | {raw[0].id}) for step in addon_steps(cluster, site.declaration)]
+    needs = {
+        f"{part.name}/manifests": {_REPLACING[thing["kind"]] for thing in part.manifests if thing["kind"] in _REPLACING}
+        for part in site.manifests
+    }
+    needs |= {f"{pod.name}/claims": {"storage"} for pod in site.pods if any(claim_manifests(pod))}
+    needs |= {f"{pod.name}/publish": {"ingress"} for pod in site.pods if pod.has_hosts}
+    return addons + [
+        replace(step, requires=step.requires | {*map(cluster.id, needs.get(step.id, ()))}) for step in (*raw, *pods)
+    ]
 
 
 def judged_late(cluster: ClusterContext, steps: Sequence[Step]) -> list[Step]:
@@ -90,6 +147,13 @@ def judged_late(cluster: ClusterContext, steps: Sequence[Step]) -> list[Step]:
     return [replace(step, after=after) if step.phase == "ready" else step for step in steps]
 
 
+def _after_new_workers(cluster: ClusterContext, steps: Sequence[Step]) -> list[Step]:
+    """Create pods when new workers have joined: else all replicas would go to the first one that is ready, for good."""
+    workers = cluster.blueprint.layout.of("worker")
+    after = frozenset(cluster.id("ready", node) for node in workers if node.name not in cluster.machines)
+    return [replace(step, after=after) if step.phase == "workload" else step for step in steps]
+
+
 async def refuse_early(context: EnvironmentContext) -> None:
     """Refuse what can be refused before a run is recorded.
 
@@ -101,11 +165,14 @@ async def refuse_early(context: EnvironmentContext) -> None:
     refuse_host_paths(context.environment)
     refuse_unreadable(context.environment)
     await refuse_unusable_keys(context.environment)
-    context.machines = await context.cloud.machines()
+    if context.existing is not None:
+        await context.existing.require_namespace()
+    await context.find_machines()
     declared = {name for names in declared_machines(context.environment).values() for name in names}
-    if context.cloud.keeps_machines or declared ^ context.machines.keys():
+    if context.cloud.keeps_machines or declared ^ context.machines.keys() or has_unwanted(context):
         await context.observe()
         await check(context)
+        await refuse_replacements(context)
     if context.machines.keys() - declared:
         await asyncio.gather(*(observed_members(cluster) for cluster in context.clusters.values()))
 
@@ -116,7 +183,11 @@ async def check(context: EnvironmentContext) -> None:
     refuse_host_paths(context.environment)
     refuse_unreadable(context.environment)
     await refuse_unusable_keys(context.environment)
-    missing = [spec for spec in context.machine_specs() if spec.name not in context.machines]
+    if context.existing is not None:
+        await context.existing.require_namespace()
+    # A cloud has room for a replaced machine's successor; an inventory needs another host.
+    replaced = {node.name for _, nodes in replaced_places(context) for node in nodes if context.cloud.keeps_machines}
+    missing = [spec for spec in context.machine_specs() if spec.name not in context.machines.keys() - replaced]
     obstacles, others = list[Obstacle](), dict[str, str]()
     try:
         obstacles = await context.cloud.preflight(missing) if missing else []
@@ -129,19 +200,26 @@ async def check(context: EnvironmentContext) -> None:
         raise Refusal(sentences, where=context.cloud.kind)
 
 
-async def observed_members(cluster: ClusterContext) -> Sequence[Member] | None:
+async def observed_members(cluster: ClusterContext, assumed_gone: Collection[str] = ()) -> Sequence[Member] | None:
     """etcd's members; None if it was never started. If it was and does not answer, no machine may leave.
+
+    Machines that a plan only assumes to be gone are replaced one after another: they take no quorum.
 
     Raises:
         Refusal: a machine is to be removed, and etcd needs its member or does not answer.
     """
+    if restore := pending_restore(cluster):
+        return [Member("", restore.node, "", leader=True)]
     was_up = bool(cluster.store.values.get(cluster.environment, cluster.name, ETCD_STARTED))
     try:
-        async with asyncio.timeout(30):
-            found = await list_members(await cluster.voter())
+        found = await _list_patiently(cluster) if was_up else await _list(cluster)
     except (Trouble, OSError, TimeoutError) as trouble:
         if not was_up:
             return None
+        if lost := [name for name in lost_voters(cluster) if name not in {*cluster.machines, *assumed_gone}]:
+            fix = f"`gondolier recover {cluster.environment}/{cluster.name}`, or `gondolier restore FILE` with a backup"
+            what = f"etcd has lost its quorum: the machines of {', '.join(lost)} do not exist any more"
+            raise Refusal(what, where=cluster.name, fix=fix) from trouble
         _refuse_departures(cluster, str(trouble) or "no answer")
         return ()
     if not (was_up or all_voters_started(found)):
@@ -149,6 +227,19 @@ async def observed_members(cluster: ClusterContext) -> Sequence[Member] | None:
     if cluster.blueprint.layout.leaving:
         await _quorum_stays(cluster, found)
     return found
+
+
+async def _list_patiently(cluster: ClusterContext) -> Sequence[Member]:
+    """Ask twice: members that answer are changed one after another, silent ones all at once."""
+    with suppress(Trouble, OSError, TimeoutError):
+        return await _list(cluster)
+    await asyncio.sleep(_LOOK_PAUSE)
+    return await _list(cluster)
+
+
+async def _list(cluster: ClusterContext) -> Sequence[Member]:
+    async with asyncio.timeout(30):
+        return await cluster.ask_voter(list_members)
 
 
 async def _quorum_stays(cluster: ClusterContext, found: Sequence[Member]) -> None:
@@ -159,7 +250,7 @@ async def _quorum_stays(cluster: ClusterContext, found: Sequence[Member]) -> Non
             return
         await asyncio.sleep(_LOOK_PAUSE)
         with suppress(Trouble, OSError):
-            found = await list_members(await cluster.voter())
+            found = await cluster.ask_voter(list_members)
     leaving = ", ".join(node.name for node in cluster.blueprint.layout.leaving)
     raise Refusal(
         f"{leaving} cannot leave: {reason}",
@@ -174,5 +265,6 @@ def _refuse_departures(cluster: ClusterContext, trouble: str) -> None:
         raise Refusal(
             f"{leaving} cannot leave while etcd does not answer: {trouble}",
             where=cluster.name,
-            fix="start etcd again on the control plane and on enough voters for a quorum, then deploy again",
+            fix="start etcd again on enough voters for a quorum, then deploy again; if they are gone for good, "
+            f"`gondolier recover {cluster.environment}/{cluster.name}`",
         )

@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable
 
 from core.api.status import EnvironmentStatus
-from core.cluster.context import ClusterContext
 from core.environment.context import EnvironmentContext
 from core.kube import paths
 from core.kube.rows import AnyRow
@@ -22,8 +21,6 @@ LONGEST = 30.0
 
 SOON = 4.0
 """The same after a failed update, so that a recovery is seen quickly."""
-
-_WATCHED = ("/api/v1/nodes", paths.pods("default"))
 
 
 def next_wait(before: EnvironmentStatus, status: EnvironmentStatus, wait: float) -> float:
@@ -69,7 +66,7 @@ class Changes:
             wait = next_wait(status, status, 0)
             while True:
                 yield status
-                self._watch(list(self._context.clusters.values()))
+                self._watch()
                 await self._news(wait)
                 self._heard.clear()
                 known = stored(status)
@@ -90,16 +87,19 @@ class Changes:
             return
         await asyncio.sleep(QUIET)
 
-    def _watch(self, clusters: Sequence[ClusterContext]) -> None:
-        for cluster in clusters:
-            for path in _WATCHED:
-                task = self._tasks.get((cluster.name, path))
-                if task is None or task.done():
-                    self._tasks[cluster.name, path] = asyncio.create_task(self._listen(cluster, path))
+    def _watch(self) -> None:
+        """Watch the pods of all clusters, and the nodes of those that the document declares."""
+        pods, existing = paths.pods(self._context.place.namespace), self._context.existing
+        watched = [("", pods)] if existing else []
+        watched += [(name, path) for name in self._context.clusters for path in ("/api/v1/nodes", pods)]
+        for cluster, path in watched:
+            task = self._tasks.get((cluster, path))
+            if task is None or task.done():
+                self._tasks[cluster, path] = asyncio.create_task(self._listen(cluster, path))
 
-    async def _listen(self, cluster: ClusterContext, path: str) -> None:
+    async def _listen(self, cluster: str, path: str) -> None:
         try:
-            api = await cluster.api()
+            api = await self._context.api(cluster)()
         except (Trouble, Unknown):
             # No credentials yet: the cluster is not deployed; the next update tries again.
             return

@@ -6,7 +6,7 @@ import asyncio
 import os
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from typing import cast, get_args
 
@@ -18,14 +18,17 @@ from core.cluster.context import ClusterContext
 from core.cluster.layout import Layout, Node, Role, assign_addresses
 from core.cluster.options import with_service_range
 from core.cluster.pki import Pki
+from core.cluster.versions import newest, recorded_versions
 from core.environment.addresses import Ways
 from core.environment.docker_host import HostContext
+from core.environment.existing_cluster import ExistingCluster
+from core.environment.former_hosts import former_hosts, former_login
 from core.environment.identity import host_key, login_key
 from core.environment.machine_ownership import look_at_host, ownership_of
 from core.kube.access import Cluster
 from core.kube.embedded import API_PORT
 from core.kube.library import load_library
-from core.machines.artifacts import Artifacts, mirror_urls, version_table
+from core.machines.artifacts import Artifacts, VersionTable, known_table, mirror_urls
 from core.machines.connections import Connections
 from core.machines.facts import HostFacts, gather_host
 from core.model.cluster import KubernetesCluster
@@ -33,16 +36,19 @@ from core.model.environment import Environment
 from core.model.host import DockerStandaloneHost
 from core.model.naming import MachineName, declared_machines
 from core.model.naming import machines as machine_names
+from core.model.providers import Kubeconfig
 from core.providers.base import Cloud, CloudMachine, MachineSpec
 from core.providers.machines import MachineContext
 from core.providers.nspawn.image import cache_root
 from core.providers.opening import ProviderContext, open_provider
 from core.store.keys import host_key_file, keys_directory
 from core.store.machines import MachineRecord
+from core.store.replacements import unwanted as unwanted_machines
 from core.store.settings import Settings, read_settings
 from core.store.store import Store
 from core.support.errors import Refusal, Trouble
 from core.support.programs import Completed
+from core.workloads.place import OWN, Place
 
 
 def artifact_cache() -> Path:
@@ -50,9 +56,8 @@ def artifact_cache() -> Path:
     return cache_root() / "artifacts"
 
 
-def open_artifacts(settings: Settings) -> Artifacts:
+def open_artifacts(settings: Settings, table: VersionTable) -> Artifacts:
     """Artifacts with the mirrors and pins of the user's settings."""
-    table = version_table()
     pins = {_pin_key(name): digest for name, digest in settings.pins.items()}
     versions = replace(table, pins={**table.pins, **pins})
     return Artifacts(artifact_cache(), mirror_urls(os.environ, settings.mirrors), versions)
@@ -73,8 +78,10 @@ class EnvironmentContext:
     """Everything that steps and status checks of an environment need; opening it creates nothing.
 
     `declared` is what the document says, `environment` the same with the catalogue's applications filled in.
-    `clusters` and `hosts` hold a context for every declared cluster and Docker host, in the document's order. `taken`
-    are names that a person typed to take machines over, `facts` what the machines said that were met.
+    `clusters` and `hosts` hold a context for every declared cluster and Docker host, in the document's order;
+    `existing` is the provider's cluster, if it has one. `taken` are names that a person typed to take machines over,
+    `facts` what the machines said that were met. `former` are the names of machines that an inventory no longer has.
+    For a plan, machines can be `assumed_gone` that are to be replaced.
     """
 
     def __init__(
@@ -89,31 +96,77 @@ class EnvironmentContext:
         self.cloud: Cloud = open_provider(
             ProviderContext(environment, store, artifact_cache(), partial(look_at_host, self))
         )
-        self.artifacts = self.cloud.artifacts or open_artifacts(read_settings())
-        records, record = partial(store.machines.list, self.name), partial(store.machines.get, self.name)
-        self.ways = Ways(environment, self.keys, records, record)
+        self.artifacts = self.cloud.artifacts or open_artifacts(read_settings(), known_table(store.home))
+        self.ways = Ways(
+            environment,
+            self.keys,
+            partial(store.machines.list, self.name),
+            self.record,
+            cache(partial(former_login, store, self.name)),
+        )
         self.connections = Connections(self.ways.access)
         self.ownership = ownership_of(store, self.name, self.connections, frozenset(taken))
         self.machines: dict[str, CloudMachine] = {}
+        self.former: frozenset[str] = frozenset()
+        self.assumed_gone: frozenset[str] = frozenset()
         self.facts: dict[str, HostFacts] = {}
         self.clusters: dict[str, ClusterContext] = {}
         self.hosts: dict[str, HostContext] = {}
-        self._apis: dict[str, tuple[str, Cluster]] = {}
+        self._apis: dict[str, tuple[object, Cluster]] = {}
+        provider, names = environment.provider, frozenset(taken)
+        self.existing = (
+            ExistingCluster(store, environment, provider, names) if isinstance(provider, Kubeconfig) else None
+        )
 
     async def close(self) -> None:
         await asyncio.gather(*(api.close() for _, api in self._apis.values()))
+        if self.existing is not None:
+            await self.existing.look_again()
         await self.connections.close()
         await self.artifacts.close()
         await self.cloud.close()
 
     async def observe(self) -> None:
         """Query the provider and every existing machine, and build the components' contexts from the answers."""
-        self.machines = await self.cloud.machines()
+        await self.find_machines()
         self.recall()
         self.facts = {}
         await asyncio.gather(
             *((asyncio.to_thread(load_library),) if self.clusters and self.machines else ()),
             *(self._meet(part, nodes) for part, nodes in self.parts()),
+        )
+
+    async def find_machines(self) -> None:
+        """Query the provider; machines that an inventory no longer has are kept as long as they are nodes."""
+        self.machines = await self.cloud.machines()
+        if self.cloud.keeps_machines:
+            records = [record for record in self.store.machines.list(self.name) if record.role != "docker-host"]
+            former = former_hosts(
+                records, self.machines, lambda machine: self.ways.pinned(machine.name, machine.id, "")
+            )
+            self.machines |= former
+            self.former = frozenset(former)
+        for name in self.assumed_gone:
+            self.machines.pop(name, None)
+
+    def record(self, name: str) -> MachineRecord | None:
+        """A machine's record, with its present address."""
+        known = self.store.machines.get(self.name, name)
+        return known and self._present(known)
+
+    def _present(self, record: MachineRecord) -> MachineRecord:
+        """The record with what the document now says of an inventory's machine."""
+        now = self.machines.get(record.name)
+        if now is None or not self.cloud.keeps_machines:
+            return record
+        return replace(
+            record,
+            address=now.address,
+            floating=now.floating,
+            user=now.user,
+            port=now.port,
+            cloud_id=now.id,
+            jump=now.jump,
         )
 
     def parts(self) -> Iterator[tuple[MachineContext, Sequence[Node]]]:
@@ -137,6 +190,7 @@ class EnvironmentContext:
         return self._machine_spec(component, node, login_key(self.keys))
 
     def _machine_spec(self, component: MachineOwner, node: Node, login: str) -> MachineSpec:
+        unwanted = unwanted_machines(self.store, self.name, component.name)
         return MachineSpec(
             environment=self.name,
             component=component.name,
@@ -145,9 +199,10 @@ class EnvironmentContext:
             host_key=host_key_file(self.store.home, self.name, node.name),
             login_key=login,
             options=(
+                *((("instead_of", replaced[0]),) if (replaced := unwanted.get(node.name)) and replaced[0] else ()),
                 *((("address", node.address),) if node.address else ()),
                 *self.environment.provider.machine_options(
-                    self.environment, component, MachineName(node.name, node.role, node.index)
+                    self.environment, component, MachineName(node.name, node.role, node.index, node.pool)
                 ),
             ),
         )
@@ -161,36 +216,60 @@ class EnvironmentContext:
         ]
         return [*of_clusters, *(self._machine_spec(context.host, context.node, "") for context in self.hosts.values())]
 
+    @property
+    def place(self) -> Place:
+        """Where the objects of the environment's pods are in their cluster."""
+        return self.existing.place if self.existing is not None else OWN
+
     def api(self, cluster: str) -> Callable[[], Awaitable[Cluster]]:
         """A cluster's API with the operator's rights, opened once."""
+        if self.existing is not None:
+            return self.existing.api
 
         async def opened() -> Cluster:
-            server = await self._api_server(cluster)
+            blueprint = self.clusters[cluster].blueprint
+            servers = {node.name: self._outer_address(cluster, node) for node in self._api_nodes(cluster)}
+            # A run may renew the certificate or the authority that it began with.
+            access = servers, blueprint.pair("super-admin").certificate, blueprint.authority("ca")
             known = self._apis.get(cluster)
-            if known is None or known[0] != server:
-                blueprint = self.clusters[cluster].blueprint
-                kubeconfig = yaml.safe_load(blueprint.kubeconfig("super-admin", server=server))
-                self._apis[cluster] = server, Cluster(kubeconfig, cluster)
+            if known is None or known[0] != access:
+                kubeconfig = yaml.safe_load(blueprint.kubeconfig("super-admin", next(iter(servers.values()))))
+                ways = {name: partial(self._api_server, name, url) for name, url in servers.items()}
+                self._apis[cluster] = access, Cluster(kubeconfig, cluster, servers=ways)
                 if known is not None:
                     await known[1].close()
             return self._apis[cluster][1]
 
         return opened
 
-    def api_address(self, cluster: str) -> str:
-        """The API's URL for users who reach the control plane directly."""
-        blueprint = self.clusters[cluster].blueprint
-        head = self.store.machines.get(self.name, blueprint.layout.control_plane.name)
-        found = self.ways.way(head) if head is not None and head.address else None
-        return f"https://{found.address}:{API_PORT}" if found and not found.jump else blueprint.server
+    async def api_address(self, cluster: str) -> str:
+        """The API's URL for users who reach the control planes directly: that of one that is ready."""
+        name = await (await self.api(cluster)()).server()
+        return self._outer_address(cluster, self.clusters[cluster].blueprint.layout.node(name))
 
-    async def _api_server(self, cluster: str) -> str:
-        """The API's URL for this program; a forwarded port if needed, since the certificate covers loopback."""
-        head = self.clusters[cluster].blueprint.layout.control_plane
-        record = self.store.machines.get(self.name, head.name)
+    def _api_nodes(self, cluster: str) -> Sequence[Node]:
+        """The control planes whose address is known, else the first one, whose absence is then the error."""
+        blueprint = self.clusters[cluster].blueprint
+        planes = blueprint.layout.api_servers
+        return [node for node in planes if node.name in blueprint.addresses] or planes[:1]
+
+    def _outer_address(self, cluster: str, node: Node) -> str:
+        """The URL of a control plane's API server for users who reach it directly."""
+        record = self.record(node.name)
+        found = self.ways.way(record) if record is not None and record.address else None
+        direct = found is not None and not found.jump
+        return (
+            f"https://{found.address}:{API_PORT}"
+            if found and direct
+            else self.clusters[cluster].blueprint.server_at(node)
+        )
+
+    async def _api_server(self, name: str, url: str) -> str:
+        """A control plane's URL for this program; a forwarded port if needed, since the certificate covers loopback."""
+        record = self.record(name)
         if record is None or not record.address or self.ways.way(record).jump is None:
-            return self.api_address(cluster)
-        port = await (await self.connections.get(head.name)).forward_port("127.0.0.1", API_PORT)
+            return url
+        port = await (await self.connections.get(name)).forward_port("127.0.0.1", API_PORT)
         return f"https://127.0.0.1:{port}"
 
     async def run_on(self, node: str, command: str) -> Completed:
@@ -199,12 +278,11 @@ class EnvironmentContext:
 
     def _cluster(self, cluster: KubernetesCluster) -> ClusterContext:
         layout = self.layout(cluster)
+        stored = self.store.values.all(self.name, cluster.name)
         blueprint = Blueprint(
-            cluster=with_service_range(
-                cluster, self.environment.provider, self.store.values.all(self.name, cluster.name)
-            ),
+            cluster=with_service_range(cluster, self.environment.provider, stored),
             layout=layout,
-            versions=self.artifacts.versions(cluster.version),
+            versions=newest(self.artifacts.versions(cluster.version), recorded_versions(stored)),
             pki=Pki(self.cluster_keys(cluster.name)),
             addresses={node.name: node.address for node in (*layout.nodes, *layout.leaving) if node.address},
             floating={record.name: record.floating for record in self._records(cluster) if record.floating},
@@ -244,10 +322,10 @@ class EnvironmentContext:
 
     def layout(self, cluster: KubernetesCluster) -> Layout:
         """The declared machines with their addresses, and surplus machines."""
-        known = {record.name: record for record in self.store.machines.list(self.name)}
+        known = {record.name: self._present(record) for record in self.store.machines.list(self.name)}
         addresses = self._addresses(known)
         wanted = tuple(
-            Node(entry.name, _role(entry.role), entry.index, addresses.get(entry.name))
+            Node(entry.name, entry.role, entry.index, addresses.get(entry.name), entry.pool)
             for entry in machine_names(cluster)
         )
         names = {node.name for node in wanted}
@@ -259,6 +337,8 @@ class EnvironmentContext:
     def _addresses(self, known: dict[str, MachineRecord]) -> dict[str, str]:
         """Known addresses; if this program assigns them, also those of future machines."""
         taken = {record.name: record.address for record in known.values() if record.address}
+        if self.cloud.keeps_machines:
+            taken = {name: address for name, address in taken.items() if name not in self.assumed_gone}
         subnet = self.environment.provider.assigned_subnet
         if subnet is None:
             return taken

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from ipaddress import IPv4Network
 from pathlib import Path
@@ -21,6 +21,7 @@ from core.model.registry import Registry
 from core.providers.base import MachineSpec
 from core.providers.machines import MachineContext, Node
 from core.providers.provisioning import create_step, ssh_step
+from core.providers.proxy import APT_PROXY, behind_proxy, proxy_settings
 from core.support.errors import Refusal
 from core.workloads.docker import agent
 
@@ -36,6 +37,7 @@ DOCKER_MTU = 1500
 _OLD_DOCKER = ("debian 11", "debian 12")
 
 DAEMON = "/etc/docker/daemon.json"
+_PROXY = "/etc/systemd/system/docker.service.d/gondolier-proxy.conf"
 _CERTS = "/etc/docker/certs.d"
 
 _AGENT = Path(agent.__file__).parent
@@ -67,13 +69,14 @@ class HostContext(MachineContext):
 
 def machine_steps(context: HostContext, spec: Callable[[Node], MachineSpec]) -> list[Step]:
     """The host's machine with a running engine."""
-    node = context.node
+    node, host = context.node, context.host
+    proxy = proxy_settings(host.http_proxy, (host.container_cidr, *host.no_proxy))
     # The package starts the engine, so whether a restart is needed is known only after the installation.
     system = context.state_step(
         "system",
         f"Docker's packages on {node.name}",
         node,
-        lambda: DesiredState(packages=packages(context)),
+        lambda: DesiredState(packages=packages(context), absent=() if proxy else (APT_PROXY,)),
         requires=frozenset({context.id("ssh", node)}),
         deadline=900,
     )
@@ -81,10 +84,15 @@ def machine_steps(context: HostContext, spec: Callable[[Node], MachineSpec]) -> 
         "engine",
         f"Docker on {node.name}",
         node,
-        lambda: engine_state(context.host.registry, context.known_quirks, context.host.bridge_cidr),
+        lambda: engine_state(host.registry, context.known_quirks, host.bridge_cidr, proxy),
         requires=frozenset({system.id}),
     )
-    steps = [create_step(context, node, spec), ssh_step(context, node), system, engine]
+    steps = [
+        create_step(context, node, spec),
+        ssh_step(context, node),
+        *behind_proxy(context, node, system, host.http_proxy, host.no_proxy),
+        engine,
+    ]
     return [*steps, _liveness_step(context, engine)] if has_liveness(context.host) else steps
 
 
@@ -134,19 +142,24 @@ def check_mirror(mirror: str | None, release: str, machine: str) -> None:
         )
 
 
-def engine_state(registry: Registry, quirks: Quirks, bridge: str | None = None) -> DesiredState:
+def engine_state(
+    registry: Registry, quirks: Quirks, bridge: str | None = None, proxy: Sequence[str] = ()
+) -> DesiredState:
     """Docker's daemon, listening on its socket only.
 
     Raises:
         Refusal: the registry's authority cannot be read.
     """
-    said = daemon_settings(registry, quirks, bridge)
+    # The label changes the settings when the proxy goes: a file that is only deleted restarts nothing.
+    said = daemon_settings(registry, quirks, bridge) | ({"labels": ["gondolier.io/proxy=true"]} if proxy else {})
+    drop_ins = (File(_PROXY, "\n".join(["[Service]", *proxy, ""]).encode()),) if proxy else ()
     settings = File(DAEMON, (json.dumps(said, indent=2, sort_keys=True) + "\n").encode())
     authority = _authority_files(registry)
     return DesiredState(
         directories=(Directory("/etc/docker"), *(Directory(f"{_CERTS}/{authority_host(registry)}") for _ in authority)),
-        files=(settings, *authority),
-        units=(Unit("docker.service", reads=(DAEMON,)),),
+        files=(settings, *authority, *drop_ins),
+        absent=() if proxy else (_PROXY,),
+        units=(Unit("docker.service", reads=(DAEMON, *(file.path for file in drop_ins))),),
     )
 
 

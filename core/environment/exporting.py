@@ -11,7 +11,7 @@ import io
 import json
 import tarfile
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from importlib.metadata import version
 from pathlib import Path
 from typing import Any
@@ -24,6 +24,7 @@ from core.store.home import home_identity
 from core.store.keys import keys_directory, write_private
 from core.store.sealed import seal
 from core.store.store import Store
+from core.support.errors import Refusal
 
 NAME = "gondolier-export"
 """The first word of the file; format, size of the rest and its SHA-256 follow."""
@@ -34,12 +35,18 @@ FORMAT = 1
 MANIFEST, ROWS, HOSTS, KEYS = "manifest.json", "environment.sqlite", "inventory.json", "keys/"
 """The members: manifest, database rows, inventory assignments, and the prefix of keys."""
 
+SNAPSHOTS = "snapshots/"
+"""The prefix of etcd's snapshots, which only a backup has. Programs that do not know them leave them out."""
 
-def exported(store: Store, environment: str, passphrase: str) -> bytes:
-    """The file of an environment, as it is between two runs.
+_LARGEST = 2**31 - 1
+"""Bytes that can be encrypted at once (cryptography, ChaCha20Poly1305.encrypt)."""
+
+
+def exported(store: Store, environment: str, passphrase: str, snapshots: Sequence[Path] = ()) -> bytes:
+    """The file of an environment, as it is between two runs, with these snapshots of its clusters.
 
     Raises:
-        Refusal: there is no such environment, or a run of it is live.
+        Refusal: there is no such environment, a run of it is live, or the snapshots are too large.
     """
     store.environments.require(environment)
     lock = acquire(store, environment)
@@ -47,13 +54,18 @@ def exported(store: Store, environment: str, passphrase: str) -> bytes:
         members = dict(_members(store, environment))
     finally:
         lock.release()
-    sealed = seal(_packed(members), passphrase)
+    members |= {f"{SNAPSHOTS}{path.name}": path.read_bytes() for path in snapshots}
+    packed = _packed(members)
+    if len(packed) > _LARGEST:
+        fix = "back up one cluster at a time, as ENVIRONMENT/CLUSTER"
+        raise Refusal(f"the snapshots have {len(packed) / 1e9:.1f} GB, but a file can have 2", fix=fix)
+    sealed = seal(packed, passphrase)
     return f"{NAME} {FORMAT} {len(sealed)} {hashlib.sha256(sealed).hexdigest()}\n".encode() + sealed
 
 
-def export_to(store: Store, environment: str, file: Path, passphrase: str) -> str:
+def export_to(store: Store, environment: str, file: Path, passphrase: str, snapshots: Sequence[Path] = ()) -> str:
     """Write the export file, readable by its owner only; returns a sentence."""
-    content = exported(store, environment, passphrase)
+    content = exported(store, environment, passphrase, snapshots)
     if not _is_bound(store, environment):
         # First: as soon as the file exists, another home may import it.
         store.values.set(environment, "", EXPORTED, True)

@@ -25,13 +25,28 @@ from core.workloads.docker.steps import host_steps
 
 
 def all_host_steps(context: EnvironmentContext) -> list[Step]:
-    """The steps of every declared Docker host."""
+    """The steps of every declared Docker host; the engines of hosts that serve are restarted one after another."""
     steps: list[Step] = []
+    ahead = frozenset[str]()
     for host in context.hosts.values():
         machine = machine_steps(host, partial(context.machine_spec, host.host))
         inside = host_steps(host_site(context, host), frozenset({machine[-1].id}))
-        steps += [*machine, *inside, *_open_ports(context, host.host, inside)]
+        own = [*machine, *inside, *_open_ports(context, host.host, inside)]
+        if _serves(host):
+            restarting = frozenset(step.id for step in own if step.phase in _RESTARTING)
+            own = [replace(step, behind=ahead) if step.id in restarting else step for step in own]
+            ahead = restarting
+        steps += own
     return steps
+
+
+_RESTARTING = ("engine", "network")
+"""The phases that may restart a host's engine, the second one with its containers."""
+
+
+def _serves(host: HostContext) -> bool:
+    """Whether a host was deployed before, and answers."""
+    return host.quirks is not None and host.store.machines.get(host.environment, host.node.name) is not None
 
 
 def _open_ports(context: EnvironmentContext, host: DockerStandaloneHost, inside: Sequence[Step]) -> list[Step]:

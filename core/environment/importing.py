@@ -10,7 +10,7 @@ import tarfile
 from pathlib import PurePosixPath
 from typing import Any
 
-from core.environment.exporting import FORMAT, HOSTS, KEYS, MANIFEST, NAME, ROWS
+from core.environment.exporting import FORMAT, HOSTS, KEYS, MANIFEST, NAME, ROWS, SNAPSHOTS
 from core.environment.machine_ownership import EXPORTED, TERM
 from core.providers.files import assignments_file
 from core.providers.openstack.names import MADE_IN
@@ -65,23 +65,53 @@ class Carried:
         except (tarfile.TarError, ValueError, KeyError) as error:
             raise Refusal(f"the file contains no environment: {error!r}", fix="export it again") from error
 
-    def take_in(self, store: Store) -> None:
+    @property
+    def keys(self) -> dict[str, bytes]:
+        """The private files by their path below the environment's keys."""
+        return self._below(KEYS)
+
+    @property
+    def snapshots(self) -> dict[str, bytes]:
+        """etcd's snapshots by file name; an export has none."""
+        return self._below(SNAPSHOTS)
+
+    def keep_snapshots(self, store: Store) -> None:
+        """Store the snapshots in the home."""
+        for name, content in self.snapshots.items():
+            write_private(store.home / "snapshots" / self.environment / name, content)
+
+    def take_in(self, store: Store, *, anew: bool = False) -> None:
         """Store everything; keys first, since an environment without keys counts as lost.
+
+        Args:
+            anew: machines that cannot be reached from here are forgotten, and made here by the next deployment.
 
         Raises:
             Refusal: it is here already, a later program made it, or its machines cannot be reached from here.
         """
-        self._refuse(store)
-        for name, content in self._members.items():
-            if name.startswith(KEYS):
-                write_private(keys_directory(store.home, self.environment) / name.removeprefix(KEYS), content)
+        self._refuse(store, anew=anew)
+        for name, content in self.keys.items():
+            write_private(keys_directory(store.home, self.environment) / name, content)
+        self.keep_snapshots(store)
         if hosts := self._members.get(HOSTS):
             write_private(assignments_file(store.home, self.environment), hosts)
         with store.transaction():
             store.import_environment(self._members[ROWS])
             self._note_the_way(store)
+            if self._is_elsewhere(store):
+                for machine in store.machines.list(self.environment):
+                    store.machines.delete(self.environment, machine.name)
 
-    def _refuse(self, store: Store) -> None:
+    def _below(self, prefix: str) -> dict[str, bytes]:
+        return {
+            name.removeprefix(prefix): content for name, content in self._members.items() if name.startswith(prefix)
+        }
+
+    def _is_elsewhere(self, store: Store) -> bool:
+        """Whether the machines are part of another home."""
+        return bool(self._manifest["bound"]) and self._manifest["home"] != home_identity(store.home)
+
+    def _refuse(self, store: Store, *, anew: bool) -> None:
         name, keys = self.environment, keys_directory(store.home, self.environment)
         if store.environments.get(name):
             fix = f"`gondolier abandon {name}` forgets it here and leaves its machines; then import the file again"
@@ -89,7 +119,7 @@ class Carried:
         if keys.exists():
             raise Refusal(f"keys of an environment {name} exist already", where=str(keys), fix="move them away")
         read_rows(self._members[ROWS])
-        if self._manifest["bound"] and self._manifest["home"] != home_identity(store.home):
+        if self._is_elsewhere(store) and not anew:
             what = f"its machines are part of the home that it comes from, {self._manifest['place']}"
             fix = "operate it from there, or apply its document here and deploy it as a new environment"
             raise Refusal(what, where=name, fix=fix)

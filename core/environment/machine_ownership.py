@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from core.cluster.retire import retire
+from core.cluster.succession import FIRST_AUTHORITY
 from core.engine.step import Report
 from core.environment.addresses import host_way
 from core.environment.logins import refuse_unusable_keys
@@ -47,7 +48,8 @@ def ownership_of(store: Store, environment: str, connections: Connections, taken
 
 def _mark(store: Store, environment: str, component: str, machine: str) -> Mark:
     """This environment's mark for a machine; without a fingerprint until the cluster has an authority."""
-    authority = read_private(keys_directory(store.home, environment) / "clusters" / component / "ca.crt")
+    keys = keys_directory(store.home, environment) / "clusters" / component
+    authority = read_private(keys / FIRST_AUTHORITY) or read_private(keys / "ca.crt")
     known_by = fingerprint(authority) if authority else ""
     term = int(store.values.get(environment, "", TERM, 0))
     return Mark(home_identity(store.home), place_of(store.home), environment, component, machine, known_by, term)
@@ -129,7 +131,7 @@ async def refuse_destruction(context: EnvironmentContext) -> None:
         AlreadyOwned: all its machines are somebody else's by now, or one is and cannot be left out.
         Refusal: it was exported, its machines would be deleted, and none says that it is still ours.
     """
-    context.machines = await context.cloud.machines()
+    await context.find_machines()
     records = [record for record in context.store.machines.list(context.name) if record.name in context.machines]
     found = await asyncio.gather(*(current_owner(context, record.component, record.name) for record in records))
     others = {record.name: whose for record, whose in zip(records, found, strict=True) if whose}

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from pydantic import BaseModel
 
 from core.cluster.authorities import read_authorities
+from core.model.api_server import Oidc
 from core.model.environment import Environment
 from core.model.registry import Registry
 from core.model.secret import SecretReference
@@ -37,6 +38,8 @@ def _readers(part: object) -> Iterator[Callable[[], object]]:
     elif isinstance(part, BaseModel):
         if isinstance(part, Registry) and (file := part.ca):
             yield lambda: read_authorities(file)
+        if isinstance(part, Oidc) and (authority := part.ca):
+            yield lambda: read_authorities(authority, "the issuer")
         for name in type(part).model_fields:
             yield from _readers(getattr(part, name))
     elif isinstance(part, dict):

@@ -56,9 +56,11 @@ def ports_steps(
     ]
 
 
-def published_ports(context: EnvironmentContext, pods: Iterable[str]) -> list[OpenPort]:
-    """The published ports of these pods, each once with its widest scope."""
-    wide: dict[tuple[int, str], bool] = {}
+def published_ports(
+    context: EnvironmentContext, pods: Iterable[str], further: Iterable[tuple[int, str]] = ()
+) -> list[OpenPort]:
+    """The published ports of these pods, each once with its widest scope, and `further` public ones."""
+    wide = dict.fromkeys(further, True)
     names = set(pods)
     for record in context.store.endpoints.list(context.name):
         if record.component in names and record.scope == str(Scope.CLOUD):

@@ -5,9 +5,12 @@ from __future__ import annotations
 from core.cluster.context import ClusterContext
 from core.environment.context import EnvironmentContext
 from core.environment.endpoints import record_endpoints
+from core.environment.existing_cluster import ExistingCluster
 from core.environment.surroundings import surroundings
 from core.model.endpoint import GatewayAddress
-from core.workloads.site import Site
+from core.workloads.site import AddressPatience, Site
+
+ADDRESS_PATIENCE = AddressPatience()
 
 
 def pod_site(context: EnvironmentContext, cluster: ClusterContext) -> Site:
@@ -16,14 +19,31 @@ def pod_site(context: EnvironmentContext, cluster: ClusterContext) -> Site:
         sources=surroundings(context),
         name=cluster.name,
         cluster=cluster.api,
-        exists=lambda: cluster.exists(cluster.blueprint.layout.control_plane),
+        exists=lambda: cluster.api_exists,
         gateways=lambda: _gateways(cluster),
         record=lambda component, endpoints: record_endpoints(context, component, endpoints),
         ports=context.cloud.gateway_ports,
     )
 
 
+def existing_site(context: EnvironmentContext, existing: ExistingCluster) -> Site:
+    """The place of the pods in a cluster that exists."""
+    return Site(
+        sources=surroundings(context),
+        name=context.name,
+        cluster=existing.api,
+        exists=lambda: True,
+        gateways=lambda: (),
+        record=lambda component, endpoints: record_endpoints(context, component, endpoints),
+        place=existing.place,
+        publish=existing.provider.publish,
+        address_patience=ADDRESS_PATIENCE,
+    )
+
+
 def _gateways(cluster: ClusterContext) -> list[GatewayAddress]:
+    if shared := cluster.blueprint.cluster.gateways.address:
+        return [GatewayAddress(shared)]
     found = []
     for node in cluster.blueprint.layout.of("gateway"):
         machine = cluster.machines.get(node.name)

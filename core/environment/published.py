@@ -11,7 +11,7 @@ from typing import Any
 from core.cluster.context import ClusterContext
 from core.cluster.gateway import STATUS
 from core.cluster.layout import Node
-from core.cluster.steps import WaitReasons
+from core.cluster.waiting import WaitReasons
 from core.engine.step import Change, Report, Step
 from core.environment.context import EnvironmentContext
 from core.machines.steps import Unknown
@@ -20,7 +20,8 @@ from core.model.scope import Scope
 from core.support.backoff import Backoff
 from core.support.errors import Trouble
 from core.support.shared_requests import SharedRequest
-from core.workloads.manifest import NAMESPACE, service_name
+from core.workloads.manifest import service_name
+from core.workloads.place import OWN
 
 SERVED = "served"
 
@@ -76,7 +77,7 @@ async def _status(cluster: ClusterContext, node: Node) -> bytes | None:
 def _services(pod: KubernetesPod) -> set[str]:
     """The possible names of the Services of the pod's applications."""
     return {
-        f"{NAMESPACE}/{service_name(pod.name, application.name, unique=unique)}"
+        f"{OWN.namespace}/{service_name(pod.name, application.name, unique=unique)}"
         for application in pod.applications
         for unique in (True, False)
     }

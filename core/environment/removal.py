@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from core.cluster.retire import retire
 from core.engine.step import Change, Graph, Report, Step
 from core.environment.context import EnvironmentContext
+from core.environment.existing_steps import removal_steps
 from core.environment.leftovers import endpoints_step, forget_step, forget_values, gone_clusters
 from core.environment.machine_ownership import current_owner
 from core.environment.network_steps import cleanup_steps
@@ -36,12 +37,16 @@ def _renamed(context: EnvironmentContext) -> list[Step]:
 
 
 async def destroy_graph(context: EnvironmentContext) -> Graph:
-    """Steps that release every machine, then remove the rest at the provider."""
-    context.machines = await context.cloud.machines()
+    """Steps that release every machine or remove all objects in a cluster that exists, then the provider's rest."""
+    await context.find_machines()
     owners = {record.name: record.component for record in context.store.machines.list(context.name)}
     names = sorted(owners.keys() | context.machines.keys())
     machines = [_release(context, owners.get(name, context.name), name) for name in names]
-    return Graph.of([*machines, _clear(context, frozenset(step.id for step in machines))])
+    objects: list[Step] = []
+    if context.existing is not None:
+        await context.existing.opened()
+        objects = removal_steps(context, context.existing)
+    return Graph.of([*machines, *objects, _clear(context, frozenset(step.id for step in (*machines, *objects)))])
 
 
 def _release(context: EnvironmentContext, component: str, name: str) -> Step:

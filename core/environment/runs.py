@@ -4,14 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
 
-from core.engine.run import Order, Run
+from core.engine.run import Order, Run, Stage
 from core.engine.step import Change, Graph, Report, Step
 from core.environment.build import deployment_graph
 from core.environment.context import EnvironmentContext
 from core.environment.host_actions import HOST_ACTIONS, act_on_host
 from core.environment.removal import destroy_graph
+from core.environment.replacements import replaced_places, replacement_graph
 from core.environment.surroundings import variables_of
-from core.model.counts import with_gateway_count, with_replicas, with_worker_count
+from core.model.counts import with_gateway_count, with_replicas, with_worker_count, without_machine
 from core.model.document import dump
 from core.model.environment import Environment
 from core.model.pod import KubernetesPod
@@ -21,13 +22,17 @@ from core.workloads.actions import recreate_pod, restart_containers
 
 SIMULATED = "simulated: this environment has no real machines"
 
+REPLACE = "replace-node"
+
 Scaled = Callable[[Environment, str], Environment]
+"""Changes a component, or a part of it: "COMPONENT/PART"."""
 
 
 def _workers(by: int) -> Scaled:
-    def scaled(environment: Environment, name: str) -> Environment:
-        count = next(cluster.workers.count for cluster in environment.clusters() if cluster.name == name)
-        return with_worker_count(environment, name, count + by)
+    def scaled(environment: Environment, place: str) -> Environment:
+        name, _, pool = place.partition("/")
+        cluster = next(cluster for cluster in environment.clusters() if cluster.name == name)
+        return with_worker_count(environment, name, cluster.sized_group("worker", pool).count + by, pool)
 
     return scaled
 
@@ -42,10 +47,20 @@ def _gateways(by: int) -> Scaled:
 
 def _replicas(by: int) -> Scaled:
     def scaled(environment: Environment, name: str) -> Environment:
-        replicas = next(pod.replicas for pod in environment.pods() if pod.name == name)
+        replicas = next(pod.fewest_replicas for pod in environment.pods() if pod.name == name)
         return with_replicas(environment, name, replicas + by)
 
     return scaled
+
+
+def _without_node(environment: Environment, place: str) -> Environment:
+    cluster, _, name = place.partition("/")
+    return without_machine(environment, cluster, name)
+
+
+def _replace_node(environment: Environment, place: str) -> Environment:
+    """The document stays: the store says which machine must go."""
+    return environment
 
 
 SCALINGS: dict[str, Scaled] = {
@@ -53,34 +68,40 @@ SCALINGS: dict[str, Scaled] = {
     "scale-workers-down": _workers(-1),
     "scale-gateways-up": _gateways(+1),
     "scale-gateways-down": _gateways(-1),
+    "remove-node": _without_node,
+    REPLACE: _replace_node,
     "scale-pod-up": _replicas(+1),
     "scale-pod-down": _replicas(-1),
 }
-"""Actions that change a count in the document by one and deploy it."""
+"""Actions that change a component in the document and deploy it."""
 
 LIVE = frozenset({"recreate-pod", *HOST_ACTIONS})
 """Actions that do not change the document."""
 
 
-def deployment(context: EnvironmentContext, document: str, draft: Draft | None) -> Run:
+def deployment(context: EnvironmentContext, document: str, draft: Draft | None, action: str = "deploy") -> Run:
     """Deploy the document."""
+    return Run(context.store, Order(context.name, action, document, draft=draft), _stages(context))
 
-    async def stage(report: Report) -> Graph:
+
+def _stages(context: EnvironmentContext) -> list[Stage]:
+    """One stage, or two for every place whose machine is replaced: the next place only when everything is well."""
+
+    async def free(report: Report) -> Graph:
+        await context.observe()
+        return await replacement_graph(context, replaced_places(context)[:1])
+
+    async def deploy(report: Report) -> Graph:
         _tell_simulated(context, report)
         return await deployment_graph(context)
 
-    return Run(context.store, Order(context.name, "deploy", document, draft=draft), [stage])
+    return [stage for _ in replaced_places(context) for stage in (free, deploy)] or [deploy]
 
 
 def scaling(context: EnvironmentContext, record: EnvironmentRecord, action: str) -> Run:
-    """Deploy a document with a changed count; `context` has the changed one."""
-
-    async def stage(report: Report) -> Graph:
-        _tell_simulated(context, report)
-        return await deployment_graph(context)
-
+    """Deploy a document that an action changed, or whose machine it replaces; `context` has the changed one."""
     order = Order(context.name, action, dump(context.declared), base=record.version)
-    return Run(context.store, order, [stage])
+    return Run(context.store, order, _stages(context))
 
 
 def destruction(context: EnvironmentContext, document: str) -> Run:
@@ -121,10 +142,10 @@ def _tell_simulated(context: EnvironmentContext, report: Report) -> None:
 
 async def _act_on_pod(context: EnvironmentContext, pod: KubernetesPod, action: str, report: Report) -> None:
     await context.observe()
-    api = await context.clusters[pod.cluster].api()
+    api = await context.api(pod.cluster)()
     if action == "recreate-pod":
         # As it is declared with the catalogue's applications filled in.
-        await recreate_pod(api, pod, variables_of(context, pod), report)
+        await recreate_pod(api, pod, variables_of(context, pod), report, place=context.place)
     else:
         await restart_containers(api, pod, variables_of(context, pod), context.run_on, report)
 

@@ -7,16 +7,16 @@ import time
 from collections.abc import Sequence
 from dataclasses import replace
 
-from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus, InstanceStatus
+from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus, InstanceStatus, PoolStatus
 from core.cluster.conditions import api_unavailable, observe_cluster
 from core.cluster.context import ClusterContext
 from core.environment.context import EnvironmentContext
 from core.environment.hosts import host_status, look_at_host
-from core.environment.manifests import look_at_manifest, manifest_status
+from core.environment.manifests import cluster_unavailable, look_at_manifest, manifest_status
 from core.kube import paths
 from core.kube.access import Cluster
 from core.kube.rows import PodRow
-from core.kube.words import age_seconds, pod_ready, pod_summary
+from core.kube.words import age_seconds, pod_ready, pod_summary, seconds_since
 from core.machines.steps import Unknown
 from core.model.cluster import KubernetesCluster
 from core.model.declaration import Component
@@ -25,7 +25,7 @@ from core.model.manifest import KubernetesManifest
 from core.model.pod import KubernetesPod
 from core.store.environments import EnvironmentRecord
 from core.support.errors import Trouble
-from core.workloads.manifest import NAMESPACE, pod_selector
+from core.workloads.place import Place
 
 PATIENCE = 15.0
 
@@ -34,6 +34,8 @@ def declared_status(record: EnvironmentRecord, environment: Environment | None) 
     """The status from the database: components as declared, without live facts."""
     unknown = ConditionStatus("Ready", "Unknown", "NotLooked", "not looked at yet")
     components = tuple(_declared(component, unknown) for component in environment.components) if environment else ()
+    if environment is not None:
+        components = _in_namespace(components, environment.provider.namespace_of_pods)
     return EnvironmentStatus(
         environment=record.name,
         status=record.status,
@@ -43,6 +45,7 @@ def declared_status(record: EnvironmentRecord, environment: Environment | None) 
         deployed=record.document is not None,
         draft=record.draft,
         taken=time.time(),
+        paused=record.paused,
     )
 
 
@@ -67,7 +70,14 @@ async def live_status(context: EnvironmentContext, record: EnvironmentRecord) ->
         unseen = tuple(replace(_declared(one, unknown), seen=0.0) for one in context.environment.components)
         return replace(found, components=unseen, trouble=str(trouble) or "the provider does not answer")
     parts = await asyncio.gather(*(_component(context, component) for component in context.environment.components))
-    return replace(found, components=tuple(parts), taken=time.time())
+    namespace = context.place.namespace
+    return replace(found, components=_in_namespace(parts, namespace), taken=time.time())
+
+
+def _in_namespace(components: Sequence[ComponentStatus], namespace: str) -> tuple[ComponentStatus, ...]:
+    """The components, those that have objects in a cluster with their namespace."""
+    hosted = (KubernetesPod.__name__, KubernetesManifest.__name__)
+    return tuple(replace(part, namespace=namespace) if part.kind in hosted else part for part in components)
 
 
 async def _component(context: EnvironmentContext, component: Component) -> ComponentStatus:
@@ -76,7 +86,7 @@ async def _component(context: EnvironmentContext, component: Component) -> Compo
     if isinstance(component, KubernetesPod):
         return await _look_at_pod(context, component)
     if isinstance(component, KubernetesManifest):
-        return await look_at_manifest(context.clusters[component.cluster], component)
+        return await look_at_manifest(context, component)
     return await look_at_host(context.hosts[component.name])
 
 
@@ -86,8 +96,9 @@ async def _look_at_cluster(context: ClusterContext) -> ComponentStatus:
     if away is not None and away.status == "False":
         return _cluster_status(cluster, (away,))
     found = await observe_cluster(context)
-    status = _cluster_status(cluster, found.conditions, context.blueprint.versions["kubernetes"])
-    return replace(status, nodes=found.nodes, etcd=found.etcd, seen=None if found.seen else 0.0)
+    status = _cluster_status(cluster, found.conditions, context.installed_version("kubernetes"))
+    seen = None if found.seen else 0.0
+    return replace(status, nodes=found.nodes, etcd=found.etcd, seen=seen, certificates_end=found.certificates_end)
 
 
 def _cluster_status(
@@ -103,16 +114,16 @@ def _cluster_status(
         workers_max=cluster.workers.max,
         gateways=cluster.gateways.count,
         gateways_max=cluster.gateways.max,
+        pools=tuple(PoolStatus(pool.name, pool.count, pool.max) for pool in cluster.pools),
     )
 
 
 async def _look_at_pod(context: EnvironmentContext, pod: KubernetesPod) -> ComponentStatus:
-    cluster = context.clusters[pod.cluster]
-    if away := api_unavailable(cluster, f"cluster {pod.cluster} does not exist"):
+    if away := cluster_unavailable(context, pod.cluster):
         return replace(_pod_status(pod, (away,), ()), seen=None if away.status == "False" else 0.0)
     try:
         async with asyncio.timeout(PATIENCE):
-            rows = await _replicas(await cluster.api(), pod)
+            rows = await _replicas(await context.api(pod.cluster)(), context.place, pod)
     except (Trouble, OSError, TimeoutError, Unknown) as trouble:
         unknown = ConditionStatus("Ready", "Unknown", "CannotLook", str(trouble) or "the API does not answer")
         return replace(_pod_status(pod, (unknown,), ()), seen=0.0)
@@ -120,12 +131,12 @@ async def _look_at_pod(context: EnvironmentContext, pod: KubernetesPod) -> Compo
     return _pod_status(pod, (_pod_condition(pod, instances),), instances)
 
 
-async def _replicas(cluster: Cluster, pod: KubernetesPod) -> Sequence[PodRow]:
-    return await cluster.list(paths.pods(NAMESPACE), PodRow, labels=pod_selector(pod.name))
+async def _replicas(cluster: Cluster, place: Place, pod: KubernetesPod) -> Sequence[PodRow]:
+    return await cluster.list(paths.pods(place.namespace), PodRow, labels=place.selector(pod.name))
 
 
 def _pod_condition(pod: KubernetesPod, instances: Sequence[InstanceStatus]) -> ConditionStatus:
-    wanted = max(1, pod.replicas) if pod.applications else 0
+    wanted = max(1, pod.replicas_near(len(instances))) if pod.applications else 0
     ready = sum(instance.ready for instance in instances)
     if ready == wanted and len(instances) == wanted:
         return ConditionStatus("Ready", "True", "ReplicasReady", f"{ready} of {wanted} replicas are ready")
@@ -145,6 +156,7 @@ def _instance(row: PodRow) -> InstanceStatus:
         node=row.spec.node_name,
         restarts=words.restarts,
         age_seconds=age_seconds(row.metadata),
+        restarted_seconds=None if words.restarted is None else seconds_since(words.restarted),
         containers=tuple(container.name for container in row.spec.containers),
     )
 
@@ -158,7 +170,7 @@ def _pod_status(
         conditions=tuple(conditions),
         cluster=pod.cluster,
         workload=pod.effective_workload,
-        replicas=pod.replicas,
+        replicas=pod.replicas_near(len(instances)),
         ready_replicas=sum(instance.ready for instance in instances),
         instances=tuple(instances),
     )

@@ -5,24 +5,28 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import AsyncIterator, Mapping, Sequence
-from contextlib import asynccontextmanager
+from contextlib import AbstractAsyncContextManager, asynccontextmanager
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 from weakref import WeakValueDictionary
 
 import msgspec
 
 from core.kube import paths
+from core.kube.contexts import KubeContext
 from core.kube.forms import JSON, RowFormat, TypedRows, decode
-from core.kube.kubeconfig import Kubeconfig, open_client
+from core.kube.kubeconfig import Kubeconfig
+from core.kube.library import ensure_library
 from core.kube.problems import Expired, StreamTimeout, api_error
 from core.kube.selector_filter import selector_filter
+from core.kube.servers import Servers, Way
+from core.kube.session import Connection, Session
 from core.kube.trust import certificate_error, expired_certificate
 from core.support.errors import Refusal, Trouble, Unreachable
 from core.support.shared_requests import SharedRequest
 
 if TYPE_CHECKING:
     from aiohttp import ClientResponse, ClientTimeout, ClientWebSocketResponse
-    from kubernetes_asyncio.client import ApiClient
 
 FIELD_MANAGER = "gondolier"
 PAGE = 500
@@ -36,7 +40,9 @@ T = TypeVar("T")
 _APPLY = "application/apply-patch+yaml"
 _JSON_PATCH = "application/json-patch+json"
 _MERGE = "application/merge-patch+json"
+_STRATEGIC = "application/strategic-merge-patch+json"
 _CONNECT_SECONDS = 5.0
+_UNREADY = (500, 503)
 
 HEARTBEAT = 40.0
 """Seconds between pings on an idle connection; few firewalls and load balancers drop one within a minute.
@@ -58,8 +64,10 @@ _AT_ONCE = 8
 class Cluster:
     """The API of a cluster, connected with the first request and closed by `close`.
 
-    `kubeconfig` is a file or its content; `name` identifies the cluster in errors. Paths are those of the Kubernetes
-    API, starting with "/api" or "/apis" (`core.kube.paths`). A request takes at most `timeout` seconds.
+    `kubeconfig` is a file, its content, or one of the user's contexts; `name` identifies the cluster in errors, and
+    `namespace` is that of manifests without one. Paths are those of the Kubernetes API, starting with "/api" or "/apis"
+    (`core.kube.paths`). A request takes at most `timeout` seconds. `servers` are the cluster's API servers by name, if
+    there may be others than that of the kubeconfig.
 
     Raises (every method):
         Unreachable: no answer. Busy: the server asks to retry later (429, 5xx). Forbidden: 403. Conflict: 409.
@@ -67,14 +75,18 @@ class Cluster:
     """
 
     def __init__(
-        self, kubeconfig: Kubeconfig, name: str = "cluster", *, context: str | None = None, timeout: float = 30.0
+        self,
+        kubeconfig: Kubeconfig | KubeContext,
+        name: str = "cluster",
+        *,
+        context: str | None = None,
+        timeout: float = 30.0,
+        servers: Mapping[str, Way] | None = None,
     ) -> None:
         self.name = name
-        self._kubeconfig = kubeconfig
-        self._context = context
+        self.namespace = "default"
+        self._session = Session(kubeconfig, name, context, Servers(servers) if servers else None)
         self._timeout = timeout
-        self._client: ApiClient | None = None
-        self._opening = asyncio.Lock()
         self._slots = asyncio.Semaphore(_AT_ONCE)
         self._pending: WeakValueDictionary[tuple[str, Query], SharedRequest[bytes | None]] = WeakValueDictionary()
         self._kinds: dict[str, dict[str, tuple[str, bool]]] = {}
@@ -87,9 +99,24 @@ class Cluster:
 
     async def close(self) -> None:
         """Close all connections; the next request reconnects."""
-        client, self._client = self._client, None
-        if client is not None:
-            await client.close()
+        await self._session.close()
+
+    async def server(self) -> str:
+        """The name of the API server that is asked now, "" if there is only that of the kubeconfig."""
+        return await self._session.server()
+
+    @property
+    def message(self) -> str:
+        """What the login wants the user to do now, "" if nothing."""
+        return self._session.message
+
+    async def url(self) -> str:
+        """The address at which this program reaches the API server that is asked now."""
+        return await self._session.url()
+
+    def kubeconfig_file(self) -> AbstractAsyncContextManager[tuple[Path, str]]:
+        """A kubeconfig for another program, and its context; see `Session.kubeconfig_file`."""
+        return self._session.kubeconfig_file()
 
     async def get(self, path: str, query: Query = ()) -> Object | None:
         """The object at this path, None if it does not exist."""
@@ -108,6 +135,19 @@ class Cluster:
         if asked is None:
             asked = self._pending[key] = SharedRequest(lambda: self._send("GET", path, query, absent_ok=True))
         return await asked.answer()
+
+    async def fetch_from_all(self, path: str) -> Sequence[bytes]:
+        """The answers of all API servers that give one: each has metrics of its own."""
+        await ensure_library()
+        import aiohttp
+
+        async def ask(connection: Connection) -> bytes:
+            limit = aiohttp.ClientTimeout(total=self._timeout, sock_connect=_CONNECT_SECONDS)
+            async with await self._request_once(connection, "GET", path, {"Accept": "*/*"}, timeout=limit) as response:
+                return await response.read() if response.status == 200 else b""
+
+        answers = await asyncio.gather(*map(ask, await self._session.connections()), return_exceptions=True)
+        return [answer for answer in answers if isinstance(answer, bytes)]
 
     async def list(self, path: str, row: type[T], *, labels: str = "", fields: str = "") -> Sequence[T]:
         """All rows of a collection that match both selectors."""
@@ -163,6 +203,10 @@ class Cluster:
         """Apply a merge patch to an object or a subresource (RFC 7386: null removes a field)."""
         return await self._write("PATCH", path, body, query=[("fieldManager", FIELD_MANAGER)], content=_MERGE)
 
+    async def patch_strategic(self, path: str, body: Object) -> Object:
+        """Apply a strategic merge patch to a built-in object: lists are merged by the keys of their entries."""
+        return await self._write("PATCH", path, body, query=[("fieldManager", FIELD_MANAGER)], content=_STRATEGIC)
+
     async def patch_json(self, path: str, changes: Sequence[Object]) -> Object:
         """Apply a JSON Patch to an object: all operations or none (RFC 6902)."""
         return await self._write("PATCH", path, changes, query=[("fieldManager", FIELD_MANAGER)], content=_JSON_PATCH)
@@ -217,7 +261,7 @@ class Cluster:
             raise Refusal(f"the API server has no kind {kind} in {version}", where=self.name)
         resource, namespaced = self._kinds[version][kind]
         metadata = manifest["metadata"]
-        namespace = metadata.get("namespace", "default") if namespaced else None
+        namespace = metadata.get("namespace", self.namespace) if namespaced else None
         return paths.item(version, resource, namespace, metadata["name"])
 
     @asynccontextmanager
@@ -225,6 +269,7 @@ class Cluster:
         self, path: str, query: Query, *, silence: float | None = None, accept: str = JSON
     ) -> AsyncIterator[ClientResponse]:
         """A streamed answer; `silence` is the maximum time without data, in seconds."""
+        await ensure_library()
         import aiohttp
 
         timeout = aiohttp.ClientTimeout(total=None, sock_connect=_CONNECT_SECONDS, sock_read=silence)
@@ -240,23 +285,24 @@ class Cluster:
         After `heartbeat` idle seconds a ping is sent; the socket is closed if the answer takes longer than half of that
         time.
         """
+        await ensure_library()
         import aiohttp
 
-        client = await self._open()
-        headers = await _headers(client)
+        connection = await self._session.connection()
         try:
-            async with client.rest_client.pool_manager.ws_connect(
-                f"{client.configuration.host}{path}",
+            async with connection.pool.ws_connect(
+                f"{connection.host}{path}",
                 params=list(query),
-                headers=headers,
+                headers=connection.headers,
                 protocols=protocols,
                 heartbeat=heartbeat,
-                **_connection_options(client),
+                **connection.options,
             ) as socket:
                 yield socket
         except aiohttp.WSServerHandshakeError as error:
             raise self._error_answer(error.status, b"", {}, "GET", path) from None
         except (aiohttp.ClientError, OSError, TimeoutError) as error:
+            self._session.leave(connection)
             raise self._connection_error(error) from None
 
     async def _write(
@@ -297,23 +343,14 @@ class Cluster:
         timeout: ClientTimeout | None = None,
     ) -> AsyncIterator[ClientResponse]:
         """A successful answer, or a 404 if `absent_ok`; connection errors are raised as Unreachable."""
+        await ensure_library()
         import aiohttp
 
-        client = await self._open()
-        headers = await _headers(client) | {"Content-Type": content, "Accept": accept}
         data = None if body is None else msgspec.json.encode(body)
         limit = timeout or aiohttp.ClientTimeout(total=self._timeout, sock_connect=_CONNECT_SECONDS)
-        url = f"{client.configuration.host}{path}"
+        own = {"Content-Type": content, "Accept": accept}
         try:
-            async with client.rest_client.pool_manager.request(
-                method,
-                url,
-                params=list(query),
-                headers=headers,
-                data=data,
-                timeout=limit,
-                **_connection_options(client),
-            ) as response:
+            async with await self._request(method, path, own, params=list(query), data=data, timeout=limit) as response:
                 if response.status >= 400 and not (absent_ok and response.status == 404):
                     raise self._error_answer(response.status, await response.read(), response.headers, method, path)
                 yield response
@@ -321,6 +358,48 @@ class Cluster:
             raise StreamTimeout(f"{path}: no data was received for too long", where=self.name) from None
         except (aiohttp.ClientError, OSError, TimeoutError) as error:
             raise self._connection_error(error) from None
+
+    async def _request(self, method: str, path: str, own: Mapping[str, str], **options: Any) -> ClientResponse:
+        """Send a request; where there are several API servers, again to another one if the first fails.
+
+        What changes something is sent again only if it has not reached a server.
+        """
+        from aiohttp import ClientConnectorError, ClientError, ConnectionTimeoutError
+
+        for left in reversed(range(self._session.attempts)):
+            connection = await self._session.connection()
+            try:
+                response = await self._request_once(connection, method, path, own, **options)
+            except (ClientError, OSError) as error:
+                self._session.leave(connection)
+                unsent = isinstance(error, (ClientConnectorError, ConnectionTimeoutError))
+                if not left or not (unsent or (method == "GET" and not isinstance(error, TimeoutError))):
+                    raise
+            else:
+                if not left or method != "GET" or response.status not in _UNREADY or not await self._moves(connection):
+                    return response
+                response.release()
+        raise AssertionError("the last attempt returns or raises")
+
+    async def _moves(self, connection: Connection) -> bool:
+        """After an answer that an API server without etcd gives, too: whether another server is ready instead."""
+        self._session.leave(connection)
+        return await self._session.server() != connection.server
+
+    async def _request_once(
+        self, connection: Connection, method: str, path: str, own: Mapping[str, str], **options: Any
+    ) -> ClientResponse:
+        """Send a request; if the credentials are rejected, again with those of a new login."""
+        for last in (False, True):
+            connection.headers.update(own)
+            response = await connection.pool.request(
+                method, f"{connection.host}{path}", headers=connection.headers, **options, **connection.options
+            )
+            if response.status != 401 or last or not self._session.renew(connection):
+                break
+            response.release()
+            connection = await self._session.connection()
+        return response
 
     async def _discover(self, version: str) -> dict[str, tuple[str, bool]]:
         root = f"/apis/{version}" if "/" in version else f"/api/{version}"
@@ -331,19 +410,15 @@ class Cluster:
             if "/" not in entry["name"]
         }
 
-    async def _open(self) -> Any:
-        async with self._opening:
-            if self._client is None:
-                self._client = await open_client(self._kubeconfig, self.name, self._context)
-            return self._client
-
     def _error_answer(self, status: int, body: bytes, headers: Mapping[str, str], method: str, path: str) -> Trouble:
-        expired = expired_certificate(self._kubeconfig, self._context, self.name) if status == 401 else None
+        expired = expired_certificate(self._session, self.name) if status == 401 else None
         return expired or api_error(status, body, headers, method=method, path=path, where=self.name)
 
     def _connection_error(self, error: BaseException) -> Trouble:
         distrusted = getattr(error, "certificate_error", None)
-        return self._unreachable(error) if distrusted is None else certificate_error(distrusted, self.name)
+        if distrusted is None:
+            return self._unreachable(error)
+        return certificate_error(distrusted, self._session, self.name)
 
     def _unreachable(self, error: BaseException) -> Unreachable:
         return Unreachable(f"the API server does not answer: {_describe_error(error)}", where=self.name)
@@ -362,17 +437,3 @@ def selectors(labels: str, fields: str) -> list[tuple[str, str]]:
     """The query parameters for a label and a field selector; empty selectors are omitted."""
     wanted = (("labelSelector", labels), ("fieldSelector", fields))
     return [(name, value) for name, value in wanted if value]
-
-
-async def _headers(client: Any) -> dict[str, str]:
-    headers: Mapping[str, str] = client.default_headers
-    merged = dict(headers)
-    await client.update_params_for_auth(merged, [], ["BearerToken"])
-    return merged
-
-
-def _connection_options(client: Any) -> dict[str, Any]:
-    """The connection options from the kubeconfig: the proxy, and the server name to expect in the certificate."""
-    rest = client.rest_client
-    way = {"proxy": rest.proxy, "proxy_headers": rest.proxy_headers, "server_hostname": rest.server_hostname}
-    return {key: value for key, value in way.items() if value}

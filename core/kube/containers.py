@@ -34,6 +34,12 @@ def container_names(pod: Mapping[str, Any]) -> list[str]:
     )
 
 
+def running_debug_containers(pod: Mapping[str, Any]) -> list[str]:
+    """The debug containers of a pod that still run."""
+    statuses = (pod.get("status") or {}).get("ephemeralContainerStatuses") or ()
+    return [status["name"] for status in statuses if "running" in (status.get("state") or {})]
+
+
 async def container_of(cluster: Cluster, target: Target) -> str:
     """The container that the target names, otherwise the default container of the pod.
 

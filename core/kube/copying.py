@@ -17,13 +17,12 @@ from core.kube.access import Cluster
 from core.kube.containers import container_of
 from core.kube.exec import ERROR, STDERR, STDOUT, V5, exit_status, send_input
 from core.kube.problems import decode_status
+from core.kube.terminal import NO_PROGRAM
 from core.support.errors import Refusal, Trouble
 from core.support.tar import tarfile
 
 _CHUNK = 64 * 1024
 _SPOOL = 8 * 1024 * 1024
-_NO_PROGRAM = "executable file not found"
-"""The part of the kubelet's message with which runc and crun report a missing program."""
 
 
 async def copy_to(cluster: Cluster, target: Target, local: Path, remote: str) -> int:
@@ -133,6 +132,6 @@ def _status(result: bytes, where: str) -> int:
     try:
         return exit_status(decode_status(result), where)
     except Trouble as trouble:
-        if _NO_PROGRAM not in trouble.what:
+        if NO_PROGRAM not in trouble.what:
             raise
         raise Trouble("the container has no tar, which copying needs", where=where) from trouble

@@ -9,6 +9,7 @@ from difflib import get_close_matches
 import msgspec
 
 from core.api.objects import Kind
+from core.kube import paths
 from core.kube.access import Cluster
 from core.kube.kinds import known_kind, names
 from core.support.errors import Refusal, Trouble
@@ -113,9 +114,14 @@ async def discover(cluster: Cluster) -> tuple[Kind, ...]:
     return tuple(sorted(found.values(), key=lambda kind: (kind.resource, kind.group)))
 
 
+async def serves(cluster: Cluster, resource: str, version: str) -> bool:
+    """Whether the cluster serves a resource in this version."""
+    answer = await cluster.read(paths.root(version), _Resources)
+    return any(found.name == resource for found in (answer.resources if answer else None) or ())
+
+
 async def _resources(cluster: Cluster, version: str) -> list[Kind]:
-    root = f"/apis/{version}" if "/" in version else f"/api/{version}"
-    answer = await cluster.read(root, _Resources)
+    answer = await cluster.read(paths.root(version), _Resources)
     listed = (answer.resources if answer else None) or ()
     return [_kind(found, version) for found in listed if "/" not in found.name and "list" in found.verbs]
 

@@ -3,23 +3,31 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Collection, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
+from weakref import WeakValueDictionary
 
 from core.engine.step import Report
 from core.kube import paths
 from core.kube.access import Cluster
+from core.kube.completeness import controllers, wait_for_spare, workload_names
 from core.kube.problems import Conflict
 from core.kube.rows import PodRow
 from core.kube.watch import Added, Deleted, Modified, Synced, watch
-from core.kube.words import pod_finished
+from core.kube.words import is_true, pod_finished
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Transient, Trouble
 
 _FIRST_PAUSE = 0.5
 _LONGEST_PAUSE = 5.0
 _DELETE_SECONDS = 60.0
+
+STEADY_SECONDS = 120.0
+"""How long a steady drain waits for a workload, so that one that never gets complete does not hold it up for ever."""
+
+_TURNS: WeakValueDictionary[tuple[int, str], asyncio.Lock] = WeakValueDictionary()
+"""A lock for each workload that steady drains take pods from, by its cluster."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,12 +78,14 @@ async def drain(
     force: bool = False,
     empty: bool = False,
     grace: int | None = None,
+    steady: bool = False,
 ) -> None:
     """Cordon the node, evict its pods within `deadline` seconds, and wait until they are deleted.
 
     Disruption budgets are respected: a refused eviction is retried until the deadline. `empty` allows the loss of
     emptyDir volumes. `force` also allows the loss of pods without a controller, and deletes the remaining pods after
     the deadline regardless of their budgets. Each loss is reported as a warning. A missing node counts as drained.
+    With `steady`, a workload without a budget does not lose all of its pods at once either, see `wait_for_spare`.
 
     Raises:
         Refusal: something would be lost without permission; no pod was evicted.
@@ -101,7 +111,7 @@ async def drain(
         return
     async with _departures(cluster, fields, leaving) as gone:
         eviction = _Eviction(cluster, gone, report, grace)
-        left = await eviction.all(leaving, deadline)
+        left = await eviction.all(leaving, deadline, steady=steady)
         if left and not force:
             raise _deadline_error(left, node, cluster.name, deadline)
         for pod, reason in left:
@@ -170,9 +180,11 @@ class _Eviction:
         self._grace = grace
         self._reasons = dict.fromkeys(gone, "not deleted yet")
 
-    async def all(self, pods: Sequence[PodRow], deadline: float) -> list[tuple[PodRow, str]]:
+    async def all(self, pods: Sequence[PodRow], deadline: float, *, steady: bool) -> list[tuple[PodRow, str]]:
         """Evict the pods; returns those that remain at the deadline, each with the reason."""
-        tasks = [asyncio.create_task(self._evict(pod)) for pod in pods]
+        groups = _by_workload(pods) if steady else [[pod] for pod in pods]
+        tasks = [asyncio.create_task(self._evict_group(group, steady=steady)) for group in groups]
+        tasks += [asyncio.create_task(self._until_gone(pod)) for pod in pods]
         try:
             done, _ = await asyncio.wait(tasks, timeout=deadline, return_when=asyncio.FIRST_EXCEPTION)
             for task in done:
@@ -184,26 +196,59 @@ class _Eviction:
         left = [pod for pod in pods if not self._gone[pod.metadata.uid].is_set()]
         return [(pod, self._reasons[pod.metadata.uid]) for pod in left]
 
+    async def _evict_group(self, pods: Sequence[PodRow], *, steady: bool) -> None:
+        for pod in sorted(pods, key=_is_ready):
+            workload = next(controllers(pod), "")
+            if steady and workload and _is_ready(pod):
+                # Several nodes may be drained at once.
+                async with _TURNS.setdefault((id(self._cluster), workload), asyncio.Lock()):
+                    steady = await self._can_leave(pod, workload)
+                    await self._evict(pod)
+            else:
+                await self._evict(pod)
+
+    async def _can_leave(self, pod: PodRow, workload: str) -> bool:
+        self._reasons[pod.metadata.uid] = "its workload lacks other pods"
+        if await wait_for_spare(self._cluster, workload, STEADY_SECONDS):
+            return True
+        self._report(f"{workload_names([workload])} does not get complete: its pods leave all the same", "warning")
+        return False
+
+    async def _until_gone(self, pod: PodRow) -> None:
+        await self._gone[pod.metadata.uid].wait()
+        self._report(f"pod {pod_name(pod)} evicted")
+
     async def _evict(self, pod: PodRow) -> None:
+        """Ask for the eviction until it is accepted."""
         uid, pauses = pod.metadata.uid, Backoff(_FIRST_PAUSE, _LONGEST_PAUSE, 2)
         while not self._gone[uid].is_set():
             try:
                 await self._cluster.evict(pod.metadata.namespace, pod.metadata.name, uid=uid, grace=self._grace)
             except Conflict:
                 # A newer pod has this name, so the old one is deleted; the watch will report it.
-                await self._gone[uid].wait()
+                return
             except Transient as error:
                 self._record_reason(pod, error)
                 await _wait(self._gone[uid], error.after or pauses.take())
             else:
                 self._reasons[uid] = "evicted, but its node has not reported that it ended"
-                await self._gone[uid].wait()
-        self._report(f"pod {pod_name(pod)} evicted")
+                return
 
     def _record_reason(self, pod: PodRow, error: Transient) -> None:
         if self._reasons[pod.metadata.uid] != error.what:
             self._report(f"pod {pod_name(pod)} cannot be evicted yet: {error.what}", "warning")
         self._reasons[pod.metadata.uid] = error.what
+
+
+def _is_ready(pod: PodRow) -> bool:
+    return is_true(pod.status.conditions, "Ready")
+
+
+def _by_workload(pods: Sequence[PodRow]) -> Collection[Sequence[PodRow]]:
+    groups: dict[object, list[PodRow]] = {}
+    for pod in pods:
+        groups.setdefault(next(controllers(pod), pod.metadata.uid), []).append(pod)
+    return groups.values()
 
 
 async def _wait(gone: asyncio.Event, seconds: float) -> None:

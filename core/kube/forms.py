@@ -7,7 +7,7 @@ from typing import Any, Generic, Protocol, TypeVar
 
 import msgspec
 
-from core.kube.rows import Metadata, Row
+from core.kube.rows import AnyRow, Metadata, Row
 from core.support.errors import Trouble
 
 T = TypeVar("T")
@@ -17,6 +17,9 @@ R_co = TypeVar("R_co", covariant=True)
 JSON = "application/json"
 TABLE = f"{JSON};as=Table;v=v1;g=meta.k8s.io,{JSON}"
 """Requests a server-side table, or a plain list from servers that do not support tables."""
+
+METADATA = f"{JSON};as=PartialObjectMetadataList;v=v1;g=meta.k8s.io,{JSON}"
+"""Requests a list with only the metadata of its objects, or a plain list."""
 
 
 class ListMeta(msgspec.Struct, frozen=True, rename="camel"):
@@ -86,6 +89,15 @@ class TypedRows(Generic[T]):
         return decode(body, _Bookmark).metadata.resource_version
 
 
+class MetadataRows(TypedRows[AnyRow]):
+    """The metadata of any objects."""
+
+    accept = METADATA
+
+    def __init__(self) -> None:
+        super().__init__(AnyRow)
+
+
 class _Version(msgspec.Struct, frozen=True, rename="camel"):
     resource_version: str = ""
 
@@ -120,10 +132,14 @@ class _Table(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class ServerRow(msgspec.Struct, frozen=True, gc=False):
-    """A row of a server-side table: the metadata of the object, and the cells in the order of the columns."""
+    """A row of a server-side table: the metadata of the object, and the cells with their places by column name.
+
+    All rows of a table share `places`. Other clusters may have other columns for the same kind.
+    """
 
     metadata: Metadata
     cells: tuple[Any, ...] = ()
+    places: dict[str, int] = {}
 
 
 class TableRows:
@@ -137,6 +153,7 @@ class TableRows:
 
     def __init__(self) -> None:
         self.columns: tuple[ColumnDefinition, ...] = ()
+        self._places: dict[str, int] = {}
 
     def page(self, body: bytes) -> tuple[Sequence[ServerRow], ListMeta]:
         """The rows of a page, and the metadata of the list."""
@@ -169,7 +186,8 @@ class TableRows:
     def _rows(self, table: _Table) -> list[ServerRow]:
         if table.column_definitions:
             self.columns = table.column_definitions
-        return [ServerRow(row.object.metadata, row.cells) for row in table.rows or ()]
+            self._places = {column.name: place for place, column in enumerate(self.columns)}
+        return [ServerRow(row.object.metadata, row.cells, self._places) for row in table.rows or ()]
 
 
 def decode(body: bytes | msgspec.Raw, row: type[T]) -> T:

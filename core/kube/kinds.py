@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from core.api.objects import Kind
-from core.api.tables import Column, Health, LiveRow, TableShape
+from core.api.tables import Bound, Column, Health, LiveRow, Resource, TableShape
+from core.kube import reserved
 from core.kube.rows import (
     ClaimRow,
     CronJobRow,
@@ -25,7 +26,8 @@ from core.kube.rows import (
     ServiceRow,
     StatefulSetRow,
 )
-from core.kube.tables import events, network, nodes, pods, storage, workloads
+from core.kube.rows.gitops import ApplicationRow, ApplicationSetRow, FluxRow
+from core.kube.tables import events, gitops, network, nodes, pods, storage, workloads
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,11 +39,17 @@ class TypedKind:
     shape: TableShape
 
 
-def _typed(kind: Kind, row: type[Any], columns: tuple[Column, ...], health: Callable[[Any], Health]) -> TypedKind:
+def _typed(
+    kind: Kind,
+    row: type[Any],
+    columns: tuple[Column, ...],
+    health: Callable[[Any], Health],
+    reserved: Callable[[LiveRow, Resource, Bound], float] | None = None,
+) -> TypedKind:
     def healthy(live: LiveRow) -> Health:
         return health(live.row)
 
-    return TypedKind(kind, row, TableShape(kind, columns, healthy))
+    return TypedKind(kind, row, TableShape(kind, columns, healthy, reserved))
 
 
 NODE = Kind("Node", "nodes", "v1", namespaced=False, short=("no",))
@@ -63,8 +71,8 @@ NAMESPACE = Kind("Namespace", "namespaces", "v1", namespaced=False, short=("ns",
 EVENT = Kind("Event", "events", "v1", short=("ev",))
 
 TYPED: tuple[TypedKind, ...] = (
-    _typed(NODE, NodeRow, nodes.COLUMNS, nodes.health),
-    _typed(POD, PodRow, pods.COLUMNS, pods.health),
+    _typed(NODE, NodeRow, nodes.COLUMNS, nodes.health, reserved.of_node),
+    _typed(POD, PodRow, pods.COLUMNS, pods.health, reserved.of_pod),
     _typed(DEPLOYMENT, DeploymentRow, workloads.DEPLOYMENT, workloads.health),
     _typed(REPLICA_SET, ReplicaSetRow, workloads.REPLICA_SET, workloads.health),
     _typed(REPLICATION_CONTROLLER, ReplicationControllerRow, workloads.REPLICA_SET, workloads.health),
@@ -83,7 +91,29 @@ TYPED: tuple[TypedKind, ...] = (
 UNTYPED: tuple[Kind, ...] = (CONFIG_MAP, SECRET)
 """Known kinds with server-side tables, which count the entries without transferring their values."""
 
-_BY_ID = {typed.kind.id: typed for typed in TYPED}
+FLUX_KINDS = (
+    Kind("Kustomization", "kustomizations", "kustomize.toolkit.fluxcd.io/v1"),
+    Kind("HelmRelease", "helmreleases", "helm.toolkit.fluxcd.io/v2"),
+    Kind("GitRepository", "gitrepositories", "source.toolkit.fluxcd.io/v1"),
+    Kind("OCIRepository", "ocirepositories", "source.toolkit.fluxcd.io/v1"),
+    Kind("HelmRepository", "helmrepositories", "source.toolkit.fluxcd.io/v1"),
+    Kind("HelmChart", "helmcharts", "source.toolkit.fluxcd.io/v1"),
+    Kind("Bucket", "buckets", "source.toolkit.fluxcd.io/v1"),
+    Kind("ImageRepository", "imagerepositories", "image.toolkit.fluxcd.io/v1"),
+    Kind("ImagePolicy", "imagepolicies", "image.toolkit.fluxcd.io/v1"),
+    Kind("ImageUpdateAutomation", "imageupdateautomations", "image.toolkit.fluxcd.io/v1"),
+)
+APPLICATION = Kind("Application", "applications", "argoproj.io/v1alpha1")
+APPLICATION_SET = Kind("ApplicationSet", "applicationsets", "argoproj.io/v1alpha1")
+
+CUSTOM: tuple[TypedKind, ...] = (
+    *(_typed(kind, FluxRow, gitops.FLUX, gitops.flux_health) for kind in FLUX_KINDS),
+    _typed(APPLICATION, ApplicationRow, gitops.APPLICATION, gitops.application_health),
+    _typed(APPLICATION_SET, ApplicationSetRow, gitops.APPLICATION_SET, gitops.set_health),
+)
+"""Custom kinds with typed rows; a cluster may lack them or serve another version, so it is always asked for them."""
+
+_BY_ID = {typed.kind.id: typed for typed in (*TYPED, *CUSTOM)}
 
 
 def typed_kind(kind: Kind) -> TypedKind | None:

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-import asyncio
 import base64
 import binascii
+import os
 from collections.abc import Mapping
 from copy import deepcopy
+from ipaddress import IPv4Network, IPv6Network, ip_address, ip_network
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
+from urllib.parse import urlsplit
 
-from core.kube.library import load_library
+from core.kube.library import ensure_library
 from core.support.errors import Trouble
 
 if TYPE_CHECKING:
@@ -27,16 +29,18 @@ otherwise need a TLS handshake, and shorter than the 90 s after which the API se
 (k8s.io/apiserver, `IdleTimeout` in pkg/server/secure_serving.go)."""
 
 
-async def open_client(kubeconfig: Kubeconfig, name: str, context: str | None = None) -> ApiClient:
+async def open_client(
+    kubeconfig: Kubeconfig, name: str, context: str | None = None, *, file: Path | None = None
+) -> ApiClient:
     """Create an API client from a kubeconfig, and load its certificates.
 
     Keys embedded in the kubeconfig are on disk (0600, in a directory with mode 0700) only while the TLS library reads
-    them. Relative paths start at the directory of the kubeconfig.
+    them. Relative paths start at the directory of the kubeconfig. `file` is that of one of the user's own contexts.
 
     Raises:
         Trouble: the kubeconfig cannot be read or is incomplete, or its certificates do not match.
     """
-    await asyncio.to_thread(load_library)
+    await ensure_library()
     from kubernetes_asyncio.client import ApiClient, Configuration
     from kubernetes_asyncio.config import ConfigException
     from kubernetes_asyncio.config.kube_config import KubeConfigLoader
@@ -48,13 +52,19 @@ async def open_client(kubeconfig: Kubeconfig, name: str, context: str | None = N
             settings: Any = Configuration()
             # Every watch and every followed log occupies a connection: with a limit, the next one would block.
             settings.connection_pool_maxsize = 0
+            # Python 3.13 rejects the authorities of many clusters, which lack an extension that Go does not require.
+            settings.disable_strict_ssl_verification = file is not None
             loader: Any = KubeConfigLoader(config, active_context=context, config_base_path=str(base))
             await loader.load_and_set(settings)
             client: Any = ApiClient(settings)
             # Neither the library nor an existing aiohttp connector has a public setting for this.
             client.rest_client.pool_manager.connector._keepalive_timeout = _KEPT_SECONDS
+            if not settings.proxy and _is_exempt(settings.host):
+                client.rest_client.pool_manager._trust_env = False
+            if str(settings.proxy or "").startswith("socks"):
+                await _use_socks(client.rest_client, settings.proxy)
         except (ConfigException, OSError, ValueError, KeyError, TypeError, AssertionError) as error:
-            raise _unusable(name, error) from None
+            raise _unusable(name, error, file) from None
     client.user_agent = _USER_AGENT
     opened: ApiClient = client
     return opened
@@ -113,7 +123,40 @@ def _secret_file(path: Path, data: str, key: str) -> Path:
     return path
 
 
-def _unusable(name: str, error: Exception) -> Trouble:
-    return Trouble(
-        f"the kubeconfig cannot be used: {error}", where=name, fix="write a new one with `gondolier kubeconfig`"
+def _is_exempt(server: str) -> bool:
+    """Whether $NO_PROXY names a network with the server, such as 10.0.0.0/8, which Python ignores.
+
+    kubectl honours it (golang.org/x/net/http/httpproxy, `FromEnvironment`).
+    """
+    named = os.environ.get("no_proxy") or os.environ.get("NO_PROXY") or ""
+    try:
+        address = ip_address(urlsplit(server).hostname or "")
+    except ValueError:
+        return False
+    return any(address in network for network in map(_network, named.split(",")) if network is not None)
+
+
+def _network(text: str) -> IPv4Network | IPv6Network | None:
+    try:
+        return ip_network(text.strip(), strict=False) if "/" in text else None
+    except ValueError:
+        return None
+
+
+async def _use_socks(client: Any, proxy: str) -> None:
+    """Replace the pool by one that connects through a SOCKS proxy, which also looks up the server's name as in Go."""
+    from aiohttp import ClientSession
+    from aiohttp_socks import ProxyConnector
+
+    before = client.pool_manager
+    connector = ProxyConnector.from_url(
+        proxy, rdns=True, ssl=before.connector._ssl, limit=0, keepalive_timeout=_KEPT_SECONDS
     )
+    client.pool_manager = ClientSession(connector=connector, read_bufsize=before._read_bufsize)
+    client.proxy = None
+    await before.close()
+
+
+def _unusable(name: str, error: Exception, file: Path | None = None) -> Trouble:
+    fix = f"correct {file}" if file is not None else "write a new one with `gondolier kubeconfig`"
+    return Trouble(f"the kubeconfig cannot be used: {error}", where=name, fix=fix)

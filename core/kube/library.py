@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import sys
 from importlib import import_module
 from importlib.util import find_spec, module_from_spec
@@ -11,6 +12,7 @@ from typing import Any
 _PACKAGES = ("kubernetes_asyncio", "kubernetes_asyncio.client", "kubernetes_asyncio.client.models")
 """The packages whose code only imports the generated modules, outermost first."""
 
+_LAST = "kubernetes_asyncio.config.kube_config"
 
 _LOADING = Lock()
 
@@ -25,6 +27,12 @@ def load_library() -> None:
         _load()
 
 
+async def ensure_library() -> None:
+    """Import the library in a thread, unless it is there."""
+    if _LAST not in sys.modules:
+        await asyncio.to_thread(load_library)
+
+
 def _load() -> None:
     if _PACKAGES[0] not in sys.modules:
         for name in _PACKAGES:
@@ -34,7 +42,7 @@ def _load() -> None:
     import_module("kubernetes_asyncio.client.rest")
     client.Configuration = import_module("kubernetes_asyncio.client.configuration").Configuration
     client.ApiClient = import_module("kubernetes_asyncio.client.api_client").ApiClient
-    import_module("kubernetes_asyncio.config.kube_config")
+    import_module(_LAST)
 
 
 def _open(name: str) -> None:

@@ -15,22 +15,32 @@ from core.kube import paths
 from core.kube.access import Cluster
 from core.kube.forms import RowFormat, TableRows, TypedRows
 from core.kube.kinds import typed_kind
+from core.kube.readable import only_namespace
 from core.kube.rows import identity
-from core.kube.tables.server import server_shape
+from core.kube.tables.server import merged_columns, server_shape
 from core.kube.watch import Added, Deleted, Delta, Lost, Modified, poll_rows, watch_rows
-from core.support.errors import Trouble
+from core.support.errors import Refusal, Trouble
 
 Opened = Callable[[ClusterRef], Awaitable[Cluster]]
 """Returns the API of a cluster; a different object than before if its connection settings have changed."""
 
+Witness = Callable[[ClusterRef, Kind, Any, Any], None]
+"""Gets each object that changes as it was and as it is, None if it was deleted; must be quick."""
+
+KindOf = Callable[[ClusterRef], Awaitable[Kind]]
+"""Returns the kind as a cluster serves it, perhaps in another version than others; `Refusal` if it does not."""
+
 FLUSH_SECONDS = 0.1
 _RETRY_SECONDS = 5.0
+_KIND_SECONDS = 60.0
+"""The pause until a cluster is asked again whether it serves a kind."""
 
 
 @dataclass(slots=True)
-class _Source:
-    """The rows from one cluster and namespace (or all): their origin, and their keys."""
+class Source:
+    """The rows of one kind from one cluster and namespace (or all): their origin, and their keys."""
 
+    kind: Kind
     state: SourceState
     form: RowFormat[Any]
     path: str
@@ -39,16 +49,29 @@ class _Source:
 
 
 class Listing:
-    """A live table, updated by one task for each source; `changes` returns the collected changes."""
+    """A live table, updated by one task for each source; `changes` returns the collected changes.
 
-    def __init__(self, query: TableQuery, kind: Kind, opened: Opened) -> None:
+    `kind_of` looks up a custom kind in each cluster; without it, all serve the same version.
+    """
+
+    def __init__(
+        self,
+        query: TableQuery,
+        kind: Kind,
+        opened: Opened,
+        witness: Witness | None = None,
+        *,
+        kind_of: KindOf | None = None,
+    ) -> None:
         self.query = query
         self.kind = kind
         self.rows: dict[str, LiveRow] = {}
         self._opened = opened
-        self._typed = typed_kind(kind)
-        self.shape: TableShape = self._typed.shape if self._typed else server_shape(kind, ())
-        self._sources = [self._source(ref, name) for ref in query.clusters for name in self._namespaces()]
+        self._witness = witness
+        self._kind_of = kind_of
+        typed = typed_kind(kind)
+        self.shape: TableShape = typed.shape if typed else server_shape(kind, ())
+        self._sources = self._open_sources()
         self._pending: dict[str, LiveRow | None] = {}
         self._reshaped = False
         self._sources_changed = True
@@ -87,10 +110,14 @@ class Listing:
     def _namespaces(self) -> Sequence[str]:
         return self.query.namespaces if self.kind.namespaced and self.query.namespaces else ("",)
 
-    def _source(self, ref: ClusterRef, namespace: str) -> _Source:
-        form: RowFormat[Any] = TypedRows(self._typed.row) if self._typed else TableRows()
-        path = paths.collection(self.kind.version, self.kind.resource, namespace or None)
-        return _Source(SourceState(ref, namespace), form, path)
+    def _open_sources(self) -> list[Source]:
+        """What is read for the rows."""
+        return [self._source(self.kind, ref, name) for ref in self.query.clusters for name in self._namespaces()]
+
+    def _source(self, kind: Kind, ref: ClusterRef, namespace: str) -> Source:
+        typed = typed_kind(kind)
+        form: RowFormat[Any] = TypedRows(typed.row) if typed else TableRows()
+        return Source(kind, SourceState(ref, namespace), form, _path(kind, namespace))
 
     def _batch(self) -> TableChanged:
         pending, self._pending = self._pending, {}
@@ -101,34 +128,69 @@ class Listing:
         self._changed.clear()
         return batch
 
-    async def _feed(self, source: _Source) -> None:
+    async def _feed(self, source: Source) -> None:
         while True:
             try:
                 cluster = await self._opened(source.state.cluster)
+                served = await self._adopt_kind(source)
             except Trouble as error:
                 self._lose(source, str(error), _RETRY_SECONDS)
                 await self._pause(_RETRY_SECONDS)
                 continue
+            if not served:
+                await self._pause(_KIND_SECONDS)
+                continue
             source.unseen = set(source.keys)
             async with aclosing(self._deltas(cluster, source)) as deltas:
                 async for delta in deltas:
+                    if isinstance(delta, Lost) and delta.forbidden and await self._narrow(source, cluster):
+                        break
                     self._apply(source, delta)
                     if isinstance(delta, Lost) and await self._has_new_connection(source, cluster):
                         break
 
-    def _deltas(self, cluster: Cluster, source: _Source) -> AsyncGenerator[Delta[Any], None]:
-        tell = watch_rows if "watch" in self.kind.verbs else poll_rows
+    async def _adopt_kind(self, source: Source) -> bool:
+        """Read the kind in the version that the cluster serves; returns False if it does not serve the kind."""
+        if self._kind_of is None:
+            return True
+        try:
+            source.kind = await self._kind_of(source.state.cluster)
+        except Refusal as refusal:
+            for key in set(source.keys):
+                self._drop(source, key)
+            source.state = SourceState(source.state.cluster, source.state.namespace, synced=True, trouble=str(refusal))
+            self._sources_changed = True
+            self._changed.set()
+            return False
+        source.path = _path(source.kind, source.state.namespace)
+        return True
+
+    def _deltas(self, cluster: Cluster, source: Source) -> AsyncGenerator[Delta[Any], None]:
+        tell = watch_rows if "watch" in source.kind.verbs else poll_rows
         labels, fields = self.query.labels, self.query.fields
         return tell(cluster, source.path, source.form, labels=labels, fields=fields, retry_now=self._retry_now)
 
-    async def _has_new_connection(self, source: _Source, cluster: Cluster) -> bool:
+    async def _narrow(self, source: Source, cluster: Cluster) -> bool:
+        """Read only the user's own namespace from now on, if the user may not read all of them."""
+        if source.state.namespace or source.state.synced:
+            return False
+        try:
+            namespace = await only_namespace(cluster, source.kind)
+        except Trouble:
+            return False
+        if namespace:
+            source.state = replace(source.state, namespace=namespace)
+            source.path = _path(source.kind, namespace)
+        return bool(namespace)
+
+    async def _has_new_connection(self, source: Source, cluster: Cluster) -> bool:
         """Whether the connection settings have changed since the cluster was lost; False if unknown."""
         try:
             return await self._opened(source.state.cluster) is not cluster
         except Trouble:
             return False
 
-    def _apply(self, source: _Source, delta: Delta[Any]) -> None:
+    def _apply(self, source: Source, delta: Delta[Any]) -> None:
         if isinstance(delta, Added | Modified):
             self._put(source, delta.row)
         elif isinstance(delta, Deleted):
@@ -139,20 +201,34 @@ class Listing:
             self._synced(source)
         self._changed.set()
 
-    def _put(self, source: _Source, row: Any) -> None:
+    def _put(self, source: Source, row: Any) -> None:
         key = self._key(source, row)
         source.keys.add(key)
         source.unseen.discard(key)
+        if self._witness is not None and (known := self.rows.get(key)) is not None:
+            self._witness(source.state.cluster, source.kind, known.row, row)
+        self._keep(source, key, row)
+
+    def _drop(self, source: Source, key: str) -> None:
+        source.keys.discard(key)
+        # With a selector, the object may only have ceased to match.
+        whole = not (self.query.labels or self.query.fields)
+        if self._witness is not None and whole and (known := self.rows.get(key)) is not None:
+            self._witness(source.state.cluster, source.kind, known.row, None)
+        self._remove(key)
+
+    def _keep(self, source: Source, key: str, row: Any) -> None:
+        """Show a new or changed object."""
         known = self.rows.get(key)
         if known is None or known.row.metadata.resource_version != row.metadata.resource_version:
-            self.rows[key] = self._pending[key] = LiveRow(key, source.state.cluster, self.kind, row)
+            self.rows[key] = self._pending[key] = LiveRow(key, source.state.cluster, source.kind, row)
 
-    def _drop(self, source: _Source, key: str) -> None:
-        source.keys.discard(key)
+    def _remove(self, key: str) -> None:
+        """Remove an object that no longer exists."""
         if self.rows.pop(key, None) is not None:
             self._pending[key] = None
 
-    def _synced(self, source: _Source) -> None:
+    def _synced(self, source: Source) -> None:
         """Remove the rows that the new list did not contain."""
         for key in source.unseen:
             self._drop(source, key)
@@ -163,11 +239,13 @@ class Listing:
         self._sources_changed = True
 
     def _reshape(self, form: TableRows) -> None:
-        shape = server_shape(self.kind, form.columns)
+        """Show the columns of all clusters, which may serve different versions."""
+        forms = [form, *(source.form for source in self._sources if isinstance(source.form, TableRows))]
+        shape = server_shape(self.kind, merged_columns([one.columns for one in forms]))
         if [column.title for column in shape.columns] != [column.title for column in self.shape.columns]:
             self.shape, self._reshaped = shape, True
 
-    def _lose(self, source: _Source, reason: str, pause: float) -> None:
+    def _lose(self, source: Source, reason: str, pause: float) -> None:
         now = time.time()
         since = source.state.since or now
         source.state = replace(source.state, since=since, trouble=reason, retry=now + pause)
@@ -182,5 +260,9 @@ class Listing:
         except TimeoutError:
             return
 
-    def _key(self, source: _Source, row: Any) -> str:
+    def _key(self, source: Source, row: Any) -> str:
         return f"{source.state.cluster}/{identity(row)}"
+
+
+def _path(kind: Kind, namespace: str) -> str:
+    return paths.collection(kind.version, kind.resource, namespace or None)

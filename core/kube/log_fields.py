@@ -48,7 +48,9 @@ _LEVELS: tuple[tuple[int, Severity], ...] = (
     (0, "trace"),
 )
 """The numeric levels of pino and bunyan."""
-_PAIR = re.compile(r'([A-Za-z_][\w.\-]*)=("(?:[^"\\]|\\.)*"|\S*)')
+# Words without a value are consumed as well: looking again from each of their letters takes a time that grows with the
+# square of the line.
+_PAIR = re.compile(r'([A-Za-z_][\w.\-]*+)(?:=("(?:[^"\\]|\\.)*+"|\S*))?')
 _FEWEST_PAIRS = 2
 _document = msgspec.json.Decoder(dict[str, Any])
 _NAMES = ("level", "lvl", "severity", "loglevel", "log.level")
@@ -91,7 +93,7 @@ def fields(text: str) -> dict[str, Any]:
     found = json_fields(text)
     if found is not None:
         return found
-    pairs = _PAIR.findall(text)
+    pairs = [(pair[1], pair[2]) for pair in _PAIR.finditer(text) if pair[2] is not None]
     if len(pairs) < _FEWEST_PAIRS:
         return {}
     return {name: _unquoted(value) for name, value in pairs}

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 
 from core.kube import paths
 from core.kube.access import Cluster
-from core.kube.log_lines import LogItem, LogLost, LogRestarted
+from core.kube.log_lines import LogDeleted, LogItem, LogLost, LogRestarted
 from core.kube.log_outages import Outages, now
-from core.kube.logs import Run, Source, history, read_chunks, run_of, sources
+from core.kube.logs import Run, Source, has_finished, history, read_chunks, run_of, sources
 from core.kube.problems import StreamTimeout
 from core.kube.rows import PodRow
 from core.kube.watch import Deleted, Lost, Synced, watch
@@ -33,25 +34,27 @@ async def follow(
     *,
     labels: str = "",
     pod: str = "",
+    name: str = "",
     container: str = "",
     since: int | None = None,
     tail: int | None = None,
     outages: Outages | None = None,
 ) -> AsyncGenerator[Sequence[LogItem], None]:
-    """The logs of one pod (`pod`) or of all pods that match `labels`, in batches: first the existing lines by time.
+    """The logs of one pod (`pod`) or of all pods that `labels` match, in batches: first the existing lines by time.
 
-    An empty batch marks the end of the existing lines. An empty `namespace` selects all namespaces, empty `labels`
-    match all pods. At most 200 containers are read at once; a record names the others. `since` is in nanoseconds since
-    the epoch, `tail` is the number of lines for each container, at least 1. The logs of a single pod end when it is
-    deleted or finished; those of a selector are endless, and include new pods from their first line. Callers that read
-    several logs of a cluster share `outages`, so that each outage is reported once.
+    `name` limits the latter to pods whose names contain it. An empty batch marks the end of the existing lines. An
+    empty `namespace` selects all namespaces, empty `labels` match all pods. At most 200 containers are read at once; a
+    record names the others. `since` is in nanoseconds since the epoch, `tail` is the number of lines for each
+    container, at least 1. The logs of a single pod end when it is deleted or finished; those of a selector are
+    endless, and include new pods from their first line. Callers that read several logs of a cluster share `outages`,
+    so that each outage is reported once.
 
     Raises:
-        Trouble: the one pod does not exist.
+        Trouble: the one pod, the namespace or a pod with this `name` does not exist.
     """
     if labels and pod:
         raise ValueError("follow either a pod or a selector")
-    following = _Following(cluster, namespace, pod, _Options(container, since, tail), outages or Outages())
+    following = _Following(cluster, namespace, pod, _Options(container, since, tail, name), outages or Outages())
     task = asyncio.create_task(following.guarded(partial(following.watch, labels)))
     try:
         while (batch := await following.queue.get()) is not None:
@@ -72,6 +75,7 @@ class _Options:
     container: str
     since: int | None
     tail: int | None
+    name: str = ""
 
     def sources(self, pod: PodRow) -> list[Source]:
         return sources(pod, self.container, since=self.since, tail=self.tail)
@@ -88,7 +92,8 @@ class _Following:
         self._outages = outages
         self._pods: dict[str, PodRow] = {}
         self._changed = asyncio.Condition()
-        self._started: set[str] = set()
+        self._started: dict[str, set[str]] = {}
+        self._streams: Counter[str] = Counter()
         self.queue: asyncio.Queue[Sequence[LogItem] | Exception | None] = asyncio.Queue(_QUEUE)
         self.tasks: set[asyncio.Task[None]] = set()
 
@@ -116,18 +121,31 @@ class _Following:
                 await self._synced(first)
                 first = False
                 continue
+            if self._options.name not in delta.row.metadata.name:
+                continue
             await self._update_pod(delta.row, gone=isinstance(delta, Deleted))
-            if not first:
-                await self._start_pods(
-                    [found for found in self._pods.values() if found.metadata.uid not in self._started]
-                )
+            if not first and (pod := self._pods.get(delta.row.metadata.uid)) is not None:
+                await self._start_new(pod)
 
     async def _synced(self, first: bool) -> None:
-        if self._pod and first and not self._pods:
-            where = f"{self._cluster.name}/{self._namespace}"
-            raise Trouble(f"pod {self._pod} does not exist", where=where, fix="list the pods to see their names")
+        if first and not self._pods and (name := self._pod or self._options.name):
+            where = f"{self._cluster.name}/{self._namespace}".rstrip("/")
+            what = f"pod {name} does not exist" if self._pod else f"no pod has {name} in its name"
+            raise Trouble(what, where=where, fix="list the pods to see their names")
+        if first and not self._pods and self._namespace:
+            await self._check_namespace()
         if first:
             await self._send_history()
+
+    async def _check_namespace(self) -> None:
+        """Report a wrong namespace, in which the API server finds no pods instead of an error."""
+        try:
+            found = await self._cluster.get(paths.item("v1", "namespaces", None, self._namespace))
+        except Trouble:
+            # Some users may not read the object itself, and the watch reports a lost connection.
+            return
+        if found is None:
+            raise Trouble(f"namespace {self._namespace} does not exist", where=self._cluster.name)
 
     async def _send_history(self) -> None:
         pods = list(self._pods.values())
@@ -146,20 +164,27 @@ class _Following:
         if batch:
             await self.queue.put(batch)
         await self.queue.put(())
-        self._started.update(pod.metadata.uid for pod in pods)
         await self._start(found)
 
-    async def _start_pods(self, pods: Sequence[PodRow]) -> None:
-        """Read new pods from their first line."""
-        self._started.update(pod.metadata.uid for pod in pods)
-        await self._start([source for pod in pods for source in sources(pod, self._options.container)])
+    async def _start_new(self, pod: PodRow) -> None:
+        """Read a new pod, or a debug container that was added to a known one, from its first line."""
+        started = self._started.get(pod.metadata.uid, ())
+        await self._start(
+            [source for source in sources(pod, self._options.container) if source.container not in started]
+        )
 
     async def _start(self, found: Sequence[Source]) -> None:
+        for source in found:
+            self._started.setdefault(source.pod.metadata.uid, set()).add(source.container)
+        if not self._pod:
+            # The streams are limited, and a finished init container has nothing more to say.
+            found = [source for source in found if not (source.run and has_finished(source.pod, source.container))]
         room = max(0, MOST_STREAMS - len(self.tasks))
         if rest := found[room:]:
             others = f"this and {len(rest) - 1} other containers are" if rest[1:] else "this container is"
             reason = f"{others} not read: the limit is {MOST_STREAMS} containers"
             await self._send([LogLost(rest[0].name, rest[0].container, reason, rest[0].namespace)])
+        self._streams.update(source.pod.metadata.uid for source in found[:room])
         for source in found[:room]:
             task = asyncio.create_task(self.guarded(partial(self._follow, source)))
             self.tasks.add(task)
@@ -174,7 +199,7 @@ class _Following:
         async with self._changed:
             if gone:
                 self._pods.pop(row.metadata.uid, None)
-                self._started.discard(row.metadata.uid)
+                self._started.pop(row.metadata.uid, None)
             elif not _older(row, self._pods.get(row.metadata.uid)):
                 self._pods[row.metadata.uid] = row
             self._changed.notify_all()
@@ -204,6 +229,16 @@ class _Following:
             if not source.ended:
                 await self._wait_for_change(source, run, pauses.take())
                 await self._refresh_pod(source)
+        await self._leave(source.pod)
+
+    async def _leave(self, pod: PodRow) -> None:
+        """Report a deleted pod when the last of its logs has ended."""
+        uid = pod.metadata.uid
+        self._streams[uid] -= 1
+        if not self._streams[uid]:
+            del self._streams[uid]
+            if uid not in self._pods:
+                await self._send([LogDeleted(pod.metadata.name, namespace=pod.metadata.namespace)])
 
     async def _readable(self, source: Source) -> Run | None:
         """Wait for the run to read next; None if there will be no further run."""
@@ -213,7 +248,7 @@ class _Following:
                 run = run_of(pod, source.container)
                 if run is not None and not (source.ended and run.id == source.run):
                     return run
-                if pod_finished(pod):
+                if pod_finished(pod) or (source.ended and has_finished(pod, source.container)):
                     return None
                 await self._changed.wait()
         return None

@@ -64,7 +64,16 @@ class LogBack:
     namespace: str = ""
 
 
-LogItem = LogLine | LogRestarted | LogLost | LogBack
+@dataclass(frozen=True, slots=True)
+class LogDeleted:
+    """A pod was deleted, after its last line."""
+
+    pod: str
+    container: str = ""
+    namespace: str = ""
+
+
+LogItem = LogLine | LogRestarted | LogLost | LogBack | LogDeleted
 
 
 def source_name(item: LogItem) -> str:
@@ -169,17 +178,25 @@ class Splitter:
     """Splits a byte stream into lines; buffers an incomplete line of up to one mebibyte."""
 
     def __init__(self) -> None:
-        self._rest = b""
+        self._rest: list[bytes] = []
+        self._size = 0
 
     def feed(self, chunk: bytes) -> list[str]:
         """Add data, and return the complete lines."""
-        *lines, self._rest = (self._rest + chunk).split(b"\n")
-        if len(self._rest) > _LONGEST_LINE:
-            lines.append(self._rest)
-            self._rest = b""
-        return [line.decode(errors="replace") for line in lines]
+        first, *others = chunk.split(b"\n")
+        self._add(first)
+        lines: list[str] = []
+        if others:
+            lines = [*self.end(empty=True), *(line.decode(errors="replace") for line in others[:-1])]
+            self._add(others[-1])
+        return [*lines, *self.end()] if self._size > _LONGEST_LINE else lines
 
-    def end(self) -> list[str]:
-        """The last line of the stream, if it has no line break."""
-        rest, self._rest = self._rest, b""
-        return [rest.decode(errors="replace")] if rest else []
+    def end(self, *, empty: bool = False) -> list[str]:
+        """The last line of the stream, if it has no line break; an `empty` one, too."""
+        rest, self._rest, self._size = b"".join(self._rest), [], 0
+        return [rest.decode(errors="replace")] if rest or empty else []
+
+    def _add(self, piece: bytes) -> None:
+        # Joined once, because a long line may arrive in a thousand pieces.
+        self._rest.append(piece)
+        self._size += len(piece)

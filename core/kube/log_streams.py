@@ -9,14 +9,14 @@ from contextlib import aclosing
 from dataclasses import dataclass, field
 from operator import itemgetter
 
-from core.api.logs import LogRecord, LogSource, back_record, lost_record
+from core.api.logs import LogRecord, LogSource, back_record, deleted_record, lost_record
 from core.api.objects import ClusterRef
 from core.kube import paths
 from core.kube.access import Cluster
 from core.kube.log_follow import follow
-from core.kube.log_lines import LogBack, LogItem, LogLine, LogLost, LogRestarted
+from core.kube.log_lines import LogBack, LogDeleted, LogItem, LogLine, LogLost, LogRestarted
 from core.kube.log_outages import Outages
-from core.kube.logs import history, sources
+from core.kube.logs import history, log_containers, sources
 from core.kube.rows import PodRow
 from core.support.errors import Trouble
 
@@ -33,13 +33,23 @@ _WAITING = 8
 
 @dataclass(frozen=True, slots=True)
 class Group:
-    """A group of pods: one pod by name, or the pods of a namespace ("" for all) that `labels` match."""
+    """A group of pods: one pod by name, or the pods of a namespace ("" for all) that `labels` match.
+
+    `name` limits the latter to pods whose names contain it.
+    """
 
     ref: ClusterRef
     cluster: Cluster
     namespace: str
     pod: str = ""
     labels: str = ""
+    name: str = ""
+
+    async def pods(self) -> list[PodRow]:
+        """The present pods of the group."""
+        fields = f"metadata.name={self.pod}" if self.pod else ""
+        rows = await self.cluster.list(paths.pods(self.namespace or None), PodRow, labels=self.labels, fields=fields)
+        return [row for row in rows if self.name in row.metadata.name]
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,6 +91,12 @@ async def read_groups(
     ordered = list(heapq.merge(*found, key=_sort_key))
     for start in range(0, len(ordered), _BATCH):
         yield ordered[start : start + _BATCH]
+
+
+async def container_names(groups: Sequence[Group]) -> list[str]:
+    """The names of all containers with logs, in the order in which they start, each once."""
+    found = await asyncio.gather(*(group.pods() for group in groups))
+    return list(dict.fromkeys(name for rows in found for row in rows for name in log_containers(row)))
 
 
 def _sort_key(record: LogRecord) -> int:
@@ -129,6 +145,7 @@ class _Stream:
             group.namespace,
             labels=group.labels,
             pod=group.pod,
+            name=group.name,
             container=wanted.container,
             since=wanted.since,
             tail=wanted.tail,
@@ -167,6 +184,8 @@ class Records:
                 return lost_record(source, item.reason)
             case LogBack():
                 return back_record(source, item.seconds)
+            case LogDeleted():
+                return deleted_record(source)
 
 
 async def _history(streams: Sequence[_Stream]) -> AsyncGenerator[Sequence[LogRecord], None]:
@@ -256,9 +275,7 @@ async def _next_batch(stream: _Stream, *, alone: bool) -> Sequence[LogRecord] | 
 
 
 async def _read(group: Group, wanted: LogOptions, previous: bool) -> AsyncGenerator[LogRecord, None]:
-    fields = f"metadata.name={group.pod}" if group.pod else ""
-    path = paths.pods(group.namespace or None)
-    rows = await group.cluster.list(path, PodRow, labels=group.labels, fields=fields)
+    rows = await group.pods()
     found = [source for row in rows for source in sources(row, wanted.container, since=wanted.since, tail=wanted.tail)]
     records = Records(group.ref)
     async with aclosing(history(group.cluster, found, previous=previous)) as items:

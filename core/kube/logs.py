@@ -64,8 +64,7 @@ class Source:
 
 def run_of(pod: PodRow, container: str) -> Run | None:
     """The run whose log is available, None if the container has not run yet."""
-    statuses = (*pod.status.container_statuses, *pod.status.init_container_statuses)
-    status = next((found for found in statuses if found.name == container), None)
+    status = _status(pod, container)
     if status is None:
         return None
     last, count = status.last_state.terminated, status.restart_count
@@ -77,13 +76,32 @@ def run_of(pod: PodRow, container: str) -> Run | None:
     return Run(before, False, "", count) if before else None
 
 
+def log_containers(pod: PodRow) -> list[str]:
+    """All containers of a pod with logs, in the order in which they start.
+
+    As in kubectl, which reads init containers, sidecars and debug containers as well
+    (kubernetes/kubectl/pkg/polymorphichelpers/logsforobject.go).
+    """
+    spec = pod.spec
+    return [found.name for found in (*spec.init_containers, *spec.containers, *spec.ephemeral_containers)]
+
+
 def sources(pod: PodRow, container: str = "", *, since: int | None = None, tail: int | None = None) -> list[Source]:
-    """The logs of all containers of a pod, or of the one with this name; init containers only by name."""
-    names = [found.name for found in pod.spec.containers]
-    if container:
-        names += [found.name for found in pod.spec.init_containers]
-    wanted = [name for name in names if container in ("", name)]
+    """The logs of all containers of a pod, or of the one with this name."""
+    wanted = [name for name in log_containers(pod) if container in ("", name)]
     return [Source(pod, name, Cursor(since, tail=tail is not None), tail) for name in wanted]
+
+
+def has_finished(pod: PodRow, container: str) -> bool:
+    """Whether a container will not run again, though its pod goes on: a debug container, or a successful init one."""
+    status = _status(pod, container)
+    ended = status.state.terminated if status is not None else None
+    if ended is None:
+        return False
+    if any(found.name == container for found in pod.spec.ephemeral_containers):
+        return True
+    initial = any(found.name == container and found.restart_policy != "Always" for found in pod.spec.init_containers)
+    return initial and ended.exit_code == 0
 
 
 async def history(
@@ -130,6 +148,12 @@ async def read_chunks(
     # The next read returns the incomplete last line of a growing log again.
     if not follow and (lines := _take_lines(source, splitter.end())):
         yield lines
+
+
+def _status(pod: PodRow, container: str) -> ContainerStatus | None:
+    status = pod.status
+    every = (*status.container_statuses, *status.init_container_statuses, *status.ephemeral_container_statuses)
+    return next((found for found in every if found.name == container), None)
 
 
 def _readable(source: Source, previous: bool) -> bool:

@@ -11,6 +11,7 @@ import msgspec
 from core.api.views import Usage, UsagePoint
 from core.kube.access import Cluster
 from core.kube.forms import decode
+from core.kube.quantities import parse_quantity
 from core.support.errors import Trouble
 
 _GROUP = "/apis/metrics.k8s.io"
@@ -20,9 +21,6 @@ _SLICE = 500
 """The number of items processed before the event loop gets its turn."""
 PAUSE_SECONDS = 15.0
 """The metrics server does not collect metrics more often."""
-
-_UNITS = {"": 1.0, "n": 1e-9, "u": 1e-6, "m": 1e-3, "k": 1e3, "M": 1e6, "G": 1e9, "T": 1e12, "P": 1e15, "E": 1e18}
-_BINARY = {"Ki": 2.0**10, "Mi": 2.0**20, "Gi": 2.0**30, "Ti": 2.0**40, "Pi": 2.0**50, "Ei": 2.0**60}
 
 
 class _Amounts(msgspec.Struct, frozen=True):
@@ -60,21 +58,6 @@ class _Version(msgspec.Struct, frozen=True, rename="camel"):
 
 class _Group(msgspec.Struct, frozen=True, rename="camel"):
     preferred_version: _Version
-
-
-def parse_quantity(text: str) -> float:
-    """Parse a Kubernetes quantity: "250m" → 0.25, "128Mi" → 134217728.
-
-    Raises:
-        ValueError: the text is not a valid quantity.
-    """
-    if text.endswith("i") and (factor := _BINARY.get(text[-2:])):
-        return float(text[:-2]) * factor
-    if text[-1:].isalpha():
-        if text[-1] not in _UNITS:
-            raise ValueError(f"{text!r} is not a valid quantity")
-        return float(text[:-1]) * _UNITS[text[-1]]
-    return float(text)
 
 
 class _History:

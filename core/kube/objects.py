@@ -147,17 +147,6 @@ def _conflict(base: Object, mine: Object, theirs: Object, message: str) -> EditC
     return EditConflict(to_yaml(before), to_yaml(after), to_yaml(theirs), combined, message)
 
 
-def secret_values(found: Object) -> dict[str, str]:
-    """The decoded values of a Secret; binary values are replaced by their size."""
-    return {key: _decoded(value) for key, value in sorted((found.get("data") or {}).items())}
-
-
-def _decoded(value: str) -> str:
-    try:
-        raw = base64.b64decode(value)
-    except ValueError:
-        return "[not base64]"
-    try:
-        return raw.decode()
-    except UnicodeDecodeError:
-        return f"[{len(raw)} bytes]"
+def secret_values(found: Object) -> dict[str, bytes]:
+    """The values of a Secret, which the API holds as base64."""
+    return {key: base64.b64decode(value) for key, value in sorted((found.get("data") or {}).items())}

@@ -5,11 +5,15 @@ from __future__ import annotations
 from urllib.parse import quote
 
 
+def root(api_version: str) -> str:
+    """The path of an API version: "apps/v1" → /apis/apps/v1."""
+    return f"/apis/{api_version}" if "/" in api_version else f"/api/{api_version}"
+
+
 def collection(api_version: str, resource: str, namespace: str | None = None) -> str:
     """The path of a kind's collection: ("apps/v1", "deployments", "default") → /apis/apps/v1/namespaces/…"""
-    root = f"/apis/{api_version}" if "/" in api_version else f"/api/{api_version}"
     inside = f"/namespaces/{quote(namespace, safe='')}" if namespace else ""
-    return f"{root}{inside}/{resource}"
+    return f"{root(api_version)}{inside}/{resource}"
 
 
 def item(api_version: str, resource: str, namespace: str | None, name: str, part: str = "") -> str:

@@ -90,7 +90,8 @@ def api_error(code: int, body: bytes, headers: Mapping[str, str], *, method: str
             # k8s.io/apiserver, pkg/admission/plugin/namespace/lifecycle/admission.go
             return Leaving(f"{text} (its namespace is being deleted)", where=where)
         case 403:
-            return Forbidden(text, where=where, fix=f"the user of the kubeconfig is not allowed to {asked}")
+            # The server says who may not do what to which kind, so the path would only repeat it.
+            return Forbidden(status.message or f"{text}: not allowed", where=where)
         case 404:
             return Trouble(text, where=where, fix="the object does not exist, or was deleted")
         case 409:

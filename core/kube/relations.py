@@ -16,17 +16,19 @@ from core.kube.kinds import CLAIM, CONFIG_MAP, ENDPOINT_SLICE, INGRESS, NODE, PO
 from core.kube.objects import read
 from core.kube.rows import IngressRow
 
+VOLUME = Kind("PersistentVolume", "persistentvolumes", "v1", namespaced=False, short=("pv",))
 _LONGEST_LINE = 10
 _SERVICE_NAME = "kubernetes.io/service-name"
 
 
 @dataclass(frozen=True, slots=True)
 class Reference:
-    """A reference to another object; `how` says where it is used."""
+    """A reference to another object; `how` says where it is used. Pods start without an `optional` one."""
 
     kind: str
     name: str
     how: str
+    optional: bool = False
 
 
 def references(pod: Object) -> set[Reference]:
@@ -56,11 +58,7 @@ def ingress_uses(ingress: IngressRow, kind: str, name: str) -> bool:
     """Whether an ingress routes to this service, or has its certificate from this secret."""
     if kind == "Secret":
         return any(tls.secret_name == name for tls in ingress.spec.tls)
-    backends = [path.backend for rule in ingress.spec.rules for path in rule.http.paths]
-    backends += [ingress.spec.default_backend] if ingress.spec.default_backend else []
-    return kind == "Service" and any(
-        backend.service is not None and backend.service.name == name for backend in backends
-    )
+    return kind == "Service" and name in ingress.service_names
 
 
 async def owners(cluster: Cluster, target: Target, kinds: Kinds) -> list[Target]:
@@ -88,6 +86,8 @@ async def used_by(cluster: Cluster, target: Target) -> list[Target]:
         for pod in await _items(cluster, paths.pods(target.namespace or None), fields):
             if uses(pod, kind, name):
                 found.append(_target(target.cluster, POD, pod))
+    if kind in ("PersistentVolumeClaim", "PersistentVolume"):
+        found += await _bound_to(cluster, target)
     if kind == "Service":
         found += await _pods_and_slices(cluster, target)
     if kind == "Pod":
@@ -117,12 +117,13 @@ def _of_volume(volume: Object) -> Iterator[Reference]:
     how = f"volume {volume.get('name', '')}"
     sources = [volume, *(volume.get("projected", {}).get("sources") or ())]
     for source in sources:
-        if name := source.get("configMap", {}).get("name"):
-            yield Reference("ConfigMap", name, how)
+        values = source.get("configMap", {})
+        if name := values.get("name"):
+            yield Reference("ConfigMap", name, how, bool(values.get("optional")))
         secret = source.get("secret", {})
         # The field is `secretName` in a secret volume, but `name` in a projected one.
         if name := secret.get("secretName") or secret.get("name"):
-            yield Reference("Secret", name, how)
+            yield Reference("Secret", name, how, bool(secret.get("optional")))
     if name := volume.get("persistentVolumeClaim", {}).get("claimName"):
         yield Reference("PersistentVolumeClaim", name, how)
 
@@ -132,12 +133,12 @@ def _of_environment(container: Object) -> Iterator[Reference]:
     for entry in container.get("envFrom", ()):
         for kind, field in (("ConfigMap", "configMapRef"), ("Secret", "secretRef")):
             if name := entry.get(field, {}).get("name"):
-                yield Reference(kind, name, how)
+                yield Reference(kind, name, how, bool(entry[field].get("optional")))
     for entry in container.get("env", ()):
         source = entry.get("valueFrom") or {}
         for kind, field in (("ConfigMap", "configMapKeyRef"), ("Secret", "secretKeyRef")):
             if name := source.get(field, {}).get("name"):
-                yield Reference(kind, name, how)
+                yield Reference(kind, name, how, bool(source[field].get("optional")))
 
 
 def _owner(found: Sequence[Object]) -> Object | None:
@@ -150,6 +151,15 @@ async def _kind(kinds: Kinds, owner: Object) -> Kind:
     word = str(owner["kind"]).lower()
     found = [kind for kind in await kinds.all() if kind.kind.lower() == word and kind.group == group]
     return found[0] if found else await kinds.find(word)
+
+
+async def _bound_to(cluster: Cluster, target: Target) -> list[Target]:
+    """The volume of a claim, or the claim of a volume."""
+    spec = (await read(cluster, target))["spec"]
+    if name := spec.get("volumeName"):
+        return [Target(target.cluster, VOLUME, name)]
+    claim = spec.get("claimRef")
+    return [Target(target.cluster, CLAIM, claim["name"], claim["namespace"])] if claim else []
 
 
 async def _pods_and_slices(cluster: Cluster, target: Target) -> list[Target]:

@@ -49,7 +49,12 @@ def _parsed(term: str) -> tuple[str, str, bool]:
 
 
 def _holds(found: Any, value: str, same: bool) -> bool:
-    return found is _UNKNOWN or (str(found or "") == value) is same
+    return found is _UNKNOWN or (_text(found) == value) is same
+
+
+def _text(found: Any) -> str:
+    """A field as selectors write it: booleans are "true" and "false"."""
+    return str(found).lower() if isinstance(found, bool) else str(found or "")
 
 
 def _at(item: Any, path: str) -> Any:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from core.kube import rows
 from core.support.errors import Refusal
 
 _KEY = r"(?:[A-Za-z0-9.-]+/)?[A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?"
@@ -66,7 +67,11 @@ def selector_text(selector: Sequence[Requirement]) -> str:
 
 def selects(selector: Sequence[Requirement], labels: Mapping[str, str]) -> bool:
     """Whether the labels meet every requirement."""
-    return all(requirement.matches(labels) for requirement in selector)
+    # A loop, because a filter asks this for each of thousands of rows.
+    for requirement in selector:  # noqa: SIM110
+        if not requirement.matches(labels):
+            return False
+    return True
 
 
 def _requirement(text: str) -> Requirement:
@@ -80,3 +85,13 @@ def _requirement(text: str) -> Requirement:
     raise Refusal(
         f"{text!r} is not a valid label selector", fix="write key=value, key!=value, key in (a,b), key or !key"
     )
+
+
+_OPERATORS = {"In": "in", "NotIn": "notin", "Exists": "exists", "DoesNotExist": "absent"}
+
+
+def selector_of(selector: rows.Selector) -> str:
+    """The selector of a workload as text."""
+    rules = [Requirement(key, "in", (value,)) for key, value in selector.match_labels.items()]
+    rules += [Requirement(rule.key, _OPERATORS[rule.operator], rule.values) for rule in selector.match_expressions]
+    return selector_text(rules)

@@ -7,18 +7,25 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from typing import TYPE_CHECKING, Any
 
+from core.api.debugging import NoShell
 from core.api.objects import Target
 from core.kube import paths
 from core.kube.access import Cluster
 from core.kube.containers import container_names, container_of, read_pod
 from core.kube.exec import ERROR, STDERR, STDIN, STDOUT, V4, V5, exit_status
-from core.kube.problems import decode_status
+from core.kube.problems import Status, decode_status
 from core.support.errors import Unreachable
 
 if TYPE_CHECKING:
     from aiohttp import ClientWebSocketResponse
 
 _RESIZE = 4
+
+NO_PROGRAM = "executable file not found"
+"""The part of the kubelet's message with which runc and crun report a missing program."""
+
+_NOT_STARTED = (126, 127)
+"""The exit codes with which docker reports a program that is missing or not executable (testcontainers-go, wait)."""
 
 SHELL = ("sh", "-c", "TERM=${TERM:-xterm-256color}; export TERM; command -v bash >/dev/null && exec bash || exec sh")
 """Starts bash, or sh if the container has no bash."""
@@ -32,6 +39,8 @@ class PodTerminal:
 
     def __init__(self, socket: ClientWebSocketResponse, where: str, *, own: bool = True) -> None:
         self.status: int | None = None
+        self.is_shell = False
+        self._written = False
         self._own = own
         self._socket = socket
         self._where = where
@@ -40,21 +49,31 @@ class PodTerminal:
         """The output of the command, until it ends.
 
         Raises:
-            Unreachable: the connection was lost. Trouble: the command could not be started.
+            Unreachable: the connection was lost. NoShell: the container does not have this program.
+            Trouble: the command could not be started.
         """
         async for message in self._socket:
             data = message.data.encode() if isinstance(message.data, str) else message.data
             if not isinstance(data, bytes) or not data:
                 continue
             if data[0] == ERROR:
-                self.status = exit_status(decode_status(data[1:]), self._where)
+                self.status = self._ended(decode_status(data[1:]))
                 return
             if data[0] in (STDOUT, STDERR) and len(data) > 1:
                 yield data[1:] if self._own else data[1:].replace(b"\n", b"\r\n")
         raise Unreachable("the connection to the container was lost", where=self._where)
 
+    def _ended(self, result: Status) -> int:
+        """The exit status; raises NoShell if the shell was never started."""
+        missing = self.is_shell and NO_PROGRAM in result.message
+        status = _NOT_STARTED[0] if missing else exit_status(result, self._where)
+        if missing or (self.is_shell and status in _NOT_STARTED and not self._written):
+            raise NoShell("the image of this container has no shell", where=self._where)
+        return status
+
     async def write(self, data: bytes) -> None:
         """Send input to the command; ignored after its end."""
+        self._written = True
         await self._send(STDIN, data)
 
     async def resize(self, columns: int, rows: int) -> None:
@@ -82,6 +101,7 @@ async def open_shell(
     """
     query = [("container", await container_of(cluster, target)), *(("command", word) for word in command or SHELL)]
     async with _opened(cluster, target, "exec", query, (columns, rows)) as terminal:
+        terminal.is_shell = not command
         yield terminal
 
 
@@ -96,9 +116,8 @@ async def open_attached(
     """
     pod = await read_pod(cluster, target)
     name = target.container or container_names(pod)[0]
-    chosen: dict[str, Any] = next(
-        (container for container in pod["spec"]["containers"] if container["name"] == name), {}
-    )
+    every = [*pod["spec"]["containers"], *(pod["spec"].get("ephemeralContainers") or ())]
+    chosen: dict[str, Any] = next((container for container in every if container["name"] == name), {})
     inside = [("stdin", "true")] if chosen.get("stdin") else []
     # A TTY is only available if the container was created with one.
     inside += [("tty", "true")] if chosen.get("tty") else [("stderr", "true")]

@@ -12,7 +12,7 @@ import msgspec
 
 from core.kube.access import Cluster, selectors
 from core.kube.forms import RowFormat, TypedRows, decode
-from core.kube.problems import Busy, Expired, Status, api_error
+from core.kube.problems import Busy, Expired, Forbidden, Status, api_error
 from core.kube.rows import Row, identity
 from core.kube.selector_filter import selector_filter
 from core.support.errors import Trouble
@@ -60,10 +60,14 @@ class Synced:
 
 @dataclass(frozen=True, slots=True)
 class Lost:
-    """The connection was lost, so the reported objects may be outdated; the next attempt is in `retry` seconds."""
+    """The connection was lost, so the reported objects may be outdated; the next attempt is in `retry` seconds.
+
+    `forbidden` means that the user may not see these objects.
+    """
 
     reason: str
     retry: float
+    forbidden: bool = False
 
 
 Delta = Added[R] | Modified[R] | Deleted[R] | Synced | Lost
@@ -115,7 +119,7 @@ async def watch_rows(
             continue
         pause = _pause(failures, trouble)
         following.lost = True
-        yield Lost(str(trouble), pause)
+        yield Lost(str(trouble), pause, isinstance(trouble, Forbidden))
         await _sleep(pause, retry_now)
 
 
@@ -136,7 +140,7 @@ async def poll_rows(
                 yield delta
             yield Synced()
         except Trouble as error:
-            yield Lost(str(error), _POLL_SECONDS)
+            yield Lost(str(error), _POLL_SECONDS, isinstance(error, Forbidden))
         await _sleep(_POLL_SECONDS, retry_now)
 
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Iterable
 from datetime import UTC, datetime
+from typing import NamedTuple
 
 from core.kube.rows import (
     Condition,
@@ -18,14 +19,17 @@ from core.kube.rows import (
 _FINISHED = ("Succeeded", "Failed")
 
 
-@dataclass(frozen=True, slots=True)
-class PodSummary:
-    """The status of a pod as in kubectl: `ready` of `total` containers, and the number of restarts."""
+class PodSummary(NamedTuple):
+    """The status of a pod as in kubectl: `ready` of `total` containers, the restarts, and when the last one was.
+
+    Sorting a table makes one for each row: a named tuple takes half the time of a frozen dataclass.
+    """
 
     status: str
     ready: int
     total: int
     restarts: int
+    restarted: datetime | None = None
 
 
 def pod_summary(pod: PodRow) -> PodSummary:
@@ -44,22 +48,42 @@ def _healthy_summary(pod: PodRow) -> PodSummary | None:
             return None
         restarts += container.restart_count
     count = len(status.container_statuses)
-    return PodSummary("Running", count, count, restarts) if count == len(pod.spec.containers) else None
+    if count != len(pod.spec.containers):
+        return None
+    return PodSummary("Running", count, count, restarts, _last_end(status.container_statuses) if restarts else None)
 
 
 def _full_summary(pod: PodRow) -> PodSummary:
     sidecars = {container.name for container in pod.spec.init_containers if container.restart_policy == "Always"}
     total = len(pod.spec.containers) + len(sidecars)
     reason = _scheduling(pod) or pod.status.reason or pod.status.phase
-    failed, ready, restarts = _initialising(pod, sidecars)
+    failed, ready, counted = _initialising(pod, sidecars)
     if failed is None or is_true(pod.status.conditions, "Initialized"):
         began = [status for status in pod.status.init_container_statuses if status.name in sidecars]
-        restarts = sum(status.restart_count for status in (*began, *pod.status.container_statuses))
+        counted = [*began, *pod.status.container_statuses]
         reason, running = _running(pod, failed or reason)
         ready += running
     else:
         reason = failed
-    return PodSummary(_terminating_status(pod) or reason, ready, total, restarts)
+    restarts = sum(status.restart_count for status in counted)
+    return PodSummary(
+        _terminating_status(pod) or reason, ready, total, restarts, _last_end(counted) if restarts else None
+    )
+
+
+def _last_end(containers: Iterable[ContainerStatus]) -> datetime | None:
+    """When a container last ended before it was restarted, None if unknown."""
+    last: datetime | None = None
+    for status in containers:
+        ended = status.last_state.terminated
+        if ended is not None and ended.finished_at is not None and (last is None or ended.finished_at > last):
+            last = ended.finished_at
+    return last
+
+
+def restarts_text(restarts: int, seconds: float | None) -> str:
+    """RESTARTS as `kubectl get pods` shows it: "74 (12s ago)"; `seconds` have passed since the last one."""
+    return str(restarts) if seconds is None else f"{restarts} ({age_text(max(0, int(seconds)))} ago)"
 
 
 def pod_ready(pod: PodRow) -> bool:
@@ -104,7 +128,12 @@ def age_seconds(metadata: Metadata, now: datetime | None = None) -> int:
     """Seconds since the object was created, 0 if it has no creation time."""
     if metadata.creation_timestamp is None:
         return 0
-    return max(0, int(((now or datetime.now(UTC)) - metadata.creation_timestamp).total_seconds()))
+    return seconds_since(metadata.creation_timestamp, now)
+
+
+def seconds_since(moment: datetime, now: datetime | None = None) -> int:
+    """Whole seconds since a moment, 0 if the clocks differ and it is still to come."""
+    return max(0, int(((now or datetime.now(UTC)) - moment).total_seconds()))
 
 
 _STEPS = ((120, 1, "s", 0, ""), (600, 60, "m", 1, "s"), (10800, 60, "m", 0, ""), (28800, 3600, "h", 60, "m"))
@@ -135,19 +164,20 @@ def _scheduling(pod: PodRow) -> str:
     return "SchedulingGated" if gated else ""
 
 
-def _initialising(pod: PodRow, sidecars: set[str]) -> tuple[str | None, int, int]:
-    """The status of the init container that blocks the pod (None if none does), ready sidecars, and restarts."""
-    ready = restarts = 0
+def _initialising(pod: PodRow, sidecars: set[str]) -> tuple[str | None, int, list[ContainerStatus]]:
+    """The status of the init container that blocks the pod (None if none does), ready sidecars, and what has begun."""
+    ready = 0
+    begun: list[ContainerStatus] = []
     for index, status in enumerate(pod.status.init_container_statuses):
-        restarts += status.restart_count
+        begun.append(status)
         ended = status.state.terminated
         if ended is not None and ended.exit_code == 0:
             continue
         if status.name in sidecars and status.started:
             ready += status.ready
             continue
-        return _init_word(status, index, len(pod.spec.init_containers)), ready, restarts
-    return None, ready, restarts
+        return _init_word(status, index, len(pod.spec.init_containers)), ready, begun
+    return None, ready, begun
 
 
 def _init_word(status: ContainerStatus, index: int, count: int) -> str:

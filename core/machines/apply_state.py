@@ -27,7 +27,7 @@ async def apply_state(
     """Apply the differences between the machine's facts and the desired state, and return them.
 
     The order is: packages, modules, sysctls, stopping units, directories, programs, files, removals; then
-    daemon-reload, enabling units, starting and restarting units.
+    enabling units, daemon-reload, starting and restarting units.
 
     Raises:
         Trouble: a change failed, or a unit does not keep running (with its last journal lines).
@@ -70,22 +70,25 @@ async def _apply_files(
     programs: Sequence[Program],
     report: Report,
 ) -> None:
-    subjects = {change.subject for change in changes}
-    if directories := [item for item in desired.directories if f"directory {item.path}" in subjects]:
-        await connection.place(piece for item in directories for piece in directory_pieces(item))
-    await _install_programs(connection, programs, report)
-    pieces = list(_file_pieces(desired, subjects))
-    if pieces:
-        await connection.place(pieces, timeout=120)
+    pieces = list(_file_pieces(desired, {change.subject for change in changes}))
+    placed = connection.place(pieces, timeout=120) if pieces else _nothing()
+    await asyncio.gather(placed, _install_programs(connection, programs, report))
     for change in changes:
         if change.subject.startswith(("directory ", "file ")):
             report(f"{connection.name}: {_PAST.get(change.action, change.action)} {change.subject}")
+
+
+async def _nothing() -> None:
+    """Does nothing."""
 
 
 _PAST = {"create": "created", "update": "updated", "delete": "removed"}
 
 
 def _file_pieces(desired: DesiredState, subjects: set[str]) -> Iterator[bytes]:
+    for directory in desired.directories:
+        if f"directory {directory.path}" in subjects:
+            yield from directory_pieces(directory)
     for file in desired.files:
         if f"file {file.path}" in subjects:
             yield from file_pieces(file)

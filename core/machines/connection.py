@@ -87,6 +87,7 @@ class Connection:
         self._link: SSHClientConnection | None = None
         self._sockets: dict[str, tuple[SSHClientConnection, Path]] = {}
         self._ports: dict[tuple[str, int], tuple[SSHClientConnection, int]] = {}
+        self._forwarding = asyncio.Lock()
         self._folder: Path | None = None
         self._refused: tuple[float, LoginRefused] | None = None
 
@@ -154,6 +155,17 @@ class Connection:
                 except Trouble as trouble:
                     raise Trouble(f"`{shorten_command(command)}`: {trouble.what}", where=self.name) from None
 
+    async def receive(self, command: str) -> AsyncGenerator[bytes, None]:
+        """Yield a command's output in pieces, as they arrive. Raises `Trouble` if it failed, `Unreachable` if lost."""
+        from core.machines import ssh
+
+        script = command.encode()
+        async with self._channels, self._translate_errors(f"`{shorten_command(command)}`"):
+            pieces = ssh.output_pieces(await self._start(script), script, self._password)
+            async with contextlib.aclosing(pieces):
+                async for piece in pieces:
+                    yield piece
+
     async def put(self, *files: File, timeout: float = 60) -> None:
         """Write files atomically in one round trip (temporary file, checksum, fsync, rename).
 
@@ -216,14 +228,15 @@ class Connection:
         """
         from core.machines import ssh
 
-        link = await self._session()
-        known = self._sockets.get(remote_path)
-        if known is None or known[0] is not link:
-            path = known[1] if known else self._private_directory() / f"{len(self._sockets)}.sock"
-            async with self._translate_errors(f"forwarding {remote_path}"):
-                await ssh.listen(link, path, remote_path)
-            self._sockets[remote_path] = link, path
-        return self._sockets[remote_path][1]
+        async with self._forwarding:
+            link = await self._session()
+            known = self._sockets.get(remote_path)
+            if known is None or known[0] is not link:
+                path = known[1] if known else self._private_directory() / f"{len(self._sockets)}.sock"
+                async with self._translate_errors(f"forwarding {remote_path}"):
+                    await ssh.listen(link, path, remote_path)
+                self._sockets[remote_path] = link, path
+            return self._sockets[remote_path][1]
 
     async def forward_port(self, host: str, port: int) -> int:
         """Forward a local loopback port to a port that the machine can reach; after a lost connection it is renewed
@@ -234,13 +247,14 @@ class Connection:
         """
         from core.machines import ssh
 
-        link = await self._session()
-        known = self._ports.get((host, port))
-        if known is None or known[0] is not link:
-            async with self._translate_errors(f"forwarding port {port}"):
-                local = await ssh.listen_port(link, known[1] if known else 0, host, port)
-            self._ports[host, port] = link, local
-        return self._ports[host, port][1]
+        async with self._forwarding:
+            link = await self._session()
+            known = self._ports.get((host, port))
+            if known is None or known[0] is not link:
+                async with self._translate_errors(f"forwarding port {port}"):
+                    local = await ssh.listen_port(link, known[1] if known else 0, host, port)
+                self._ports[host, port] = link, local
+            return self._ports[host, port][1]
 
     @asynccontextmanager
     async def tcp(

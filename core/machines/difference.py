@@ -82,7 +82,11 @@ def file_change(file: File, facts: Facts) -> list[Change]:
     if fact.kind != "file" or fact.sha256 != hashlib.sha256(file.content).hexdigest():
         if file.secret:
             return [Change("update", subject, after=HIDDEN, secret=True)]
-        return [Change("update", subject, before=_found_text(fact), after=_text(file.content))]
+        # A file that is no longer secret still holds its secret.
+        was_secret = fact.kind == "file" and fact.mode == 0o600 != file.mode
+        return [
+            Change("update", subject, before=HIDDEN if was_secret else _found_text(fact), after=_text(file.content))
+        ]
     if fact.mode == file.mode and fact.belongs_to(file.owner):
         return []
     before, after = _found_rights(fact, "file"), _rights(file.mode, file.owner)

@@ -109,6 +109,7 @@ def parse_host_facts(answer: str) -> HostFacts:
         authority=base64.b64decode(said.get("authority", "")),
         hosts="hosts" in said,
         network_manager="network-manager" in said,
+        unreserved="unreserved" in said,
         resolv_conf=said.get("resolv.conf", RESOLV_CONF),
     )
 

@@ -91,7 +91,8 @@ class HostFacts:
     systemd-resolved runs, that file lists its upstream servers. `mtu` is that of the interface with the default route,
     or 0 if unknown. `addresses` exclude loopback. `mark` is the content of /etc/gondolier/owner.json (the ownership
     mark), `authority` the CA certificate that its kubelet trusts; both may be empty. `hosts` is true if the machine
-    has containers of a Docker host, whoever created it, and `network_manager` if NetworkManager runs.
+    has containers of a Docker host, whoever created it, `network_manager` if NetworkManager runs,
+    and `unreserved` if its kubelet gives pods the whole machine.
     """
 
     arch: str
@@ -118,3 +119,4 @@ class HostFacts:
     hosts: bool = False
     resolv_conf: str = RESOLV_CONF
     network_manager: bool = False
+    unreserved: bool = False

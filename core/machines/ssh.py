@@ -29,6 +29,8 @@ LOGIN_TIMEOUT = 20.0
 KEEPALIVE_INTERVAL = 10.0
 KEEPALIVE_COUNT = 3
 
+_PIECE = 1 << 18
+
 _HOST_KEY_ALGORITHMS = (
     "ssh-ed25519",
     "ecdsa-sha2-nistp256",
@@ -38,6 +40,10 @@ _HOST_KEY_ALGORITHMS = (
     "rsa-sha2-256",
 )
 """All accepted types of host key: a machine with another type is reported as the wrong machine, not as incompatible."""
+
+
+_CIPHERS = "^aes128-gcm@openssh.com"
+"""The first choice: asyncssh's own, chacha20, needs almost twice the processor time for an upload."""
 
 
 async def dial(
@@ -70,6 +76,7 @@ async def _dial(
             client_keys=keys or left,
             known_hosts=([pinned], [], []),
             server_host_key_algs=_host_key_algorithms(pinned),
+            encryption_algs=() if access.ssh_config else _CIPHERS,
             preferred_auth="publickey",
             agent_path=None if keys else left,
             config=left,
@@ -140,6 +147,29 @@ async def stream_lines(process: Process, script: bytes, password: bytes | None) 
     finally:
         process.close()
     if status:
+        raise Trouble(f"the command failed with status {status}: {last}")
+
+
+async def output_pieces(process: Process, script: bytes, password: bytes | None) -> AsyncGenerator[bytes, None]:
+    """Yield a script's standard output in pieces as it arrives.
+
+    Raises:
+        CommandNotStarted: the script did not start.
+        Trouble: the command failed; the message contains its last line of errors.
+        asyncssh.Error, OSError: the connection was lost.
+    """
+    try:
+        await _answer_sudo(process, password or b"")
+        process.stdin.write(script)
+        process.stdin.write_eof()
+        while piece := await process.stdout.read(_PIECE):
+            yield piece
+        done = await process.wait()
+        status = _status(done.returncode)
+    finally:
+        process.close()
+    if status:
+        last = _text(_bytes(done.stderr)).strip().rpartition("\n")[2]
         raise Trouble(f"the command failed with status {status}: {last}")
 
 

@@ -74,6 +74,11 @@ class DesiredState:
     units: tuple[Unit, ...] = ()
 
 
+def stopped_units(*names: str) -> DesiredState:
+    """The state of a machine on which these units neither run nor start at boot."""
+    return DesiredState(units=tuple(Unit(name, enabled=False, running=False) for name in names))
+
+
 def combine(states: Sequence[DesiredState]) -> DesiredState:
     """Combine several desired states into one without duplicates, to gather all of their facts at once."""
     return DesiredState(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Awaitable, Callable, Sequence
 
 from core.engine.step import Change, Report, Step
@@ -13,6 +14,9 @@ from core.machines.difference import diff
 from core.machines.facts import gather
 from core.machines.observed import Facts
 from core.machines.state import DesiredState
+
+_FRESH = 1.0
+"""Seconds for which a probe's facts are used again, by the apply that follows it."""
 
 Verify = Callable[[Connection, Report], Awaitable[None]]
 
@@ -47,6 +51,14 @@ def machine_step(
     cannot show; it may wait, or raise `Trouble`.
     """
 
+    latest: tuple[float, DesiredState, Facts] | None = None
+
+    async def look(state: DesiredState) -> Facts:
+        nonlocal latest
+        facts = await gather(await machines.get(machine), state)
+        latest = time.monotonic(), state, facts
+        return facts
+
     async def probe() -> Sequence[Change]:
         try:
             state = desired()
@@ -54,12 +66,14 @@ def machine_step(
             return [Change("create", title, after=unknown.details)]
         if not exists():
             return diff(state, Facts.absent(), artifacts)
-        return diff(state, await gather(await machines.get(machine), state), artifacts)
+        return diff(state, await look(state), artifacts)
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         state = desired()
         connection = await machines.get(machine)
-        await apply_state(connection, state, await gather(connection, state), artifacts, report)
+        known = latest is not None and time.monotonic() - latest[0] < _FRESH and latest[1] == state
+        facts = latest[2] if latest is not None and known else await look(state)
+        await apply_state(connection, state, facts, artifacts, report)
         if verify is not None:
             await verify(connection, report)
 

@@ -70,10 +70,14 @@ def unit_commands(desired: DesiredState, facts: Facts, changes: Sequence[Change]
     """The arguments for systemctl, in order: "VERB UNIT…". Pure."""
     units = _changed_units(desired, changes)
     by_name = {unit.name: unit for unit in units}
-    if _reload_needed(units, facts, changes):
+    # Both would reload systemd's files by themselves, each time all of them.
+    switched = [
+        *_command("disable --no-reload", [unit.name for unit in units if needs_disabling(unit, _fact(unit, facts))]),
+        *_command("enable --no-reload", [unit.name for unit in units if needs_enabling(unit, _fact(unit, facts))]),
+    ]
+    yield from switched
+    if switched or _reload_needed(units, facts, changes):
         yield "daemon-reload"
-    yield from _command("disable", [unit.name for unit in units if needs_disabling(unit, _fact(unit, facts))])
-    yield from _command("enable", [unit.name for unit in units if needs_enabling(unit, _fact(unit, facts))])
     restarted = _units_to(changes, "restart")
     yield from _command("reload-or-restart", [name for name in restarted if by_name[name].reload])
     yield from _command("restart", [name for name in restarted if not by_name[name].reload])

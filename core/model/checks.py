@@ -9,12 +9,14 @@ from core.model.cluster import KubernetesCluster
 from core.model.cluster_checks import cluster_contradictions
 from core.model.contradiction import Contradiction, repeated
 from core.model.declaration import Declaration
+from core.model.gateway_checks import shared_address_contradictions
 from core.model.host import DockerStandaloneHost
 from core.model.machine_checks import machine_name_contradictions
 from core.model.manifest import KubernetesManifest
 from core.model.manifest_checks import manifest_contradictions, repeated_objects
 from core.model.pod import KubernetesPod
 from core.model.pod_checks import host_contradictions, pod_contradictions
+from core.model.port_checks import port_host_contradictions
 from core.model.scope import Scope
 
 
@@ -26,6 +28,8 @@ def contradictions(declaration: Declaration) -> list[Contradiction]:
         *_component_names(declaration),
         *_components(declaration),
         *repeated_objects(_manifests(declaration)),
+        *port_host_contradictions(declaration),
+        *shared_address_contradictions(declaration),
     ]
 
 
@@ -64,7 +68,14 @@ def _reference(
     declaration: Declaration, pod: KubernetesPod | KubernetesManifest, here: Path
 ) -> Iterator[Contradiction]:
     known = [cluster.name for cluster in declaration.clusters()]
-    if pod.cluster not in known:
+    provider: Path = ("provider", "kind")
+    if declaration.provider.HAS_CLUSTER:
+        if pod.cluster:
+            allowed = f"no cluster: the provider {declaration.provider.kind} has only one"
+            yield Contradiction((*here, "cluster"), f'"{pod.cluster}"', allowed, (provider,))
+    elif not pod.cluster:
+        yield Contradiction((*here, "cluster"), "nothing", _known_clusters("", known), (provider,))
+    elif pod.cluster not in known:
         meant = (
             index
             for index, part in enumerate(declaration.components)

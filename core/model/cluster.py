@@ -7,12 +7,17 @@ from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, BeforeValidator, Field
 
+from core.model.api_server import Api
 from core.model.base import Declared, Flag, Whole, refusal
+from core.model.daemons import Daemons
 from core.model.instance import Instance
-from core.model.naming import MOST_MACHINES, NamePattern
+from core.model.naming import NamePattern
+from core.model.node_groups import ControlPlane, Gateways, NodeGroup, Pool, Workers
+from core.model.proxy import NoProxy, ProxyUrl
 from core.model.registry import Registry
+from core.model.role import Role
 from core.model.text import Address, DnsLabel, DnsName, PodNetwork, ServiceNetwork
-from core.model.versions import VERSIONS
+from core.model.versions import VERSIONS, is_supported
 
 Network = Literal["calico", "flannel"]
 
@@ -23,14 +28,12 @@ SERVICE_NETWORKS = ("10.32.0.0/16", "10.32.0.0/24")
 """The default address ranges for Services: the first one without an overlap is used."""
 
 _ALLOWED_VERSIONS = "one of " + ", ".join(f'"{version}"' for version in VERSIONS)
-_COUNT = "a whole number of at least 1"
-_MAX = f"a whole number from 1 to {MOST_MACHINES}"
 _FLAG = "true or false"
 
 
 def _version(text: str) -> str:
-    if text not in VERSIONS:
-        raise refusal(f"{_ALLOWED_VERSIONS} – the minor version only")
+    if not is_supported(text):
+        raise refusal(f'{_ALLOWED_VERSIONS}, or a patch version of these, such as "{VERSIONS[-1]}.1"')
     return text
 
 
@@ -46,48 +49,34 @@ def _no_dashboard(value: Any) -> Any:
     return value
 
 
-def _no_exposed_metrics(value: Any) -> Any:
-    if value is not False:
-        raise refusal("false: kubelets provide metrics on port 10250, and only to authenticated clients")
-    return value
-
-
 def _containerd(value: Any) -> Any:
     if value != "containerd":
         raise refusal("containerd, the only supported runtime: it runs all Docker images")
     return value
 
 
-class Workers(Declared):
-    """The number of workers and its maximum."""
-
-    count: Whole = Field(2, ge=1, description=_COUNT)
-    max: Whole = Field(
-        default_factory=lambda known: max(3, known.get("count", 0)), ge=1, le=MOST_MACHINES, description=_MAX
-    )
-    floating_ip: Flag = Field(True, description=_FLAG)
-
-
-class Gateways(Declared):
-    """The number of gateways and its maximum."""
-
-    count: Whole = Field(1, ge=1, description=_COUNT)
-    max: Whole = Field(
-        default_factory=lambda known: max(2, known.get("count", 0)), ge=1, le=MOST_MACHINES, description=_MAX
-    )
-    floating_ip: Flag = Field(True, description=_FLAG)
-
-
-class ControlPlane(Declared):
-    """The machine that runs the API server."""
-
-    floating_ip: Flag = Field(True, description=_FLAG)
-
-
 class Etcd(Declared):
-    """The voting members of etcd: `auto` is the largest odd number of machines up to five, `all` is every machine."""
+    """The voting members of etcd.
+
+    `auto` is every control plane if there are several, else the largest odd number of machines up to five; `all` is
+    every machine.
+    """
 
     voters: Literal["auto", "all"] = Field("auto", description="one of auto, all")
+
+
+class Updates(Declared):
+    """How many of the workers that serve may be changed at once."""
+
+    max_unavailable: Whole = Field(1, ge=1, description="a whole number of at least 1")
+
+
+class Addons(Declared):
+    """What a cluster runs for its workloads."""
+
+    metrics: Flag = Field(True, description=_FLAG)
+    storage: Flag = Field(True, description=_FLAG)
+    ingress: Flag | None = Field(None, description=_FLAG)
 
 
 class KubernetesCluster(Declared):
@@ -100,12 +89,13 @@ class KubernetesCluster(Declared):
     kind: Literal["KubernetesCluster"] = Field("KubernetesCluster", description="KubernetesCluster")
     name: DnsLabel
     version: Annotated[str, AfterValidator(_version)] = Field(description=_ALLOWED_VERSIONS)
-    workers: Workers = Field(Workers(), description="a mapping with count, max, floating_ip")
-    gateways: Gateways = Field(Gateways(), description="a mapping with count, max, floating_ip")
-    control_plane: ControlPlane = Field(ControlPlane(), description="a mapping with floating_ip")
+    workers: Workers = Field(Workers(), description="a mapping with count, max, labels, taints and more")
+    pools: tuple[Pool, ...] = Field((), description="a list of mappings with name, count, max, labels, taints and more")
+    gateways: Gateways = Field(Gateways(), description="a mapping with count, max, labels, taints and more")
+    control_plane: ControlPlane = Field(ControlPlane(), description="a mapping with count, labels, taints and more")
     node_pattern: NamePattern = "kube-#"
     gateway_pattern: NamePattern = "gateway-#"
-    expose_metrics: Annotated[Literal[False], BeforeValidator(_no_exposed_metrics)] = Field(False, description="false")
+    expose_metrics: Flag = Field(False, description=_FLAG)
     network: Network = Field("calico", description="one of calico, flannel")
     dns: Flag = Field(True, description=_FLAG)
     dns_domain: DnsName = "cluster.local"
@@ -113,7 +103,13 @@ class KubernetesCluster(Declared):
         (), max_length=3, description="a list of at most three IPv4 addresses of DNS servers, as [192.0.2.53]"
     )
     registry: Registry = Field(Registry(), description="a mapping with host, mirror, ca, credentials")
+    http_proxy: ProxyUrl | None = None
+    no_proxy: NoProxy = ()
     etcd: Etcd = Field(Etcd(), description="a mapping with voters")
+    api: Api = Field(Api(), description="a mapping with names, oidc, audit_log, pod_security, admission")
+    daemons: Daemons = Field(Daemons(), description="a mapping of daemon to further flags or settings")
+    updates: Updates = Field(Updates(), description="a mapping with max_unavailable")
+    addons: Addons = Field(Addons(), description="a mapping with metrics, storage, ingress")
     pod_cidr: PodNetwork = Field(default_factory=lambda known: POD_NETWORKS[known["network"]])
     service_cidr: ServiceNetwork = SERVICE_NETWORKS[0]
     instance: Instance = Field(Instance(), description="a mapping with flavor, image, key_pair, availability_zone")
@@ -121,3 +117,17 @@ class KubernetesCluster(Declared):
     runtime: Annotated[Literal["containerd"], BeforeValidator(_containerd)] = Field(
         "containerd", description="containerd"
     )
+
+    @property
+    def groups(self) -> tuple[NodeGroup, ...]:
+        return self.control_plane, self.workers, *self.pools, self.gateways
+
+    def group(self, role: Role, pool: str = "") -> ControlPlane | Workers | Gateways | Pool:
+        """The group of a machine with this role; `pool` is the name of a further pool of workers. Raises KeyError."""
+        return self.control_plane if role == "control-plane" else self.sized_group(role, pool)
+
+    def sized_group(self, role: Role, pool: str = "") -> Workers | Gateways | Pool:
+        """A group that can grow up to a maximum. Raises KeyError."""
+        if pool:
+            return {one.name: one for one in self.pools}[pool]
+        return self.gateways if role == "gateway" else self.workers

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from ipaddress import IPv4Network
+from itertools import combinations
 
 from core.model.base import Path, dotted_path
 from core.model.cluster import SERVICE_NETWORKS, KubernetesCluster, Network
-from core.model.contradiction import Contradiction
-from core.model.naming import name_collision
+from core.model.contradiction import Contradiction, repeated
+from core.model.daemon_checks import daemon_contradictions
+from core.model.naming import name_collision, potential_machines
 from core.model.providers import ProviderModel
 
 _BLOCKS: dict[Network, int] = {"calico": 26, "flannel": 24}
@@ -27,6 +29,9 @@ def cluster_contradictions(
     yield from _pod_range(cluster, here)
     yield from _service_range(service_network(cluster, provider), here, services)
     yield from _ranges(cluster, here, provider)
+    yield from daemon_contradictions(cluster, here)
+    if cluster.registry.mirror_login and not cluster.registry.mirror:
+        yield Contradiction((*here, "registry", "mirror"), "nothing", "the URL of the mirror that mirror_login is for")
 
 
 def service_network(cluster: KubernetesCluster, provider: ProviderModel) -> str:
@@ -39,33 +44,39 @@ def service_network(cluster: KubernetesCluster, provider: ProviderModel) -> str:
 
 
 def _counts(cluster: KubernetesCluster, here: Path) -> Iterator[Contradiction]:
-    for field, count, most in (
-        ("workers", cluster.workers.count, cluster.workers.max),
-        ("gateways", cluster.gateways.count, cluster.gateways.max),
-    ):
-        if count > most:
-            allowed = f"at most {most}, which is {field}.max"
-            yield Contradiction((*here, field, "count"), str(count), allowed, ((*here, field, "max"),))
+    groups = [((*here, field), getattr(cluster, field)) for field in ("workers", "gateways")]
+    groups += [((*here, "pools", index), pool) for index, pool in enumerate(cluster.pools)]
+    yield from repeated((((*path, "name"), pool.name) for path, pool in groups[2:]), "pool name")
+    for path, group in groups:
+        if group.count > group.max:
+            allowed = f"at most {group.max}, which is {dotted_path(path[len(here) :])}.max"
+            yield Contradiction((*path, "count"), str(group.count), allowed, ((*path, "max"),))
 
 
 def _patterns(cluster: KubernetesCluster, here: Path) -> Iterator[Contradiction]:
-    name = name_collision(cluster.node_pattern, cluster.gateway_pattern)
-    if name is not None:
-        found = f'"{cluster.gateway_pattern}", which can result in {name}, like node_pattern "{cluster.node_pattern}"'
-        allowed = "a pattern that never results in the same name as node_pattern"
-        yield Contradiction((*here, "gateway_pattern"), found, allowed, ((*here, "node_pattern"),))
+    """The patterns of a cluster's groups must never produce the same name."""
+    patterns: list[tuple[Path, str]] = [(("node_pattern",), cluster.node_pattern)]
+    if cluster.control_plane.count > 1:
+        patterns.append((("control_plane", "pattern"), cluster.control_plane.pattern))
+    patterns += [(("pools", index, "pattern"), pool.pattern) for index, pool in enumerate(cluster.pools)]
+    patterns.append((("gateway_pattern",), cluster.gateway_pattern))
+    for (first, one), (second, other) in combinations(patterns, 2):
+        if name := name_collision(one, other):
+            found = f'"{other}", which can result in {name}, like {dotted_path(first)} "{one}"'
+            allowed = f"a pattern that never results in the same name as {dotted_path(first)}"
+            yield Contradiction((*here, *second), found, allowed, ((*here, *first),))
 
 
 def _pod_range(cluster: KubernetesCluster, here: Path) -> Iterator[Contradiction]:
     block = _BLOCKS[cluster.network]
-    machines = 1 + cluster.workers.max + cluster.gateways.max
+    machines = len(potential_machines(cluster))
     free = _KEPT_FREE[cluster.network]
     room = (1 << max(0, block - IPv4Network(cluster.pod_cidr).prefixlen)) - free
     if room < machines:
         found = f"{cluster.pod_cidr}, which has room for {room} machines"
         allowed = f"a range with a /{block} for each of the {machines} machines that the cluster may have"
         allowed += ", and one that Flannel does not use" if free else ""
-        about = tuple((*here, *rest) for rest in (("network",), ("workers", "max"), ("gateways", "max")))
+        about = tuple((*here, *rest) for rest in (("network",), ("workers", "max"), ("pools",), ("gateways", "max")))
         yield Contradiction((*here, "pod_cidr"), found, allowed, about)
 
 

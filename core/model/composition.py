@@ -24,7 +24,10 @@ class NotSupported(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class Order:
-    """An entry to be added as `name`: in a new pod of `cluster`, or on the Docker host `host`."""
+    """An entry to be added as `name`: in a new pod of `cluster`, or on the Docker host `host`.
+
+    `cluster` is "" if the provider is the cluster.
+    """
 
     entry: Entry
     name: str
@@ -103,7 +106,7 @@ def _pod(name: str, order: Order, application: Component) -> Component:
     return {
         "kind": "KubernetesPod",
         "name": name,
-        "cluster": order.cluster,
+        **({"cluster": order.cluster} if order.cluster else {}),
         "replicas": order.replicas,
         "applications": [application],
     }

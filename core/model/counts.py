@@ -2,26 +2,29 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from core.model.base import Declared
 from core.model.cluster import KubernetesCluster
 from core.model.environment import Environment
-from core.model.pod import MOST_REPLICAS, KubernetesPod
+from core.model.naming import machines
+from core.model.node_groups import Pool
+from core.model.pod import MOST_REPLICAS, Autoscaled, KubernetesPod
+from core.model.role import Role
 
 
 class Limit(ValueError):
     """The declaration does not allow this count; the message contains the reason."""
 
 
-def with_worker_count(environment: Environment, cluster: str, count: int) -> Environment:
-    """Return the environment with a new number of workers in a cluster.
+def with_worker_count(environment: Environment, cluster: str, count: int, pool: str = "") -> Environment:
+    """Return the environment with a new number of workers in a cluster, or in one of its pools.
 
     Raises:
-        Limit: fewer than one or more than the maximum.
-        KeyError: there is no such cluster.
+        Limit: fewer than one, or than none in a pool, or more than the maximum.
+        KeyError: there is no such cluster or pool.
     """
-    old = _cluster(environment, cluster)
-    _check_limits(cluster, "worker", count, old.workers.max)
-    return _replace(environment, old, workers=old.workers.model_copy(update={"count": count}))
+    return _resize(environment, _cluster(environment, cluster), "worker", pool, count=count)
 
 
 def with_gateway_count(environment: Environment, cluster: str, count: int) -> Environment:
@@ -31,16 +34,35 @@ def with_gateway_count(environment: Environment, cluster: str, count: int) -> En
         Limit: fewer than one or more than the maximum.
         KeyError: there is no such cluster.
     """
+    return _resize(environment, _cluster(environment, cluster), "gateway", count=count)
+
+
+def without_machine(environment: Environment, cluster: str, name: str) -> Environment:
+    """Return the environment with a smaller group, without the machine of this name; the others keep theirs.
+
+    Raises:
+        Limit: the group must not get smaller.
+        KeyError: there is no such cluster or machine.
+    """
     old = _cluster(environment, cluster)
-    _check_limits(cluster, "gateway", count, old.gateways.max)
-    return _replace(environment, old, gateways=old.gateways.model_copy(update={"count": count}))
+    machine = next((one for one in machines(old) if one.name == name), None)
+    if machine is None:
+        raise KeyError(name)
+    if machine.role == "control-plane":
+        raise Limit(f"{name} is a control plane: replace it, or change `control_plane.count`")
+    group = old.group(machine.role, machine.pool)
+    count = group.count - 1
+    smaller = _resize(environment, old, machine.role, machine.pool, count=count)
+    if name not in [one.name for one in machines(_cluster(smaller, cluster))]:
+        return smaller
+    return _resize(environment, old, machine.role, machine.pool, count=count, without=(*group.without, name))
 
 
 def with_replicas(environment: Environment, pod: str, replicas: int) -> Environment:
     """Return the environment with a new number of replicas of a pod.
 
     Raises:
-        Limit: the pod is a bare one, or the number is below one or too large.
+        Limit: the pod is a bare one or autoscaled, or the number is below one or too large.
         KeyError: there is no such pod.
     """
     old = environment.component(pod)
@@ -48,6 +70,8 @@ def with_replicas(environment: Environment, pod: str, replicas: int) -> Environm
         raise KeyError(pod)
     if old.replicas == 0:
         raise Limit(f"{pod} is a bare pod (replicas: 0), which cannot be scaled – set `replicas` in the document")
+    if isinstance(old.replicas, Autoscaled):
+        raise Limit(f"{pod} is autoscaled – change `replicas.min` or `replicas.max` in the document")
     if replicas < 1:
         raise Limit(f"{pod}: at least one replica must stay")
     if replicas > MOST_REPLICAS:
@@ -62,11 +86,27 @@ def _cluster(environment: Environment, name: str) -> KubernetesCluster:
     return found
 
 
-def _check_limits(cluster: str, role: str, count: int, most: int) -> None:
-    if count < 1:
-        raise Limit(f"{cluster}: at least one {role} must stay")
-    if count > most:
-        raise Limit(f"{cluster}: maximum of {most} {role}{'s' * (most > 1)} reached – raise {role}s.max")
+def _resize(
+    environment: Environment, cluster: KubernetesCluster, role: Role, pool: str = "", **fields: Any
+) -> Environment:
+    """Replace the count and further fields of a group of nodes.
+
+    Raises:
+        Limit: the group's limits do not allow this count.
+        KeyError: there is no such pool.
+    """
+    group = cluster.sized_group(role, pool)
+    place = f"{cluster.name}/{pool}" if pool else cluster.name
+    count, least = fields["count"], 0 if pool else 1
+    if count < least:
+        raise Limit(f"{place} has no worker" if pool else f"{place}: at least one {role} must stay")
+    if count > group.max:
+        field = "the pool's `max`" if pool else f"{role}s.max"
+        raise Limit(f"{place}: maximum of {group.max} {role}{'s' * (group.max > 1)} reached – raise {field}")
+    new = group.model_copy(update=fields)
+    if isinstance(group, Pool):
+        return _replace(environment, cluster, pools=tuple(new if one is group else one for one in cluster.pools))
+    return _replace(environment, cluster, **{f"{role}s": new})
 
 
 def _replace(environment: Environment, old: Declared, **fields: object) -> Environment:

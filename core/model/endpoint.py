@@ -103,7 +103,7 @@ def _places(
         if port.allocated is None or cluster_ip is None:
             raise ValueError(f"port {declared.port}/{declared.protocol} of scope {declared.scope} has no service yet")
         places.append((Scope.INTERNAL, cluster_ip, port.allocated))
-        for scope, address in _gateway_places(declared.scope, gateways):
+        for scope, address in _gateway_places(declared.scope, () if declared.host else gateways):
             places.append((scope, address, port.allocated))
     places.append((Scope.HOST, LOOPBACK, declared.port))
     return places

@@ -99,7 +99,7 @@ def describe_value(path: Path, place: Place, *, plain: bool = False) -> str:
 
 def _may_be_secret(path: Path, raw: str) -> bool:
     """Whether a value may be a secret: because of its field, or as a private key or a URL with a password."""
-    login = "@" in raw and ("://" in raw or "registry" in path)
+    login = "@" in raw and ("://" in raw or "registry" in path or "http_proxy" in path)
     return login or "PRIVATE KEY" in raw or not _HIDDEN.isdisjoint(path)
 
 

@@ -9,6 +9,7 @@ from pydantic import Field
 from core.model.base import Declared, Flag
 from core.model.container import Application
 from core.model.instance import Instance
+from core.model.proxy import NoProxy, ProxyUrl
 from core.model.registry import Registry
 from core.model.text import DnsLabel, ServiceNetwork
 
@@ -29,6 +30,8 @@ class DockerStandaloneHost(Declared):
     floating_ip: Flag = Field(True, description="true or false")
     applications: tuple[Application, ...] = Field((), description="a list of applications, each with name, image")
     registry: Registry = Field(Registry(), description="a mapping with host, mirror, ca, credentials")
+    http_proxy: ProxyUrl | None = None
+    no_proxy: NoProxy = ()
     container_cidr: ServiceNetwork = "172.29.240.0/24"
     bridge_cidr: ServiceNetwork | None = None
     instance: Instance = Field(Instance(), description="a mapping with flavor, image, key_pair, availability_zone")

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from ipaddress import IPv4Network
+from itertools import groupby
 from typing import TYPE_CHECKING
 
 from core.model.base import Path
 from core.model.cluster import KubernetesCluster
 from core.model.contradiction import Contradiction
 from core.model.host import DockerStandaloneHost
-from core.model.naming import potential_machines
+from core.model.naming import MachineName, potential_machines
 
 if TYPE_CHECKING:
     from core.model.declaration import Declaration
@@ -52,11 +53,16 @@ def _machines(declaration: Declaration) -> Iterator[tuple[Path, str, tuple[str, 
     for index, part in enumerate(declaration.components):
         here: Path = ("components", index)
         if isinstance(part, KubernetesCluster):
-            names = potential_machines(part)
-            nodes = tuple(machine.name for machine in names if machine.role != "gateway")
-            gateways = tuple(machine.name for machine in names if machine.role == "gateway")
-            yield (*here, "node_pattern"), part.name, nodes
             # Collisions between a cluster's own patterns are reported by the cluster's checks.
-            yield (*here, "gateway_pattern"), part.name, tuple(name for name in gateways if name not in nodes)
+            names = {machine.name: (*here, *_pattern_field(part, machine)) for machine in potential_machines(part)}
+            for path, found in groupby(names, names.__getitem__):
+                yield path, part.name, tuple(found)
         elif isinstance(part, DockerStandaloneHost):
             yield (*here, "hostname"), part.name, (part.machine,)
+
+
+def _pattern_field(cluster: KubernetesCluster, machine: MachineName) -> Path:
+    """The field with the pattern of a machine's name."""
+    if machine.pool:
+        return "pools", [pool.name for pool in cluster.pools].index(machine.pool), "pattern"
+    return ("gateway_pattern",) if machine.role == "gateway" else ("node_pattern",)

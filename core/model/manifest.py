@@ -18,7 +18,7 @@ class KubernetesManifest(Declared):
 
     kind: Literal["KubernetesManifest"] = Field("KubernetesManifest", description="KubernetesManifest")
     name: DnsLabel
-    cluster: DnsLabel = Field(description="the name of a KubernetesCluster of this document")
+    cluster: DnsLabel = Field("", description="the name of a KubernetesCluster of this document")
     manifests: tuple[dict[str, Any], ...] = Field(
         (), description="a list of Kubernetes objects, each with apiVersion, kind, metadata.name"
     )

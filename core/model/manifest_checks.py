@@ -8,8 +8,8 @@ from typing import Any
 
 from core.model.base import Path
 from core.model.contradiction import Contradiction
+from core.model.labels import is_reserved_label
 from core.model.manifest import KubernetesManifest
-from core.model.pod import is_reserved_label
 
 Data = dict[str, Any]
 

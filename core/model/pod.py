@@ -4,48 +4,29 @@ from __future__ import annotations
 
 from typing import Annotated, Literal
 
-from pydantic import AfterValidator, Field
+from pydantic import Discriminator, Field, Tag
 
-from core.model.base import Declared, Whole, refusal
+from core.model.base import Declared, Flag, Whole
 from core.model.container import Application
-from core.model.text import DnsLabel, is_dns_name
+from core.model.labels import LabelValue, PodLabelKey
+from core.model.text import DnsLabel
 
 Workload = Literal["Deployment", "ReplicationController", "Pod"]
 
 MOST_REPLICAS = 10000
 
-_SET_FOR_YOU = ("id", "app.kubernetes.io/managed-by")
-"""Labels that identify our pods."""
+
+class Autoscaled(Declared):
+    """A number of replicas that keeps their average use of processors at `cpu` percent of what they request."""
+
+    min: Whole = Field(2, ge=1, le=MOST_REPLICAS, description=f"a whole number from 1 to {MOST_REPLICAS}")
+    max: Whole = Field(ge=1, le=MOST_REPLICAS, description=f"a whole number from 1 to {MOST_REPLICAS}")
+    cpu: Whole = Field(70, ge=1, le=10000, description="a percentage of the requested processor time, from 1 to 10000")
 
 
-def is_reserved_label(label: str) -> bool:
-    """Whether a label is set automatically."""
-    return label in _SET_FOR_YOU or label.startswith("gondolier.io/")
-
-
-def _label_key(text: str) -> str:
-    prefix, slash, _ = text.rpartition("/")
-    if is_reserved_label(text):
-        raise refusal("another label: this one is set automatically")
-    if slash and (not is_dns_name(prefix) or prefix != prefix.lower()):
-        raise refusal("a label with a DNS name in lower case as its prefix, such as example.org/tier")
-    return text
-
-
-LabelKey = Annotated[
-    str,
-    Field(
-        pattern=r"^([^/]+/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$",
-        description="a label's key: [prefix/]name, the name at most 63 letters, digits, `-`, `_`, `.`",
-    ),
-    AfterValidator(_label_key),
-]
-LabelValue = Annotated[
-    str,
-    Field(
-        pattern=r"^([A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?)?$",
-        description="a label's value: at most 63 letters, digits, `-`, `_`, `.`, a letter or digit at both ends",
-    ),
+Replicas = Annotated[
+    Annotated[Whole, Field(ge=0, le=MOST_REPLICAS), Tag("<number>")] | Annotated[Autoscaled, Tag("<mapping>")],
+    Discriminator(lambda value: "<mapping>" if isinstance(value, dict | Autoscaled) else "<number>"),
 ]
 
 
@@ -58,13 +39,23 @@ class KubernetesPod(Declared):
 
     kind: Literal["KubernetesPod"] = Field("KubernetesPod", description="KubernetesPod")
     name: DnsLabel
-    cluster: DnsLabel = Field(description="the name of a KubernetesCluster of this document")
-    labels: dict[LabelKey, LabelValue] = Field(default_factory=dict, description="a mapping of key to text")
-    replicas: Whole = Field(
-        2, ge=0, le=MOST_REPLICAS, description=f"a whole number from 0 (a bare pod) to {MOST_REPLICAS}"
+    cluster: DnsLabel = Field("", description="the name of a KubernetesCluster of this document")
+    labels: dict[PodLabelKey, LabelValue] = Field(default_factory=dict, description="a mapping of key to text")
+    replicas: Replicas = Field(
+        2, description=f"a whole number from 0 (a bare pod) to {MOST_REPLICAS}, or a mapping with min, max, cpu"
     )
+    disruption_budget: Flag = Field(True, description="true or false")
     workload: Workload | None = Field(None, description="one of Deployment, ReplicationController, Pod")
     applications: tuple[Application, ...] = Field((), description="a list of applications, each with name, image")
+
+    @property
+    def fewest_replicas(self) -> int:
+        return self.replicas.min if isinstance(self.replicas, Autoscaled) else self.replicas
+
+    def replicas_near(self, present: int) -> int:
+        """The allowed number of replicas that is nearest to the present one."""
+        allowed = self.replicas
+        return min(max(present, allowed.min), allowed.max) if isinstance(allowed, Autoscaled) else allowed
 
     @property
     def effective_workload(self) -> Workload:
@@ -72,3 +63,8 @@ class KubernetesPod(Declared):
         if self.replicas == 0:
             return "Pod"
         return self.workload or "Deployment"
+
+    @property
+    def has_hosts(self) -> bool:
+        """Whether one of its ports is published under a host name."""
+        return any(port.host for application in self.applications for port in application.ports)

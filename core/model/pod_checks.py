@@ -9,7 +9,7 @@ from core.model.container import Application
 from core.model.contradiction import Contradiction, repeated
 from core.model.docker_checks import docker_contradictions
 from core.model.host import DockerStandaloneHost
-from core.model.pod import KubernetesPod
+from core.model.pod import Autoscaled, KubernetesPod
 from core.model.providers import ProviderModel
 from core.model.scope import Protocol
 
@@ -20,6 +20,8 @@ def pod_contradictions(pod: KubernetesPod, here: Path) -> Iterator[Contradiction
     yield from _images(pod.applications, here)
     yield from _ports(pod, here)
     yield from _workload(pod, here)
+    if isinstance(pod.replicas, Autoscaled):
+        yield from _autoscaling(pod, pod.replicas, here)
 
 
 def host_contradictions(host: DockerStandaloneHost, here: Path, provider: ProviderModel) -> Iterator[Contradiction]:
@@ -27,6 +29,8 @@ def host_contradictions(host: DockerStandaloneHost, here: Path, provider: Provid
     yield from _names(host.applications, here)
     yield from _images(host.applications, here)
     yield from docker_contradictions(host, here, provider)
+    if host.registry.mirror_login:
+        yield Contradiction((*here, "registry", "mirror_login"), "a login", "none: only clusters log in to a mirror")
     for index, application in enumerate(host.applications):
         yield from _own_ports(application, (*here, "applications", index))
 
@@ -78,8 +82,24 @@ def _port_paths(first: Path, second: Path) -> tuple[Path, ...]:
 
 def _workload(pod: KubernetesPod, here: Path) -> Iterator[Contradiction]:
     path, about = (*here, "workload"), ((*here, "replicas"),)
-    if pod.workload == "Pod" and pod.replicas > 0:
-        found = f"Pod with {pod.replicas} replicas"
+    if pod.workload == "Pod" and pod.fewest_replicas > 0:
+        found = f"Pod with {pod.fewest_replicas} replicas"
         yield Contradiction(path, found, "Deployment or ReplicationController; a bare Pod has replicas: 0", about)
     if pod.workload not in (None, "Pod") and pod.replicas == 0:
         yield Contradiction(path, f"{pod.workload} with replicas: 0", "Pod, the only workload for 0 replicas", about)
+
+
+def _autoscaling(pod: KubernetesPod, replicas: Autoscaled, here: Path) -> Iterator[Contradiction]:
+    path = (*here, "replicas")
+    if replicas.max < replicas.min:
+        yield Contradiction(
+            (*path, "max"), str(replicas.max), f"at least {replicas.min}, which is replicas.min", (path,)
+        )
+    if pod.workload == "ReplicationController":
+        yield Contradiction(
+            (*here, "workload"), "ReplicationController", "Deployment, as the pod is autoscaled", (path,)
+        )
+    for index, application in enumerate(pod.applications):
+        if not (application.resources.requests.cpu or application.resources.limits.cpu):
+            allowed = "a request such as `{requests: {cpu: 100m}}`, of which replicas.cpu is a percentage"
+            yield Contradiction((*here, "applications", index, "resources"), "no request for cpu", allowed, (path,))

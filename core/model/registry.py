@@ -5,8 +5,15 @@ from __future__ import annotations
 from pydantic import Field
 
 from core.model.base import Declared
-from core.model.secret import Credentials
+from core.model.secret import ALLOWED, Credentials, SecretReference
 from core.model.text import FilePath, MirrorUrl, RegistryHost
+
+
+class MirrorLogin(Declared):
+    """The login with which machines ask the mirror."""
+
+    username: str = Field(min_length=1, max_length=253, description="the user's name")
+    password: SecretReference = Field(description=ALLOWED)
 
 
 class Registry(Declared):
@@ -19,5 +26,6 @@ class Registry(Declared):
         None, description="the registry's host or host:port, without `https://` and without a path"
     )
     mirror: MirrorUrl | None = Field(None, description="the mirror's URL, which begins with `http://` or `https://`")
+    mirror_login: MirrorLogin | None = Field(None, description="a mapping with username, password")
     ca: FilePath | None = Field(None, description="the path of a PEM file with the registry's certificate authority")
     credentials: Credentials | None = Field(None, description="a mapping with server, username, password")

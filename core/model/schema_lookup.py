@@ -72,6 +72,8 @@ def _resolve(hint: Any, data: Any) -> tuple[Any, str]:
     if len(members) == 1:
         inner, more = _resolve(members[0], data)
         return inner, described or more
+    if isinstance(data, dict) and not any(map(_kind, _members(hint))):
+        return next(filter(_model, _members(hint)), None), described
     wanted = data.get("kind") if isinstance(data, dict) else None
     return next((member for member in members if _kind(member) == wanted), None), described
 

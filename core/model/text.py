@@ -89,6 +89,11 @@ def _mirror_url(text: str) -> str:
     return _url(("http", "https"), text)
 
 
+def secure_url(text: str) -> str:
+    """Check a URL that must be reached over TLS; for validators."""
+    return _url(("https",), text)
+
+
 def _registry_host(text: str) -> str:
     host, colon, port = text.rpartition(":")
     name = host if colon and _PORT_SUFFIX.fullmatch(f":{port}") else text

@@ -24,8 +24,14 @@ def _kubectl(target: Target, words: Sequence[str]) -> str:
     """The command line for kubectl; `gondolier kubeconfig` names the context after the cluster."""
     if words[:1] == ["ssh"]:
         return shlex.join(words)
+    if words[:1] == ["helm"]:
+        return shlex.join([*words, f"--namespace={target.namespace}", f"--kube-context={_context(target)}"])
     inside = ["-n", target.namespace] if target.namespace else []
-    return shlex.join(["kubectl", f"--context={target.cluster.cluster}", *inside, *words])
+    return shlex.join(["kubectl", f"--context={_context(target)}", *inside, *words])
+
+
+def _context(target: Target) -> str:
+    return target.cluster.context or target.cluster.cluster
 
 
 def _resource_name(target: Target) -> str:
@@ -124,8 +130,29 @@ def _hold(target: Target, arguments: Arguments) -> list[str]:
 
 
 def _suspend(target: Target, arguments: Arguments) -> list[str]:
-    suspended = getattr(getattr(target.row, "spec", None), "suspend", False)
-    change = f'{{"spec":{{"suspend":{str(not suspended).lower()}}}}}'
+    spec, wanted = getattr(target.row, "spec", None), arguments.get("suspended")
+    if target.kind.kind == "Application":
+        automated = getattr(getattr(spec, "sync_policy", None), "automated", None)
+        enabled = getattr(automated, "enabled", None) is False if wanted is None else not wanted
+        return _patch(target, f'{{"spec":{{"syncPolicy":{{"automated":{{"enabled":{str(enabled).lower()}}}}}}}}}')
+    suspended = not getattr(spec, "suspend", False) if wanted is None else bool(wanted)
+    return _patch(target, f'{{"spec":{{"suspend":{str(suspended).lower()}}}}}')
+
+
+def _reconcile(target: Target, arguments: Arguments) -> list[str]:
+    is_set = target.kind.kind == "ApplicationSet"
+    note = "argocd.argoproj.io/application-set-refresh=true" if is_set else "reconcile.fluxcd.io/requestedAt=NOW"
+    return ["annotate", "--overwrite", _resource_name(target), note]
+
+
+def _sync(target: Target, arguments: Arguments) -> list[str]:
+    if arguments.get("mode") == "refresh":
+        return ["annotate", "--overwrite", _resource_name(target), "argocd.argoproj.io/refresh=normal"]
+    prune = str(bool(arguments.get("prune"))).lower()
+    return _patch(target, f'{{"operation":{{"sync":{{"syncStrategy":{{"hook":{{}}}},"prune":{prune}}}}}}}')
+
+
+def _patch(target: Target, change: str) -> list[str]:
     return ["patch", _resource_name(target), "--type=merge", "-p", change]
 
 
@@ -135,7 +162,30 @@ def _stop(target: Target, arguments: Arguments) -> list[str]:
     return ["ssh", node, f"crictl ps --quiet --label {label} | xargs crictl stop --timeout 10"]
 
 
+def _revision(arguments: Arguments) -> list[str]:
+    return [str(arguments["revision"])] if arguments.get("revision") else []
+
+
+_ROLLBACK = ("helm", "rollback")
+
+
+def _debug(target: Target, arguments: Arguments) -> list[str]:
+    node = target.kind.kind == "Node"
+    beside = [f"--target={target.container}"] if target.container else []
+    profile = _value_or(arguments, "profile", "general")
+    return [
+        "debug",
+        "-it",
+        f"node/{target.name}" if node else target.name,
+        *([f"--namespace={_value_or(arguments, 'namespace', 'default')}"] if node else beside),
+        f"--image={_value_or(arguments, 'image', 'IMAGE')}",
+        f"--profile={profile}",
+    ]
+
+
 COMMANDS: Mapping[str, CommandBuilder] = {
+    "debug": _debug,
+    "debug-node": _debug,
     "describe": lambda target, _: ["describe", _resource_name(target)],
     "yaml": lambda target, _: ["get", _resource_name(target), "-o", "yaml"],
     "reveal": lambda target, _: ["get", _resource_name(target), "-o", "yaml"],
@@ -165,6 +215,13 @@ COMMANDS: Mapping[str, CommandBuilder] = {
     "undo": _undo,
     "hold": _hold,
     "suspend": _suspend,
+    "reconcile": _reconcile,
+    "sync": _sync,
+    "rollback-release": lambda target, arguments: [*_ROLLBACK, target.name, *_revision(arguments)],
+    "uninstall": lambda target, arguments: [
+        *("helm", "uninstall", target.name),
+        *(["--keep-history"] if arguments.get("keep-history") else []),
+    ],
     "trigger": lambda target, _: ["create", "job", f"{target.name}-manual", f"--from=cronjob/{target.name}"],
     "set-image": _image,
     "recreate": lambda target, _: ["delete", _resource_name(target)],

@@ -1,36 +1,20 @@
-"""Connections to clusters and machines, kept open while the console runs."""
+"""The API of a cluster with what is cached for it, and where it comes from."""
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from pathlib import Path
+from functools import cached_property
 from typing import TYPE_CHECKING, Protocol
 
 from core.api.objects import ClusterRef
 from core.kube.access import Cluster
 from core.kube.discovery import Kinds
-from core.kube.embedded import API_PORT, EmbeddedCertificates, embedded_kubeconfig
 from core.kube.reviews import Reviews
-from core.machines.access import Access
-from core.machines.connection import Connection
-from core.machines.routes import route
-from core.store.documents import parsed
-from core.store.environments import EnvironmentRecord
-from core.store.keys import keys_directory
-from core.store.machines import MachineRecord
-from core.store.store import Store
-from core.support.errors import Refusal, Trouble
 
 if TYPE_CHECKING:
-    from core.cluster.context import ClusterContext
-    from core.environment.context import EnvironmentContext
-
-_HOLDER = "super-admin"
-"""The name of the certificate with administrator rights."""
-
-_VOTER_TIMEOUT = 5.0
+    from core.machines.access import Access
+    from core.machines.connection import Connection
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,156 +42,37 @@ class ClusterConnections(Protocol):
     async def close(self) -> None: ...
 
 
-class StoredConnections:
-    """Connections to the clusters and machines in the database.
+class Connections:
+    """All connections of the user: those of the environments, and those of the kubeconfigs' contexts."""
 
-    An environment is opened on first use, and opened again if its records in the database have changed since. The
-    provider is never queried.
-    """
+    def __init__(self, stored: Callable[[], ClusterConnections], contexts: ClusterConnections) -> None:
+        """`stored` opens those of the environments, which need more modules."""
+        self._open = stored
+        self._contexts = contexts
 
-    def __init__(self, store: Store) -> None:
-        self._store = store
-        self._contexts: dict[str, tuple[str, EnvironmentContext]] = {}
-        self._machines: dict[str, list[MachineRecord]] = {}
-        self._clients: dict[ClusterRef, ClusterClient] = {}
-        self._apis: dict[ClusterRef, tuple[tuple[str, EmbeddedCertificates], Cluster]] = {}
+    @cached_property
+    def _stored(self) -> ClusterConnections:
+        return self._open()
 
-    def clusters(self) -> list[ClusterRef]:
-        """The clusters of all deployed environments whose documents this version can read."""
-        return [ref for record in self._store.environments.list() for ref in _stored_clusters(record)]
+    def clusters(self) -> Sequence[ClusterRef]:
+        return [*self._stored.clusters(), *self._contexts.clusters()]
 
     async def client(self, ref: ClusterRef) -> ClusterClient:
-        """The API of a cluster, with administrator rights.
-
-        Raises:
-            Refusal: the deployment has not reached the API server yet.
-        """
-        cluster = await self._direct(ref) or await self._tunnelled(ref)
-        known = self._clients.get(ref)
-        if known is None or known.cluster is not cluster:
-            known = self._clients[ref] = ClusterClient(cluster, Kinds(cluster), Reviews(cluster))
-        return known
-
-    async def _direct(self, ref: ClusterRef) -> Cluster | None:
-        """The API of a cluster at the address of its control plane; None if it is unknown or not directly reachable.
-
-        Needs only the database and the key files, so the modules that deploy environments are not imported.
-        """
-        record = self._store.environments.get(ref.environment)
-        if record is None or ref not in _stored_clusters(record) or record.document is None:
-            return None
-        machines = self._store.machines.list(ref.environment)
-        control_plane = (ref.cluster, "control-plane")
-        head = next((machine for machine in machines if (machine.component, machine.role) == control_plane), None)
-        certificates = _certificates(keys_directory(self._store.home, ref.environment) / "clusters" / ref.cluster)
-        if head is None or not head.address or certificates is None:
-            return None
-        found = route(parsed(record.document, ref.environment).provider.cloud_reach, head, machines)
-        if found.jump is not None:
-            return None
-        server = f"https://{found.address}:{API_PORT}"
-        known = self._apis.get(ref)
-        if known is None or known[0] != (server, certificates):
-            kubeconfig = embedded_kubeconfig(ref.cluster, server, _HOLDER, certificates)
-            self._apis[ref] = (server, certificates), Cluster(kubeconfig, ref.cluster)
-            if known is not None:
-                await known[1].close()
-        return self._apis[ref][1]
-
-    async def _tunnelled(self, ref: ClusterRef) -> Cluster:
-        """The API of a cluster over SSH; the error says what is missing if the cluster is not deployed far enough."""
-        from core.environment.deployed import deployed_far_enough
-
-        await self._context(ref)
-        context = await self._environment(ref.environment)
-        with deployed_far_enough(ref.cluster):
-            return await context.api(ref.cluster)()
-
-    async def _context(self, ref: ClusterRef) -> ClusterContext:
-        """The context of the cluster from the database; its machines are not probed."""
-        context = await self._environment(ref.environment)
-        machines = self._store.machines.list(ref.environment)
-        if not context.clusters or machines != self._machines.get(ref.environment):
-            context.recall()
-            self._machines[ref.environment] = machines
-        found = context.clusters.get(ref.cluster)
-        if found is None:
-            raise Trouble(f"cluster {ref.cluster} does not exist", where=ref.environment)
-        return found
+        return await self._of(ref).client(ref)
 
     async def machine(self, ref: ClusterRef, name: str) -> Connection:
-        """The shared connection to a machine."""
-        return await (await self._environment(ref.environment)).connections.get(name)
+        return await self._of(ref).machine(ref, name)
 
     async def voter(self, ref: ClusterRef) -> Connection:
-        """A machine that runs a voting etcd member: the control plane, or the first other voter that answers.
-
-        Raises:
-            Trouble: none of them answers; the error is that of the last one.
-        """
-        from core.cluster.context import ETCD_ROSTER
-
-        context = await self._context(ref)
-        nodes = context.blueprint.layout.nodes
-        roster = self._store.values.get(ref.environment, ref.cluster, ETCD_ROSTER, [])
-        trouble: Trouble = Trouble("the cluster has no etcd yet", where=str(ref), fix="deploy the environment")
-        for node in (nodes[0], *(node for node in nodes[1:] if node.name in roster)):
-            try:
-                connection = await self.machine(ref, node.name)
-                await connection.wait(_VOTER_TIMEOUT)
-            except Trouble as error:
-                trouble = error
-            else:
-                return connection
-        raise trouble
+        return await self._of(ref).voter(ref)
 
     async def access(self, ref: ClusterRef, name: str) -> Access:
-        """The SSH access to a machine."""
-        return (await self._environment(ref.environment)).ways.access(name)
+        return await self._of(ref).access(ref, name)
 
     async def close(self) -> None:
-        """Close all connections."""
-        contexts, self._contexts = self._contexts, {}
-        self._clients.clear()
-        apis, self._apis = self._apis, {}
-        await asyncio.gather(
-            *(context.close() for _, context in contexts.values()), *(cluster.close() for _, cluster in apis.values())
-        )
+        if "_stored" in vars(self):
+            await self._stored.close()
+        await self._contexts.close()
 
-    async def _environment(self, name: str) -> EnvironmentContext:
-        from core.environment.context import EnvironmentContext
-
-        record = self._store.environments.get(name)
-        if record is None:
-            raise Trouble(f"environment {name} does not exist", fix="`gondolier environments` lists them")
-        if record.document is None:
-            raise Refusal("the environment has not been deployed yet", where=name, fix=f"`gondolier deploy {name}`")
-        known = self._contexts.get(name)
-        if known is not None and known[0] == record.document:
-            return known[1]
-        context = EnvironmentContext(self._store, parsed(record.document, name))
-        self._contexts[name] = record.document, context
-        if known is not None:
-            await known[1].close()
-        return context
-
-
-def _stored_clusters(record: EnvironmentRecord) -> list[ClusterRef]:
-    if record.document is None:
-        return []
-    try:
-        declared = parsed(record.document, record.name)
-    except Trouble:
-        # The list of environments reports the error.
-        return []
-    return [ClusterRef(record.name, cluster.name) for cluster in declared.clusters()]
-
-
-def _certificates(directory: Path) -> EmbeddedCertificates | None:
-    """The administrator's certificates for a cluster, None if they do not exist yet."""
-    try:
-        return EmbeddedCertificates(
-            *((directory / name).read_bytes() for name in ("ca.crt", f"{_HOLDER}.crt", f"{_HOLDER}.key"))
-        )
-    except FileNotFoundError:
-        return None
+    def _of(self, ref: ClusterRef) -> ClusterConnections:
+        return self._contexts if ref.context else self._stored

@@ -48,8 +48,8 @@ def build_view(
 async def _query_member(voter: Connection, url: str) -> Answer:
     try:
         status, health = await asyncio.gather(
-            etcdctl(voter, "--command-timeout=3s endpoint status -w json", endpoints=url),
-            etcdctl(voter, "--command-timeout=3s endpoint health -w json", endpoints=url),
+            etcdctl(voter, "endpoint status -w json", endpoints=url, seconds=3),
+            etcdctl(voter, "endpoint health -w json", endpoints=url, seconds=3),
         )
     except Trouble as trouble:
         return None, None, trouble.what

@@ -11,7 +11,7 @@ from typing import Any
 from core.api.live import Arguments
 from core.api.objects import Target
 from core.api.operations import Level
-from core.kube import paths, rollout
+from core.kube import gitops, paths, rollout
 from core.kube.access import Cluster
 from core.kube.copying import copy_from, copy_to
 from core.kube.drain import cordon, drain, uncordon
@@ -121,9 +121,36 @@ async def _hold(operation: Operation) -> str:
 
 
 async def _suspend(operation: Operation) -> str:
-    suspended = not (await read(operation.cluster, operation.target))["spec"].get("suspend", False)
-    await operation.cluster.patch(path_of(operation.target), {"spec": {"suspend": suspended}})
+    wanted = operation.arguments.get("suspended")
+    suspended = await gitops.set_suspension(
+        operation.cluster, operation.target, None if wanted is None else bool(wanted)
+    )
     return f"{operation.target} is {'suspended' if suspended else 'resumed'}"
+
+
+async def _reconcile(operation: Operation) -> str:
+    await gitops.request_reconciliation(operation.cluster, operation.target)
+    return f"{operation.target} is being reconciled"
+
+
+async def _sync(operation: Operation) -> str:
+    if operation.arguments.get("mode") == "refresh":
+        await gitops.refresh_application(operation.cluster, operation.target)
+        return f"{operation.target} is being compared with its source"
+    await gitops.sync_application(operation.cluster, operation.target, prune=bool(operation.arguments.get("prune")))
+    return f"{operation.target} is being synced"
+
+
+async def _roll_back_release(operation: Operation) -> str:
+    from core.operations.helm import roll_back
+
+    return await roll_back(operation)
+
+
+async def _uninstall(operation: Operation) -> str:
+    from core.operations.helm import uninstall
+
+    return await uninstall(operation)
 
 
 async def _trigger(operation: Operation) -> str:
@@ -240,6 +267,10 @@ HANDLERS: Mapping[str, Handler] = {
     "undo": _undo,
     "hold": _hold,
     "suspend": _suspend,
+    "reconcile": _reconcile,
+    "sync": _sync,
+    "rollback-release": _roll_back_release,
+    "uninstall": _uninstall,
     "trigger": _trigger,
     "set-image": _set_image,
     "recreate": _recreate,

@@ -78,8 +78,13 @@ def _proxy(front: Mapping[str, str], servers: Sequence[Mapping[str, str]]) -> Pr
         rate_max=_int(front.get("rate_max")),
         bytes_in=_int(front.get("bin")),
         bytes_out=_int(front.get("bout")),
-        servers=tuple(_server(row) for row in servers),
+        servers=tuple(_server(row) for row in servers if not _is_drained(row)),
     )
+
+
+def _is_drained(row: Mapping[str, str]) -> bool:
+    """Whether a server's pod is gone with all its connections; the agent deletes it a little later."""
+    return row.get("status") == "MAINT" and not _int(row.get("scur"))
 
 
 def _server(row: Mapping[str, str]) -> ServerView:

@@ -11,12 +11,11 @@ from core.api.objects import Target
 from core.kube import paths
 from core.kube.log_streams import Group
 from core.kube.objects import read
+from core.kube.readable import only_namespace
 from core.kube.rows import Selector
-from core.kube.selectors import Requirement, selector_text
+from core.kube.selectors import selector_of
 from core.operations.connections import ClusterConnections
 from core.support.errors import Refusal
-
-_OPERATORS = {"In": "in", "NotIn": "notin", "Exists": "exists", "DoesNotExist": "absent"}
 
 
 async def log_groups(connections: ClusterConnections, query: LogQuery) -> list[Group]:
@@ -28,7 +27,8 @@ async def log_groups(connections: ClusterConnections, query: LogQuery) -> list[G
     found = [await _group_of_target(connections, target) for target in query.targets]
     for ref in query.clusters:
         cluster = (await connections.client(ref)).cluster
-        found += [Group(ref, cluster, namespace, labels=query.labels) for namespace in query.namespaces or ("",)]
+        namespaces = query.namespaces or (await only_namespace(cluster),)
+        found += [Group(ref, cluster, namespace, labels=query.labels, name=query.name) for namespace in namespaces]
     if not found:
         raise Refusal("nothing with logs is selected")
     return found
@@ -51,7 +51,4 @@ def pod_selector(workload: dict[str, Any]) -> str:
         return ""
     if "matchLabels" not in selector and "matchExpressions" not in selector:
         return paths.selector(selector)
-    found = msgspec.convert(selector, Selector)
-    requirements = [Requirement(key, "in", (value,)) for key, value in found.match_labels.items()]
-    requirements += [Requirement(rule.key, _OPERATORS[rule.operator], rule.values) for rule in found.match_expressions]
-    return selector_text(requirements)
+    return selector_of(msgspec.convert(selector, Selector))

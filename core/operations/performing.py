@@ -8,37 +8,22 @@ from contextlib import aclosing
 from dataclasses import dataclass, field
 
 from core.actions import Action, Selection, action
+from core.actions.guardrails import text_to_type
 from core.api.live import Arguments
-from core.api.objects import ClusterRef, Right, Rights, Target
+from core.api.objects import CONTEXT, Target
 from core.api.operations import Finished, Level, Progress
 from core.api.status import ComponentStatus, EnvironmentStatus, NodeStatus
 from core.operations.commands import command_line
 from core.operations.connections import ClusterConnections
+from core.operations.guards import ReadOnly, read_guardrails
 from core.operations.handlers import HANDLERS, Handler, Operation
 from core.operations.journal import Journal, OpenEntry
+from core.operations.tables import review_rights
 from core.store.store import Store
 from core.support.errors import Refusal, Trouble
 
 AT_ONCE = 8
 """The number of objects that an operation changes concurrently."""
-
-READ_ONLY = "read-only"
-"""The key in the store that makes an environment read-only."""
-
-
-async def review_rights(connections: ClusterConnections, wanted: Sequence[tuple[ClusterRef, Right]]) -> Rights:
-    """The results of access reviews, without those of unreachable clusters."""
-    by_cluster: dict[ClusterRef, list[Right]] = {}
-    for ref, right in wanted:
-        by_cluster.setdefault(ref, []).append(right)
-    found: dict[tuple[ClusterRef, Right], str | None] = {}
-    for ref, rights in by_cluster.items():
-        try:
-            answers = await (await connections.client(ref)).reviews.answers(rights)
-        except Trouble:
-            continue
-        found |= {(ref, right): answer for right, answer in answers.items()}
-    return Rights(found)
 
 
 class OperationRunner:
@@ -48,6 +33,7 @@ class OperationRunner:
         self._store = store
         self._connections = connections
         self._journal = journal
+        self.read_only = ReadOnly(store)
 
     async def perform(
         self, name: str, targets: Sequence[Target], arguments: Arguments
@@ -77,23 +63,22 @@ class OperationRunner:
         yield operation.finished(len(targets))
 
     async def check_allowed(self, wanted: Action, targets: Sequence[Target]) -> None:
-        """Raise `Refusal` with the reason if the action is not possible."""
+        """Raise `Refusal` with the reason if the action is not possible, or not confirmed as a guardrail asks for."""
         asked = [(target.cluster, need.of(target)) for target in targets for need in wanted.needs]
         rights = await review_rights(self._connections, asked)
         environments = dict.fromkeys(target.cluster.environment for target in targets)
+        closed, guardrails = self.read_only.among(environments), read_guardrails()
         for environment in environments:
             here = tuple(target for target in targets if target.cluster.environment == environment)
-            selection = Selection(self._status(environment), None, here, rights, self.read_only())
+            selection = Selection(self._status(environment), None, here, rights, closed, guardrails=guardrails)
             if reason := wanted.refusal(selection):
                 raise Refusal(reason, where=environment)
-
-    def read_only(self) -> frozenset[str]:
-        """The read-only environments."""
-        names = [record.name for record in self._store.environments.list()]
-        return frozenset(name for name in names if self._store.values.get(name, "", READ_ONLY, False))
+        _check_confirmed(wanted, Selection(selection.environment, None, tuple(targets), guardrails=guardrails))
 
     def _status(self, environment: str) -> EnvironmentStatus:
         """The part of the status that guards check: the machines of the environment."""
+        if environment.startswith(CONTEXT):
+            return EnvironmentStatus(environment, "ready", "kubeconfig", False, deployed=True)
         record = self._store.environments.require(environment)
         machines = self._store.machines.list(environment)
         nodes = tuple(NodeStatus(machine.name, "worker", False, machine.address or "") for machine in machines)
@@ -160,6 +145,13 @@ class _RunningOperation:
         if wanted == 1:
             return self.done[0] if self.done else (self.entry.errors or [f"{self.action.title}: failed"])[0]
         return f"{self.action.title}: {len(self.done)} of {wanted} done"
+
+
+def _check_confirmed(wanted: Action, selection: Selection) -> None:
+    """Raise `Refusal` unless the user typed what a guardrail asks for."""
+    text = text_to_type(wanted, selection)
+    if any(target.confirmed != text for target in selection.objects if text):
+        raise Refusal(f"{wanted.title}: a guardrail of the settings asks to type {text} before")
 
 
 def _find_operation(name: str) -> tuple[Action, Handler]:

@@ -8,46 +8,49 @@ from collections.abc import AsyncGenerator, AsyncIterator, Mapping, Sequence
 from contextlib import AbstractContextManager, aclosing, asynccontextmanager
 
 from core.actions import action
+from core.api.access import AccessRules
 from core.api.live import Arguments
 from core.api.logs import LogQuery, LogRecord
-from core.api.objects import ClusterRef, Kind, Right, Rights, Target
+from core.api.objects import CONTEXT, ClusterRef, Target
 from core.api.operations import EditConflict, Finished, Forward, JournalEntry, JournalQuery, Progress, Replaced
+from core.api.releases import RELEASE
 from core.api.status import EndpointStatus
-from core.api.tables import TableQuery
-from core.api.views import EtcdView, GatewayView, Reachability, Usage
+from core.api.views import EtcdView, GatewayView, Reachability
 from core.kube import rollout
 from core.kube.access import Cluster
-from core.kube.containers import container_names, read_pod
+from core.kube.access_rules import read_access_rules
+from core.kube.containers import container_names, read_pod, running_debug_containers
 from core.kube.describe.describing import describe
-from core.kube.kinds import NAMESPACE, SECRET, known_kind
-from core.kube.listing import Listing
+from core.kube.kinds import SECRET
 from core.kube.log_streams import LogOptions, follow_groups, read_groups
-from core.kube.metrics import watch_usage
+from core.kube.log_streams import container_names as container_names_of
 from core.kube.objects import read, read_yaml, replace_yaml, secret_values
-from core.kube.paths import collection
 from core.kube.port_forward import Forwards, declared_ports
 from core.kube.relations import owners, used_by
-from core.kube.rows import AnyRow
 from core.kube.terminal import PodTerminal, open_attached, open_shell
+from core.model.guardrails import Guardrails
 from core.operations.commands import command_line
-from core.operations.connections import ClusterConnections, StoredConnections
+from core.operations.connections import ClusterConnections
 from core.operations.endpoints import reachability
+from core.operations.guards import read_guardrails
 from core.operations.journal import Journal, OpenEntry
 from core.operations.log_groups import log_groups
 from core.operations.machines import ssh_command, unit_log
-from core.operations.performing import READ_ONLY, OperationRunner, review_rights
+from core.operations.managing import managing_objects
+from core.operations.performing import OperationRunner
+from core.operations.tables import LiveTables
 from core.store.store import Store
 from core.support.errors import Refusal
 
 _NANO = 10**9
 
 
-class Live:
+class Live(LiveTables):
     """Implements `core.api.live.LiveApi` for the environments of a store; connects on first use."""
 
-    def __init__(self, store: Store, connections: ClusterConnections | None = None) -> None:
+    def __init__(self, store: Store, connections: ClusterConnections) -> None:
+        super().__init__(connections)
         self._store = store
-        self._connections = connections or StoredConnections(store)
         self._journal = Journal(store)
         self._runner = OperationRunner(store, self._connections, self._journal)
         self._forwards = Forwards(self._cluster)
@@ -57,35 +60,10 @@ class Live:
         await self._forwards.close()
         await self._connections.close()
 
-    # Clusters and tables
-
-    async def clusters(self) -> Sequence[ClusterRef]:
-        return self._connections.clusters()
-
-    async def kinds(self, cluster: ClusterRef) -> Sequence[Kind]:
-        return await (await self._connections.client(cluster)).kinds.all()
-
-    async def namespaces(self, cluster: ClusterRef) -> Sequence[str]:
-        path = collection(NAMESPACE.version, NAMESPACE.resource)
-        rows = await (await self._connections.client(cluster)).cluster.list(path, AnyRow)
-        return sorted(row.metadata.name for row in rows)
-
-    @asynccontextmanager
-    async def listing(self, query: TableQuery) -> AsyncIterator[Listing]:
-        kind = known_kind(query.resource) or await self._find_kind(query)
-        async with Listing(query, kind, self._open_cluster).running() as listing:
-            yield listing
-
-    async def rights(self, wanted: Sequence[tuple[ClusterRef, Right]]) -> Rights:
-        return await review_rights(self._connections, wanted)
-
-    async def usage(self, cluster: ClusterRef) -> AsyncGenerator[Usage, None]:
-        client = await self._connections.client(cluster)
-        async with aclosing(watch_usage(client.cluster)) as values:
-            async for usage in values:
-                yield usage
-
     # One object
+
+    async def access_rules(self, cluster: ClusterRef, namespace: str) -> AccessRules:
+        return await read_access_rules((await self._connections.client(cluster)).cluster, namespace)
 
     async def describe(self, target: Target) -> str:
         return await describe(await self._cluster(target), target)
@@ -94,7 +72,7 @@ class Live:
         return await read_yaml(await self._cluster(target), target, managed_fields=managed_fields, reveal=reveal)
 
     async def replace(self, target: Target, base: str, edited: str) -> Replaced | EditConflict:
-        await self._check_allowed("edit", [target])
+        await self.check_allowed("edit", [target])
         with self._entry("edit", target) as entry:
             answer = await replace_yaml(await self._cluster(target), target, base, edited)
             if isinstance(answer, EditConflict):
@@ -104,9 +82,10 @@ class Live:
                 entry.text = f"{target} changed"
         return answer
 
-    async def secret(self, target: Target) -> Mapping[str, str]:
+    async def secret(self, target: Target) -> Mapping[str, bytes]:
         if target.kind != SECRET:
             raise Refusal(f"{target} is not a Secret")
+        await self.check_allowed("reveal", [target])
         with self._entry("reveal", target) as entry:
             values = secret_values(await read(await self._cluster(target), target))
             entry.text = f"the values of {target} were displayed"
@@ -114,7 +93,8 @@ class Live:
 
     async def owners(self, target: Target) -> Sequence[Target]:
         client = await self._connections.client(target.cluster)
-        return await owners(client.cluster, target, client.kinds)
+        found = [] if target.kind == RELEASE else await owners(client.cluster, target, client.kinds)
+        return found or await managing_objects(client, target)
 
     async def used_by(self, target: Target) -> Sequence[Target]:
         return await used_by(await self._cluster(target), target)
@@ -146,6 +126,9 @@ class Live:
             async for batch in batches:
                 yield batch
 
+    async def log_containers(self, query: LogQuery) -> Sequence[str]:
+        return await container_names_of(await log_groups(self._connections, query))
+
     async def service_logs(
         self,
         cluster: ClusterRef,
@@ -163,13 +146,14 @@ class Live:
                 yield batch
 
     async def containers(self, target: Target) -> Sequence[str]:
-        return container_names(await read_pod(await self._cluster(target), target))
+        pod = await read_pod(await self._cluster(target), target)
+        return [*container_names(pod), *running_debug_containers(pod)]
 
     @asynccontextmanager
     async def shell(
         self, target: Target, command: Sequence[str] = (), *, columns: int = 80, rows: int = 24
     ) -> AsyncIterator[PodTerminal]:
-        await self._check_allowed("shell", [target])
+        await self.check_allowed("shell", [target])
         with self._entry("shell", target):
             cluster = await self._cluster(target)
             async with open_shell(cluster, target, command, columns=columns, rows=rows) as terminal:
@@ -177,7 +161,7 @@ class Live:
 
     @asynccontextmanager
     async def attach(self, target: Target, *, columns: int = 80, rows: int = 24) -> AsyncIterator[PodTerminal]:
-        await self._check_allowed("attach", [target])
+        await self.check_allowed("attach", [target])
         with self._entry("attach", target):
             async with open_attached(await self._cluster(target), target, columns=columns, rows=rows) as terminal:
                 yield terminal
@@ -186,7 +170,7 @@ class Live:
         return await declared_ports(await self._cluster(target), target)
 
     async def forward(self, target: Target, remote: int, local: int = 0) -> Forward:
-        await self._check_allowed("forward", [target])
+        await self.check_allowed("forward", [target])
         with self._entry("forward", target, {"remote": remote, "local": local}) as entry:
             forward = await self._forwards.add(target, remote, local)
             entry.text = f"127.0.0.1:{forward.local} is forwarded to port {remote} of {target}"
@@ -211,6 +195,25 @@ class Live:
         with self._journal.entry("ssh", **labels, subject=machine, command=f"ssh {access.user}@{access.address}"):
             return command
 
+    @asynccontextmanager
+    async def program(self, target: Target, command: str) -> AsyncIterator[Mapping[str, str]]:
+        cluster, ref = await self._cluster(target), target.cluster
+        labels = {"environment": ref.environment, "cluster": ref.cluster, "subject": str(target)}
+        with self._journal.entry("program", **labels, command=command):
+            async with cluster.kubeconfig_file() as (path, _):
+                yield {
+                    "KUBECONFIG": str(path),
+                    "CONTEXT": ref.context or ref.cluster,
+                    "CLUSTER": str(ref),
+                    "KIND": target.kind.id,
+                    "RESOURCE_NAME": target.kind.resource,
+                    "RESOURCE_GROUP": target.kind.group,
+                    "RESOURCE_VERSION": target.kind.version.rpartition("/")[2],
+                    "NAMESPACE": target.namespace,
+                    "NAME": target.name,
+                    "CONTAINER": target.container,
+                }
+
     async def gateway(self, cluster: ClusterRef, machine: str) -> GatewayView:
         # Imported on demand, because nothing else in this module needs the packages that build clusters.
         from core.operations.gateway import gateway_view
@@ -228,38 +231,26 @@ class Live:
         return await asyncio.to_thread(self._journal.find, query)
 
     async def read_only(self, environment: str) -> bool:
-        return environment in self._runner.read_only()
+        return environment in self._runner.read_only.among([environment])
 
     async def set_read_only(self, environment: str, on: bool) -> None:
         word = "read-only" if on else "writable"
-        command = f"gondolier read-only {environment} {'on' if on else 'off'}"
+        is_context = environment.startswith(CONTEXT)
+        command = "" if is_context else f"gondolier read-only {environment} {'on' if on else 'off'}"
         with self._journal.entry("read-only", environment=environment, subject=environment, command=command) as entry:
-            self._store.values.set(environment, "", READ_ONLY, on)
-            entry.text = f"environment {environment} is {word}"
+            self._runner.read_only.set(environment, on)
+            entry.text = f"{'context' if is_context else 'environment'} {environment} is {word}"
+
+    async def guardrails(self) -> Guardrails:
+        return read_guardrails()
 
     # Helpers
-
-    async def _open_cluster(self, ref: ClusterRef) -> Cluster:
-        return (await self._connections.client(ref)).cluster
 
     async def _cluster(self, target: Target) -> Cluster:
         return await self._open_cluster(target.cluster)
 
-    async def _find_kind(self, query: TableQuery) -> Kind:
-        """Find a custom kind: the first cluster that serves it decides, and unreachable clusters are ignored."""
-        answers = await asyncio.gather(
-            *(self._kind_in(ref, query.resource) for ref in query.clusters), return_exceptions=True
-        )
-        found = next((answer for answer in answers if isinstance(answer, Kind)), None)
-        if found is not None:
-            return found
-        trouble = next((answer for answer in answers if isinstance(answer, BaseException)), None)
-        raise trouble or Refusal(f"no cluster is selected in which to look up {query.resource}")
-
-    async def _kind_in(self, ref: ClusterRef, name: str) -> Kind:
-        return await (await self._connections.client(ref)).kinds.find(name)
-
-    async def _check_allowed(self, name: str, targets: Sequence[Target]) -> None:
+    async def check_allowed(self, name: str, targets: Sequence[Target]) -> None:
+        """Raise `Refusal` if an action is guarded, forbidden or not possible now."""
         await self._runner.check_allowed(action(name), targets)
 
     def _entry(

@@ -17,18 +17,23 @@ from core.providers.base import Cloud, CloudMachine
 from core.providers.ownership import Ownership
 from core.store.keys import delete_host_key
 from core.store.machines import MachineRecord
+from core.store.replacements import forget_unwanted, is_unwanted
 from core.store.store import Store
 from core.support.errors import Trouble
 
 
 @dataclass(frozen=True, slots=True)
 class Node:
-    """A machine of a component; `address` is None until the provider has assigned one."""
+    """A machine of a component; `address` is None until the provider has assigned one.
+
+    `pool` is the name of a worker's pool, empty for the first one and for a node that is not declared any more.
+    """
 
     name: str
     role: Role
     index: int
     address: str | None = None
+    pool: str = ""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -78,23 +83,24 @@ class MachineContext:
         """Store the record of a machine that the cloud created."""
         self.machines[node.name] = machine
         known = self.identity(node)
-        self.store.machines.upsert(
-            MachineRecord(
-                environment=self.environment,
-                component=self.component,
-                name=node.name,
-                role=node.role,
-                index=node.index,
-                generation=known.generation,
-                address=machine.address,
-                floating=machine.floating,
-                user=machine.user,
-                port=machine.port,
-                cloud_id=machine.id,
-                host_key=known.host_key,
-                jump=machine.jump,
-            )
+        record = MachineRecord(
+            environment=self.environment,
+            component=self.component,
+            name=node.name,
+            role=node.role,
+            index=node.index,
+            generation=known.generation,
+            address=machine.address,
+            floating=machine.floating,
+            user=machine.user,
+            port=machine.port,
+            cloud_id=machine.id,
+            host_key=known.host_key,
+            jump=machine.jump,
         )
+        self.store.machines.upsert(record)
+        if not is_unwanted(self.store, record):
+            forget_unwanted(self.store, self.environment, self.component, node.name)
 
     def forget(self, node: Node) -> None:
         """Remove a deleted machine's key and record; the record last, so that an interrupted run is continued."""

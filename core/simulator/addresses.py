@@ -8,14 +8,41 @@ import socket
 from collections.abc import Collection, Mapping
 from contextlib import suppress
 from pathlib import Path
+from urllib.parse import urlsplit
 
 import platformdirs
 
 from core.simulator.errors import SimulatorError
+from core.support.system import LOOPBACK, has_loopback_network
 
 SSH_PORT = 2022
+API_PORT = 6443
 _FIRST, _LAST = 16, 250
 _FIRST_HOST = 11
+_SHARED_RANGE = 4096
+_SHARED_PORTS = {SSH_PORT: 20480, API_PORT: 24576}
+"""The first ports of SSH and API servers that share one address."""
+
+
+def host_of(address: str) -> str:
+    """The address on which a machine's programs really listen: its own, or the only one that the system has."""
+    return address if has_loopback_network() else LOOPBACK
+
+
+def port_of(address: str, port: int) -> int:
+    """The port on which a machine's program really listens; if machines share an address, each has another one."""
+    if has_loopback_network():
+        return port
+    host = int(ipaddress.ip_address(address)) & 0xFFFF
+    return _SHARED_PORTS[port] + host % _SHARED_RANGE
+
+
+def socket_url(url: str) -> str:
+    """The URL at which a machine's program really listens."""
+    parts = urlsplit(url)
+    if has_loopback_network() or parts.hostname is None or parts.port is None:
+        return url
+    return f"{parts.scheme}://{LOOPBACK}:{port_of(parts.hostname, parts.port)}"
 
 
 def claim(kept: int | None) -> tuple[int, socket.socket]:
@@ -32,13 +59,17 @@ def claim(kept: int | None) -> tuple[int, socket.socket]:
     for number in numbers:
         held = socket.socket()
         try:
-            held.bind((f"127.{number}.255.254", SSH_PORT))
+            held.bind((host_of(f"127.{number}.255.254"), SSH_PORT))
             held.listen(1)
         except OSError:
             held.close()
             continue
         _record_use(used, number)
         return number, held
+    if not has_loopback_network():
+        raise SimulatorError(
+            f"another simulator has {LOOPBACK}, the only loopback address of this system: stop it first"
+        )
     raise SimulatorError(f"the addresses 127.{numbers[0]}.0.0/16 are in use by another simulator")
 
 

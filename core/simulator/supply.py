@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from core.simulator.addresses import SSH_PORT
+from core.simulator.addresses import SSH_PORT, port_of
 from core.simulator.faults import Fault, Named
 from core.simulator.machine.machine import Machine, MachineSpec
 from core.simulator.messages import MachineStatus, Quota
@@ -122,4 +122,6 @@ class Supply:
 
 def _status_of(machine: Machine) -> MachineStatus:
     status = "running" if machine.powered else "stopped"
-    return MachineStatus(machine.name, machine.id, status, machine.role, machine.address, SSH_PORT)
+    return MachineStatus(
+        machine.name, machine.id, status, machine.role, machine.address, port_of(machine.address, SSH_PORT)
+    )

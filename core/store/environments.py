@@ -16,6 +16,8 @@ EnvironmentState = Literal["new", "pending", "deploying", "ready", "deploy failu
 # A failure or an active run is more important than an open draft, so "pending" is derived and never stored.
 _SELECT = """
 SELECT id, name, document, version, created, updated, draft,
+       status IN ('deploying', 'deleting') AND EXISTS (
+           SELECT 1 FROM "values" WHERE environment = id AND component = '' AND key = 'paused') AS paused,
        CASE WHEN draft AND status IN ('new', 'ready') THEN 'pending' ELSE status END AS status
 FROM (SELECT environments.*, EXISTS (
           SELECT 1 FROM drafts
@@ -30,7 +32,7 @@ class EnvironmentRecord:
 
     `document` is the text of the latest deployment, including a running or failed one, or None before the first.
     `version` is the number of changes of that text. `draft` is true if a draft differs from it; the status "new" or
-    "ready" then becomes "pending". Times are in seconds since the epoch.
+    "ready" then becomes "pending". `paused` is true during a run that is paused. Times are in seconds since the epoch.
     """
 
     id: str
@@ -41,6 +43,7 @@ class EnvironmentRecord:
     draft: bool
     created: float
     updated: float
+    paused: bool = False
 
 
 class Environments:
@@ -89,6 +92,17 @@ class Environments:
         """All environments, sorted by name."""
         return [_record(row) for row in self._database.rows(f"{_SELECT} ORDER BY name")]
 
+    def mark_paused(self, name: str, paused: bool) -> None:
+        """Record whether the environment's run is paused."""
+        change = (
+            """INSERT OR REPLACE INTO "values" SELECT id, '', 'paused', 'true' FROM environments WHERE name = ?"""
+            if paused
+            else """DELETE FROM "values" WHERE component = '' AND key = 'paused'
+                    AND environment = (SELECT id FROM environments WHERE name = ?)"""
+        )
+        with self._database.transaction() as connection:
+            connection.execute(change, (name,))
+
     def delete(self, name: str) -> None:
         """Delete the environment and all its rows; for its key files see `core.store.keys`."""
         with self._database.transaction() as connection:
@@ -96,4 +110,4 @@ class Environments:
 
 
 def _record(row: sqlite3.Row) -> EnvironmentRecord:
-    return EnvironmentRecord(**{**dict(row), "draft": bool(row["draft"])})
+    return EnvironmentRecord(**{**dict(row), "draft": bool(row["draft"]), "paused": bool(row["paused"])})

@@ -9,6 +9,7 @@ import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import platformdirs
 
@@ -17,7 +18,7 @@ from core.support.errors import Refusal, Trouble
 DATABASE = "gondolier.db"
 IDENTITY = "identity"
 
-_LONGEST_ADDRESS = 107  # bytes that Linux allows for a socket's path, without the final NUL
+_LONGEST_ADDRESS = 103  # bytes that macOS allows for a socket's path, without the final NUL; Linux allows 107
 
 
 def home_directory() -> Path:
@@ -120,12 +121,11 @@ def _make_directory(path: Path, *, mode: int = 0o700, parents: bool = False) -> 
 
 @contextmanager
 def socket_address(path: Path) -> Iterator[str]:
-    """A path that fits into a socket address; one that is too long is accessed through the directory's descriptor."""
+    """A path that fits into a socket address; a long one leads through a short link to its directory."""
     if len(os.fsencode(path)) <= _LONGEST_ADDRESS:
         yield str(path)
         return
-    handle = os.open(path.parent, os.O_RDONLY | os.O_DIRECTORY)
-    try:
-        yield f"/proc/self/fd/{handle}/{path.name}"
-    finally:
-        os.close(handle)
+    with TemporaryDirectory(prefix="g-") as directory:
+        link = Path(directory, "d")
+        link.symlink_to(path.parent.absolute(), target_is_directory=True)
+        yield str(link / path.name)

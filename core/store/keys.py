@@ -5,7 +5,10 @@ from __future__ import annotations
 import os
 import secrets
 import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
+from typing import BinaryIO
 
 from core.store.home import private_directory
 from core.support.errors import Refusal, Trouble
@@ -46,29 +49,35 @@ def write_private(path: Path, content: bytes) -> None:
     Raises:
         Trouble: it cannot be written; the message contains the path, never the content.
     """
-    try:
-        private_directory(path.parent)
-        _replace(path, content)
-    except OSError as error:
-        raise Trouble(f"the file cannot be written: {error.strerror}", where=str(path)) from error
+    with private_draft(path) as file:
+        file.write(content)
 
 
-def _replace(path: Path, content: bytes) -> None:
+@contextmanager
+def private_draft(path: Path) -> Iterator[BinaryIO]:
+    """A private file to write to, which gets its name when the block ends without an error.
+
+    Raises:
+        Trouble: it cannot be written; the message contains the path, never the content.
+    """
     draft = path.with_name(f".{path.name}.{secrets.token_hex(6)}")
     try:
-        _write_new(draft, content)
+        private_directory(path.parent)
+        with _new_file(draft) as file:
+            yield file
+            file.flush()
+            os.fsync(file.fileno())
         draft.rename(path)
+        _sync_directory(path.parent)
+    except OSError as error:
+        raise Trouble(f"the file cannot be written: {error.strerror}", where=str(path)) from error
     finally:
-        draft.unlink(missing_ok=True)
-    _sync_directory(path.parent)
+        with suppress(OSError):
+            draft.unlink(missing_ok=True)
 
 
-def _write_new(path: Path, content: bytes) -> None:
-    handle = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW, 0o600)
-    with os.fdopen(handle, "wb") as file:
-        file.write(content)
-        file.flush()
-        os.fsync(file.fileno())
+def _new_file(path: Path) -> BinaryIO:
+    return os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW, 0o600), "wb")
 
 
 def _sync_directory(path: Path) -> None:

@@ -4,8 +4,14 @@ mirrors = ["https://mirror.example/releases"]
 
 host_paths = ["/srv"]
 
+read_only = ["*prod*"]
+
 [pins]
 "flannel 0.28.10 amd64" = "<sha256>"
+
+[[guardrails]]
+actions = ["delete"]
+confirm = "name"
 """
 
 from __future__ import annotations
@@ -17,6 +23,7 @@ from pathlib import Path
 
 import platformdirs
 
+from core.model.guardrails import READ_ONLY, Guardrail, parse_guardrails, parse_patterns
 from core.model.toml import parse_toml
 from core.store.home import expand_path
 from core.support.errors import Refusal
@@ -25,20 +32,28 @@ VARIABLE = "GONDOLIER_CONFIG"
 HOST_PATHS = ("/srv", "/var/lib/gondolier-data")
 """Default directories of machines that containers may mount."""
 
-_KEYS = {"mirrors", "pins", "host_paths", "theme", "keys"}
-"""The allowed settings; the console reads `theme` and `keys` itself."""
+DEBUG_IMAGE = "busybox:1.37"
+"""The default image of debug containers: a shell and the usual tools in 2 MB, for every architecture."""
+
+_CONSOLE = {"theme", "keys", "groups", "aliases", "commands", "workspaces"}
+_KEYS = {"mirrors", "pins", "host_paths", "read_only", "guardrails", "debug_image", *_CONSOLE}
+"""The allowed settings; the console reads its own."""
 
 
 @dataclass(frozen=True, slots=True)
 class Settings:
     """The settings. `mirrors` are tried in order before the publisher; `pins` map "ARTIFACT VERSION ARCH" to a sha256.
 
-    `host_paths` are the directories of machines that may contain volumes.
+    `host_paths` are the directories of machines that may contain volumes. `read_only` are the patterns of kubeconfig
+    contexts in which nothing may be changed, `guardrails` the rules for actions on live clusters.
     """
 
     mirrors: tuple[str, ...] = ()
     pins: Mapping[str, str] = field(default_factory=dict)
     host_paths: tuple[str, ...] = HOST_PATHS
+    read_only: tuple[str, ...] = READ_ONLY
+    guardrails: tuple[Guardrail, ...] = ()
+    debug_image: str = DEBUG_IMAGE
 
 
 def settings_file() -> Path:
@@ -82,7 +97,15 @@ def _validate(found: Mapping[str, object], file: Path) -> Settings:
         raise Refusal("host_paths must be a list of absolute paths", where=str(file))
     if not isinstance(pins, dict) or not all(isinstance(sum_, str) for sum_ in pins.values()):
         raise Refusal('pins must map "ARTIFACT VERSION ARCH" to a sha256', where=str(file))
-    return Settings(tuple(mirrors), pins, tuple(host_paths))
+    image = found.get("debug_image", DEBUG_IMAGE)
+    if not isinstance(image, str) or not image.strip():
+        raise Refusal(f'debug_image must be the name of an image, such as "{DEBUG_IMAGE}"', where=str(file))
+    try:
+        read_only = parse_patterns(found.get("read_only", list(READ_ONLY)), "read_only")
+        rules = parse_guardrails(found.get("guardrails", []))
+    except ValueError as error:
+        raise Refusal(str(error), where=str(file)) from None
+    return Settings(tuple(mirrors), pins, tuple(host_paths), read_only, rules, image.strip())
 
 
 def _is_url(mirror: object) -> bool:

@@ -5,9 +5,12 @@ from __future__ import annotations
 import importlib
 import sys
 from collections.abc import Sequence
-from importlib.abc import Loader, MetaPathFinder
 from importlib.machinery import ModuleSpec
 from types import ModuleType
+from typing import TYPE_CHECKING, cast
+
+if TYPE_CHECKING:
+    from importlib.abc import Loader
 
 NAMES = {
     "core.console": "core.compatibility.console",
@@ -17,13 +20,20 @@ NAMES = {
 """Former module names, with the modules that provide their public names."""
 
 
-class _FormerModules(MetaPathFinder, Loader):
-    """Creates a module with a former name when it is first imported."""
+class _FormerModules:
+    """Creates a module with a former name when it is first imported.
+
+    The base classes of finders are optional, and their module would delay the start
+    (docs.python.org/3/library/importlib.html, `importlib.abc`).
+    """
 
     def find_spec(
         self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        return ModuleSpec(fullname, self, is_package=True) if fullname in NAMES else None
+        return ModuleSpec(fullname, cast("Loader", self), is_package=True) if fullname in NAMES else None
+
+    def create_module(self, spec: ModuleSpec) -> None:
+        """Leave it to Python."""
 
     def exec_module(self, module: ModuleType) -> None:
         today = importlib.import_module(NAMES[module.__name__])

@@ -17,9 +17,10 @@ from core.kube.rows import PodRow
 from core.kube.scale import desired_replicas
 from core.model.pod import KubernetesPod
 from core.support.errors import Refusal, Trouble
-from core.workloads.manifest import NAMESPACE, pod_selector, workload_manifest
+from core.workloads.manifest import workload_manifest
 from core.workloads.missing_images import PodCondition, wait_for_pods
-from core.workloads.ownership import apply_owned, belongs_to_component
+from core.workloads.ownership import apply_owned
+from core.workloads.place import OWN, Place
 from core.workloads.readiness import diagnose, hide_secrets
 from core.workloads.rollout import active_pods, unready_reasons
 from core.workloads.variables import Variables
@@ -49,7 +50,13 @@ class _Containers(msgspec.Struct, frozen=True):
 
 
 async def recreate_pod(
-    cluster: Cluster, pod: KubernetesPod, variables: Variables, report: Report, *, patience: float = _PATIENCE
+    cluster: Cluster,
+    pod: KubernetesPod,
+    variables: Variables,
+    report: Report,
+    *,
+    place: Place = OWN,
+    patience: float = _PATIENCE,
 ) -> None:
     """Delete all replicas of the pod and wait until their replacements are ready; a bare pod is created again.
 
@@ -57,30 +64,37 @@ async def recreate_pod(
         Refusal: the pod is not deployed. Trouble: the new replicas are not ready in time, or an image is unavailable;
             the message has the reasons.
     """
-    old = await _replicas(cluster, pod)
-    manifest = workload_manifest(pod, variables)
+    old = await _replicas(cluster, pod, place)
+    manifest = workload_manifest(pod, variables, place)
     if manifest is None or (not old and pod.replicas):
         raise _not_running(cluster, pod)
     uids = {replica.metadata.uid for replica in old}
     for replica in old:
-        await cluster.delete(paths.pod(NAMESPACE, replica.metadata.name), uid=replica.metadata.uid)
+        await cluster.delete(paths.pod(place.namespace, replica.metadata.name), uid=replica.metadata.uid)
         report(f"pod {replica.metadata.name} deleted")
     if pod.replicas == 0:
-        await _wait(cluster, pod, variables, PodCondition(lambda rows: not rows, lambda _: False), patience)
-        await apply_owned(cluster, manifest, belongs_to_component(pod.name))
-    wanted = await _desired_replicas(cluster, pod)
+        await _wait(
+            cluster,
+            pod,
+            variables,
+            PodCondition(lambda rows: not rows, lambda _: False),
+            patience=patience,
+            place=place,
+        )
+        await apply_owned(cluster, manifest, place.owned_by(pod.name))
+    wanted = await _desired_replicas(cluster, pod, place.namespace)
     recreated = PodCondition(
         partial(_all_recreated, uids=uids, wanted=wanted), lambda row: row.metadata.uid not in uids
     )
-    await _wait(cluster, pod, variables, recreated, patience)
+    await _wait(cluster, pod, variables, recreated, patience=patience, place=place)
     report(f"pod {pod.name}: {wanted} of {wanted} ready")
 
 
-async def _desired_replicas(cluster: Cluster, pod: KubernetesPod) -> int:
+async def _desired_replicas(cluster: Cluster, pod: KubernetesPod, namespace: str) -> int:
     """The desired number of replicas in the cluster, which may have been scaled manually since the deployment."""
     if pod.replicas == 0:
         return 1
-    return await desired_replicas(cluster, pod.effective_workload, NAMESPACE, pod.name)
+    return await desired_replicas(cluster, pod.effective_workload, namespace, pod.name)
 
 
 async def restart_containers(
@@ -101,13 +115,13 @@ async def restart_containers(
             their image is no longer available.
     """
     # The containers of terminating pods end anyway, perhaps before they can be stopped here.
-    running = [replica for replica in active_pods(await _replicas(cluster, pod)) if replica.spec.node_name]
+    running = [replica for replica in active_pods(await _replicas(cluster, pod, OWN)) if replica.spec.node_name]
     if not running:
         raise _not_running(cluster, pod)
     before = {replica.metadata.uid: container_ids(replica) for replica in running}
     await asyncio.gather(*(_restart(replica, run_on_node, report) for replica in running))
     restarted = PodCondition(partial(_all_restarted, before=before), lambda row: row.metadata.uid in before)
-    await _wait(cluster, pod, variables, restarted, patience)
+    await _wait(cluster, pod, variables, restarted, patience=patience, place=OWN)
     report(f"pod {pod.name}: containers of {len(running)} replicas restarted")
 
 
@@ -154,18 +168,20 @@ async def _restart(pod: PodRow, run_on_node: RunOnNode, report: Report) -> None:
     report(f"stopped {len(ids)} containers of pod {pod.metadata.name} on {node}")
 
 
-async def _replicas(cluster: Cluster, pod: KubernetesPod) -> Sequence[PodRow]:
-    return await cluster.list(paths.pods(NAMESPACE), PodRow, labels=pod_selector(pod.name))
+async def _replicas(cluster: Cluster, pod: KubernetesPod, place: Place) -> Sequence[PodRow]:
+    return await cluster.list(paths.pods(place.namespace), PodRow, labels=place.selector(pod.name))
 
 
 async def _wait(
-    cluster: Cluster, pod: KubernetesPod, variables: Variables, awaited: PodCondition, patience: float
+    cluster: Cluster, pod: KubernetesPod, variables: Variables, awaited: PodCondition, *, patience: float, place: Place
 ) -> None:
     try:
         async with asyncio.timeout(patience):
-            missing = await wait_for_pods(cluster, paths.pods(NAMESPACE), awaited, labels=pod_selector(pod.name))
+            path, labels = paths.pods(place.namespace), place.selector(pod.name)
+            missing = await wait_for_pods(cluster, path, awaited, labels=labels)
     except TimeoutError:
-        details = "\n".join(await diagnose(cluster, pod.name, await _replicas(cluster, pod), variables))
+        replicas = await _replicas(cluster, pod, place)
+        details = "\n".join(await diagnose(cluster, place.namespace, pod.name, replicas, variables))
         text = f"pod {pod.name} is not ready again after {patience:.0f} s\n{details}"
         raise Trouble(text, where=cluster.name, fix="fix the reported problems") from None
     if missing:

@@ -1,4 +1,4 @@
-"""Creates the persistent volume claims of a pod's applications; it never deletes them."""
+"""Creates the persistent volume claims of a pod's applications; only a destruction deletes them."""
 
 from __future__ import annotations
 
@@ -8,12 +8,15 @@ from collections.abc import Iterator, Sequence
 from core.engine.step import Change, Report
 from core.kube import paths
 from core.kube.access import Cluster, Object
+from core.kube.problems import Forbidden
 from core.kube.rows import AnyRow, NodeRow
+from core.kube.waiting import wait_until_deleted
 from core.model.container import ClaimVolume
 from core.model.pod import KubernetesPod
 from core.support.errors import Refusal, Transient
-from core.workloads.manifest import NAMESPACE, OURS, Manifest, identity
-from core.workloads.ownership import apply_owned, check_names_free, describe_object, foreign_object, made_by_gondolier
+from core.workloads.manifest import Manifest
+from core.workloads.ownership import apply_owned, check_names_free, describe_object, foreign_object
+from core.workloads.place import OWN, Place
 from core.workloads.site import Site
 
 LOCAL = "/var/lib/gondolier-data"
@@ -31,20 +34,21 @@ class Claims:
 
     def __init__(self, site: Site, pod: KubernetesPod) -> None:
         self._site = site
-        self._wanted = list(claim_manifests(pod))
+        self._wanted = list(claim_manifests(pod, site.place))
 
     async def check_names(self) -> None:
         """Raise `Refusal` if a claim of the pod's exists and was not created by Gondolier."""
         wanted = {claim["metadata"]["name"] for claim in self._wanted}
-        others = [row.metadata.name for row in await self._existing() if not made_by_gondolier(row.metadata.labels)]
+        place = self._site.place
+        others = [row.metadata.name for row in await self._existing() if not place.owns(row.metadata.labels)]
         if taken := sorted(wanted.intersection(others)):
-            things = [describe_object("PersistentVolumeClaim", name) for name in taken]
+            things = [describe_object("PersistentVolumeClaim", name, place.namespace) for name in taken]
             raise foreign_object(
                 things, self._site.name, "remove its `size` to use the existing claim, or name another claim"
             )
-        if self._site.exists() and (missing := await self._missing()):
+        if not place.shared and self._site.exists() and (missing := await self._missing()):
             await check_names_free(
-                await self._site.cluster(), [local_volume(claim, "") for claim in missing], made_by_gondolier
+                await self._site.cluster(), [local_volume(claim, "") for claim in missing], place.owns
             )
 
     async def probe(self) -> Sequence[Change]:
@@ -56,7 +60,7 @@ class Claims:
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         cluster = await self._site.cluster()
         for manifest in await self._missing():
-            await _create_claim(cluster, manifest, report)
+            await _create_claim(cluster, manifest, self._site.place, report)
 
     async def _missing(self) -> list[Manifest]:
         existing = {row.metadata.name for row in await self._existing()}
@@ -65,25 +69,47 @@ class Claims:
     async def _existing(self) -> Sequence[AnyRow]:
         if not self._wanted or not self._site.exists():
             return ()
-        return await self._site.lists.rows(paths.collection("v1", "persistentvolumeclaims", NAMESPACE), AnyRow)
+        return await self._site.lists.rows(self._site.path("v1", "persistentvolumeclaims"), AnyRow)
 
 
-def claim_manifests(pod: KubernetesPod) -> Iterator[Manifest]:
+class ClaimRemoval:
+    """Probe and apply of the removal of an environment's claims with their data, when the environment is destroyed."""
+
+    def __init__(self, site: Site) -> None:
+        self._site = site
+
+    async def probe(self) -> Sequence[Change]:
+        return [Change("delete", f"claim {row.metadata.name} with its data") for row in await self._claims()]
+
+    async def apply(self, _: Sequence[Change], report: Report) -> None:
+        cluster = await self._site.cluster()
+        for metadata in [row.metadata for row in await self._claims()]:
+            path = self._site.path("v1", "persistentvolumeclaims")
+            await cluster.delete(f"{path}/{metadata.name}", uid=metadata.uid)
+            await wait_until_deleted(cluster, path, metadata.name, metadata.uid)
+            report(f"claim {metadata.name} deleted with its data")
+
+    async def _claims(self) -> Sequence[AnyRow]:
+        cluster, labels = await self._site.cluster(), self._site.place.ours
+        return await cluster.list(self._site.path("v1", "persistentvolumeclaims"), AnyRow, labels=labels)
+
+
+def claim_manifests(pod: KubernetesPod, place: Place = OWN) -> Iterator[Manifest]:
     """The claims that are created with a pod's applications."""
     for application in pod.applications:
         for volume in application.volumes.values():
             if isinstance(volume, ClaimVolume) and volume.size:
-                yield _claim(pod.name, volume)
+                yield _claim(pod.name, volume, place)
 
 
-def _claim(pod: str, volume: ClaimVolume) -> Manifest:
+def _claim(pod: str, volume: ClaimVolume, place: Place) -> Manifest:
     spec: Manifest = {
         "accessModes": ["ReadOnlyMany" if volume.read_only else "ReadWriteOnce"],
         "resources": {"requests": {"storage": volume.size}},
     }
     if volume.storage_class:
         spec["storageClassName"] = volume.storage_class
-    metadata = {"name": volume.claim, "namespace": NAMESPACE, "labels": identity(pod)}
+    metadata = {"name": volume.claim, "namespace": place.namespace, "labels": place.labels(pod)}
     return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}
 
 
@@ -91,31 +117,34 @@ def _size(manifest: Manifest) -> str:
     return str(manifest["spec"]["resources"]["requests"]["storage"])
 
 
-async def _create_claim(cluster: Cluster, manifest: Manifest, report: Report) -> None:
-    """Create a claim and, if the cluster has no storage class for it, a volume on one worker's disk.
-
-    Without a volume, the pod would stay pending without an obvious reason.
-    """
+async def _create_claim(cluster: Cluster, manifest: Manifest, place: Place, report: Report) -> None:
+    """Create a claim and, in a cluster of ours without a storage class for it, a volume on one worker's disk."""
     name, storage_class = manifest["metadata"]["name"], manifest["spec"].get("storageClassName")
-    classes = await _storage_classes(cluster)
-    if storage_class and storage_class not in classes:
+    classes = await _storage_classes(cluster, manifest)
+    if storage_class and classes is not None and storage_class not in classes:
         known = ", ".join(classes) or "none"
         what = f"claim {name}: the cluster has no storage class {storage_class} (available: {known})"
         raise Refusal(what, where=cluster.name, fix="name an available storage class, or none")
-    if not storage_class and not any(classes.values()):
-        node = await _find_least_used_worker(cluster)
-        await apply_owned(cluster, local_volume(manifest, node), made_by_gondolier)
-        manifest = manifest | {
-            "spec": manifest["spec"] | {"storageClassName": "", "volumeName": local_volume_name(name)}
-        }
-        report(f"claim {name}: its data is stored only on the disk of {node}, in {LOCAL}", "warning")
-    await apply_owned(cluster, manifest, made_by_gondolier)
+    if not storage_class and classes is not None and not any(classes.values()):
+        if place.shared:
+            report(f"claim {name} waits for a volume: the cluster has no default storage class", "warning")
+        else:
+            manifest = await _with_local_volume(cluster, manifest, place, report)
+    await apply_owned(cluster, manifest, place.owns)
     report(f"claim {name}: created with {_size(manifest)} of storage; it is kept when its pod is removed")
+
+
+async def _with_local_volume(cluster: Cluster, manifest: Manifest, place: Place, report: Report) -> Manifest:
+    """The claim with a new volume on one worker's disk; without one, the pod would stay pending."""
+    name, node = manifest["metadata"]["name"], await _find_least_used_worker(cluster)
+    await apply_owned(cluster, local_volume(manifest, node), place.owns)
+    report(f"claim {name}: its data is stored only on the disk of {node}, in {LOCAL}", "warning")
+    return manifest | {"spec": manifest["spec"] | {"storageClassName": "", "volumeName": local_volume_name(name)}}
 
 
 def local_volume(claim: Manifest, node: str) -> Manifest:
     """A volume in a directory on a node's disk, reserved for one claim and kept after the claim's deletion."""
-    name, spec = claim["metadata"]["name"], claim["spec"]
+    name, namespace, spec = claim["metadata"]["name"], claim["metadata"]["namespace"], claim["spec"]
     on_node = {"key": "kubernetes.io/hostname", "operator": "In", "values": [node]}
     return {
         "apiVersion": "v1",
@@ -126,7 +155,7 @@ def local_volume(claim: Manifest, node: str) -> Manifest:
             "accessModes": spec["accessModes"],
             "persistentVolumeReclaimPolicy": "Retain",
             "storageClassName": "",
-            "claimRef": {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "namespace": NAMESPACE, "name": name},
+            "claimRef": {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "namespace": namespace, "name": name},
             "hostPath": {"path": f"{LOCAL}/{name}", "type": "DirectoryOrCreate"},
             "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [on_node]}]}},
         },
@@ -138,13 +167,20 @@ def local_volume_name(claim: str) -> str:
     return f"gondolier-{claim}"
 
 
-async def _storage_classes(cluster: Cluster) -> dict[str, bool]:
-    """The cluster's storage classes, and whether each is the default one."""
-    listed = await cluster.get(paths.collection("storage.k8s.io/v1", "storageclasses"))
-    return {
-        item["metadata"]["name"]: item["metadata"].get("annotations", {}).get(_DEFAULT_CLASS) == "true"
-        for item in ((listed or {}).get("items") or ())
-    }
+async def _storage_classes(cluster: Cluster, claim: Manifest) -> dict[str, bool] | None:
+    """The cluster's storage classes, and whether each is a default for the claim; None if they may not be read."""
+    try:
+        listed = await cluster.get(paths.collection("storage.k8s.io/v1", "storageclasses"))
+    except Forbidden:
+        return None
+    return {item["metadata"]["name"]: _is_default_for(claim, item) for item in (listed or {}).get("items") or ()}
+
+
+def _is_default_for(claim: Manifest, storage_class: Object) -> bool:
+    """The add-on's provisioner makes no read-only volumes (local-path-provisioner, provisioner.go, `provisionFor`)."""
+    if storage_class.get("provisioner") == "gondolier.io/local-path" and "ReadOnlyMany" in claim["spec"]["accessModes"]:
+        return False
+    return bool(storage_class["metadata"].get("annotations", {}).get(_DEFAULT_CLASS) == "true")
 
 
 async def _find_least_used_worker(cluster: Cluster) -> str:
@@ -157,7 +193,7 @@ async def _find_least_used_worker(cluster: Cluster) -> str:
     free = [row.metadata.name for row in nodes if not row.spec.taints and not row.spec.unschedulable]
     if not free:
         raise Transient("no worker accepts pods at the moment, so the volume cannot be created", where=cluster.name)
-    volumes: Sequence[Object] = await cluster.list(paths.collection("v1", "persistentvolumes"), dict, labels=OURS)
+    volumes: Sequence[Object] = await cluster.list(paths.collection("v1", "persistentvolumes"), dict, labels=OWN.ours)
     held = Counter(map(_node_of, volumes))
     return min(free, key=lambda name: (held[name], name))
 

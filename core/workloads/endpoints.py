@@ -10,13 +10,16 @@ from core.model.container import Application, ApplicationPort
 from core.model.endpoint import Endpoint, GatewayAddress, PublishedPort, endpoints
 from core.model.pod import KubernetesPod
 from core.model.scope import Scope
+from core.workloads.place import OWN, Place
 from core.workloads.ports import held_ports, is_ours, owner_of
 
 
-def pod_endpoints(pod: KubernetesPod, live: Iterable[ServiceRow], gateways: Sequence[GatewayAddress]) -> list[Endpoint]:
+def pod_endpoints(
+    pod: KubernetesPod, live: Iterable[ServiceRow], gateways: Sequence[GatewayAddress], place: Place = OWN
+) -> list[Endpoint]:
     """The endpoints of all applications of a pod; a port without a service yet has none."""
-    mine = {owner_of(row)[1]: row for row in live if is_ours(row) and owner_of(row)[0] == pod.name}
-    held = held_ports(mine.values())
+    mine = {owner_of(row)[1]: row for row in live if is_ours(row, place) and owner_of(row)[0] == pod.name}
+    held = held_ports(mine.values(), place)
     found: list[Endpoint] = []
     for application in pod.applications:
         row = mine.get(application.name)

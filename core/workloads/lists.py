@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, TypeVar
 
-from core.kube import paths
-from core.kube.access import Cluster, Object
+from core.kube.access import Cluster
 from core.support.shared_requests import SharedRequest
 
 Row = TypeVar("Row")
@@ -27,10 +26,6 @@ class Lists:
 
         found: Sequence[Row] = await self._together((path, row, labels), ask).answer()
         return found
-
-    async def objects(self, version: str, resource: str, namespace: str, labels: str = "") -> Sequence[Object]:
-        """The complete objects of a collection."""
-        return await self.rows(paths.collection(version, resource, namespace), dict, labels)
 
     def _together(self, key: tuple[Any, ...], ask: Callable[[], Awaitable[Any]]) -> SharedRequest[Any]:
         return self._asked.setdefault(key, SharedRequest(ask))

@@ -24,11 +24,10 @@ from core.model.pod import KubernetesPod
 from core.support.errors import Refusal, Trouble
 from core.workloads.actions import RunOnNode, restart_containers
 from core.workloads.endpoints import pod_endpoints
-from core.workloads.manifest import APPLICATION, MANAGED_BY, MANAGER, MANIFEST, NAMESPACE
-from core.workloads.manifest import identity as identity_of
-from core.workloads.ownership import Marks, apply_owned, belongs_to_component, labels_of, made_by_gondolier
+from core.workloads.ownership import apply_owned, labels_of
+from core.workloads.place import APPLICATION, MANAGED_BY, MANAGER, MANIFEST, OWN, Marks
 from core.workloads.ports import wanted_services
-from core.workloads.site import Site, service_path
+from core.workloads.site import Site
 from core.workloads.variables import Resolver
 from core.workloads.workload import remove_workload, workload_path
 
@@ -36,6 +35,7 @@ BY_HAND = "by.hand"
 """Label value of objects created here; no component can have this name."""
 
 _PATIENCE = 120.0
+NAMESPACE = OWN.namespace
 _CONTROLLERS = paths.collection("v1", "replicationcontrollers", NAMESPACE)
 
 
@@ -71,7 +71,7 @@ class ManagedCluster:
         live = await self._find_own(cluster, "ReplicationController", name)
         if live is None:
             return f"ReplicationController {name} does not exist"
-        await remove_workload(cluster, "ReplicationController", name, live["metadata"]["uid"])
+        await remove_workload(cluster, "ReplicationController", NAMESPACE, name, live["metadata"]["uid"])
         return f"ReplicationController {name} and its pods were deleted"
 
     async def scale_rc(self, name: str, size: int) -> str:
@@ -109,17 +109,17 @@ class ManagedCluster:
         live = await site.services()
         for wanted in wanted_services(site.declaration, site.name, declared, live, site.ports):
             if wanted.application == application:
-                await apply_owned(cluster, wanted.manifest, belongs_to_component(pod))
+                await apply_owned(cluster, wanted.manifest, OWN.owned_by(pod))
         return await self.endpoints(pod, application)
 
     async def delete_services(self, pod: str, application: str) -> str:
         """Delete the services of one application of a pod, but not those of its other applications."""
         cluster = await self._open_cluster()
-        marks = paths.selector(identity_of(pod) | {APPLICATION: application})
+        marks = paths.selector(OWN.labels(pod) | {APPLICATION: application})
         found = await cluster.list(paths.services(NAMESPACE), ServiceRow, labels=marks)
         names = sorted(row.metadata.name for row in found)
         for row in found:
-            await cluster.delete(service_path(row.metadata.name), uid=row.metadata.uid)
+            await cluster.delete(self.site.path("v1", "services", row.metadata.name), uid=row.metadata.uid)
         kept = [endpoint for endpoint in self.site.recorded(pod) if endpoint.application != application]
         self.site.record(pod, kept)
         return f"service {', '.join(names)} deleted" if names else f"{pod}/{application} has no service"
@@ -144,7 +144,7 @@ class ManagedCluster:
         live = await self._find_own(cluster, kind, name)
         if live is not None and kind == "Pod":
             # Most fields of a pod are immutable, so it is replaced.
-            await remove_workload(cluster, kind, name, live["metadata"]["uid"])
+            await remove_workload(cluster, kind, NAMESPACE, name, live["metadata"]["uid"])
         await apply_owned(cluster, body, _created_here)
         return f"{kind} {name} {'created' if live is None else 'replaced'}"
 
@@ -162,14 +162,14 @@ class ManagedCluster:
 
     async def _find_own(self, cluster: Cluster, kind: str, name: str) -> Object | None:
         """The live object, or None. Raises `Refusal` if it was not created here."""
-        live = await cluster.get(workload_path(kind, name))
+        live = await cluster.get(workload_path(kind, NAMESPACE, name))
         if live is not None and not _created_here(labels_of(live)):
-            fix = "change the document and deploy it" if made_by_gondolier(labels_of(live)) else "ask its creator"
+            fix = "change the document and deploy it" if OWN.owns(labels_of(live)) else "ask its creator"
             raise Refusal(f"{kind} {name} was not created with this interface", where=self.site.name, fix=fix)
         return live
 
     def _find_pod(self, name: str, application: str = "") -> KubernetesPod:
-        found = next((pod for pod in self.site.declaration.pods(self.site.name) if pod.name == name), None)
+        found = next((pod for pod in self.site.pods if pod.name == name), None)
         if found is None:
             raise Refusal(f"the document has no pod {name}", where=self.site.name)
         if application and application not in (declared.name for declared in found.applications):
@@ -184,7 +184,7 @@ class ManagedCluster:
 
 
 def _created_here(marks: Marks) -> bool:
-    return made_by_gondolier(marks) and marks.get(MANIFEST) == BY_HAND
+    return OWN.owns(marks) and marks.get(MANIFEST) == BY_HAND
 
 
 def _has_size(row: ReplicationControllerRow, size: int) -> bool:

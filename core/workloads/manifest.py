@@ -30,24 +30,15 @@ from core.model.container import (
 from core.model.pod import KubernetesPod
 from core.model.scope import Scope
 from core.store.vault import MarkedSecret
+from core.workloads.place import APPLICATION, OWN, Place
+from core.workloads.placement import placed
 from core.workloads.variables import Value, Variables
 
 Manifest = dict[str, Any]
 
-NAMESPACE = "default"
-ID = "id"
-MANAGED_BY = "app.kubernetes.io/managed-by"
-MANAGER = "gondolier"
-APPLICATION = "gondolier.io/application"
 SECRETS = "gondolier.io/secrets"
 FILES = "gondolier.io/files"
 NOT_PUBLISHED = "none"
-
-MANIFEST = "gondolier.io/manifest"
-"""Label of objects from a KubernetesManifest; its value is the component's name."""
-
-OURS = f"{MANAGED_BY}={MANAGER},{ID},!{MANIFEST}"
-"""Label selector of all objects from KubernetesPods."""
 
 API_VERSIONS = {"Deployment": "apps/v1", "ReplicationController": "v1", "Pod": "v1"}
 RESOURCES = {"Deployment": "deployments", "ReplicationController": "replicationcontrollers", "Pod": "pods"}
@@ -57,54 +48,57 @@ _LONGEST_NAME = 63
 _INVALID_IN_KEY = re.compile(r"[^A-Za-z0-9._-]")
 
 
-def identity(pod: str) -> dict[str, str]:
-    """The labels of all objects of a pod."""
-    return {ID: pod, MANAGED_BY: MANAGER}
-
-
-def pod_selector(pod: str) -> str:
-    """The label selector of a pod's objects."""
-    return ",".join(f"{key}={value}" for key, value in identity(pod).items())
-
-
-def workload_manifest(pod: KubernetesPod, variables: Variables) -> Manifest | None:
+def workload_manifest(
+    pod: KubernetesPod, variables: Variables, place: Place = OWN, present: int = 0
+) -> Manifest | None:
     """The Deployment, ReplicationController or bare Pod; None for a pod without applications.
 
-    `variables` has the values for all applications; secret ones appear only as references.
+    `variables` has the values for all applications; secret ones appear only as references. An autoscaled pod keeps its
+    `present` number of replicas.
     """
     if not pod.applications:
         return None
     kind = pod.effective_workload
-    template = {"metadata": {"labels": pod_labels(pod)}, "spec": _pod_spec(pod, variables)}
-    manifest = _head(API_VERSIONS[kind], kind, pod.name, pod_labels(pod))
+    template = {"metadata": {"labels": _pod_labels(pod, place)}, "spec": _pod_spec(pod, variables)}
+    manifest = _head(API_VERSIONS[kind], kind, pod.name, _pod_labels(pod, place), place)
     match kind:
         case "Pod":
             manifest["spec"] = template["spec"]
         case "ReplicationController":
-            manifest["spec"] = {"selector": {ID: pod.name}, "template": template}
+            manifest["spec"] = {"selector": place.replicas(pod.name), "template": template}
         case "Deployment":
-            manifest["spec"] = {"selector": {"matchLabels": {ID: pod.name}}, "template": template}
+            manifest["spec"] = {"selector": {"matchLabels": place.replicas(pod.name)}, "template": template}
     # Pods do not restart when a Secret or ConfigMap changes, so these digests change their template.
     digests = {SECRETS: _secrets_digest(variables), FILES: _files_digest(pod)}
     manifest["metadata"]["annotations"] = {key: digest for key, digest in digests.items() if digest}
-    return _with_replicas(_with_digest(manifest), pod.replicas)
+    manifest = with_digest(manifest)
+    if kind != "Pod":
+        # Not in the digest, so that pods of former releases run on until their declaration changes.
+        template["spec"] = placed(template["spec"], pod, place)
+        manifest["spec"]["replicas"] = pod.replicas_near(present)
+    return manifest
 
 
 def service_manifest(
-    pod: KubernetesPod, application: Application, name: str, allocated: Mapping[ApplicationPort, int]
+    pod: KubernetesPod,
+    application: Application,
+    name: str,
+    allocated: Mapping[ApplicationPort, int],
+    place: Place = OWN,
 ) -> Manifest:
     """The Service of one application in a pod; `allocated` maps its ports, except host ports, to service ports."""
     ports = [port for port in application.ports if port.scope is not Scope.HOST]
-    published = [port for port in ports if port.scope >= Scope.CLOUD]
-    manifest = _head("v1", "Service", name, _application_labels(pod, application))
+    # Only gateways read this annotation, also those of a cluster that other environments use.
+    published = [port for port in ports if port.scope >= Scope.CLOUD and not (place.shared or port.host)]
+    manifest = _head("v1", "Service", name, _application_labels(pod, application, place), place)
     listed = ",".join(f"{allocated[port]}/{port.protocol}" for port in published)
     manifest["metadata"]["annotations"] = {PUBLISH: listed or NOT_PUBLISHED}
     manifest["spec"] = {
         "type": "ClusterIP",
-        "selector": {ID: pod.name},
+        "selector": place.replicas(pod.name),
         "ports": [_service_port(port, allocated[port]) for port in ports],
     }
-    return _with_digest(manifest)
+    return with_digest(manifest)
 
 
 def has_service(application: Application) -> bool:
@@ -124,9 +118,9 @@ def service_name(pod: str, application: str, *, unique: bool = True) -> str:
     return _shorten(plain, f"{pod}/{application}")
 
 
-def pod_labels(pod: KubernetesPod) -> dict[str, str]:
+def _pod_labels(pod: KubernetesPod, place: Place) -> dict[str, str]:
     """The pod's declared labels, and the identifying ones, which take precedence."""
-    return dict(pod.labels) | identity(pod.name)
+    return dict(pod.labels) | place.labels(pod.name)
 
 
 def digest_of(manifest: Manifest) -> str:
@@ -135,24 +129,18 @@ def digest_of(manifest: Manifest) -> str:
     return digest
 
 
-def _head(version: str, kind: str, name: str, labels: dict[str, str]) -> Manifest:
-    metadata = {"name": name, "namespace": NAMESPACE, "labels": labels, "annotations": {}}
+def _head(version: str, kind: str, name: str, labels: dict[str, str], place: Place) -> Manifest:
+    metadata = {"name": name, "namespace": place.namespace, "labels": labels, "annotations": {}}
     return {"apiVersion": version, "kind": kind, "metadata": metadata}
 
 
-def _with_digest(manifest: Manifest) -> Manifest:
+def with_digest(manifest: Manifest) -> Manifest:
     """The manifest with its digest, also in its pod template, so that each pod shows its declaration's version."""
     text = msgspec.json.encode(manifest, order="sorted")
     annotation = {DIGEST: hashlib.sha256(text).hexdigest()[:16]}
     manifest["metadata"]["annotations"] |= annotation
     if "template" in manifest.get("spec", {}):
         manifest["spec"]["template"]["metadata"]["annotations"] = annotation
-    return manifest
-
-
-def _with_replicas(manifest: Manifest, replicas: int) -> Manifest:
-    if manifest["kind"] != "Pod":
-        manifest["spec"]["replicas"] = replicas
     return manifest
 
 
@@ -238,19 +226,22 @@ def secret_name(pod: str, application: str) -> str:
     return service_name(pod, application, unique=False)
 
 
-def secret_manifest(pod: KubernetesPod, application: Application, values: Mapping[str, Value]) -> Manifest | None:
+def secret_manifest(
+    pod: KubernetesPod, application: Application, values: Mapping[str, Value], place: Place = OWN
+) -> Manifest | None:
     """The Secret with an application's secret variables, None if it has none; its digest is made from their marks."""
     hidden = {name: value for name, value in sorted(values.items()) if isinstance(value, MarkedSecret)}
     if not hidden:
         return None
-    manifest = _head("v1", "Secret", secret_name(pod.name, application.name), _application_labels(pod, application))
+    name = secret_name(pod.name, application.name)
+    manifest = _head("v1", "Secret", name, _application_labels(pod, application, place), place)
     manifest["metadata"]["annotations"] = {DIGEST: _secrets_digest({application.name: hidden})}
     manifest["data"] = {name: base64.b64encode(value.text.encode()).decode() for name, value in hidden.items()}
     return manifest
 
 
-def _application_labels(pod: KubernetesPod, application: Application) -> dict[str, str]:
-    return identity(pod.name) | {APPLICATION: application.name}
+def _application_labels(pod: KubernetesPod, application: Application, place: Place) -> dict[str, str]:
+    return place.labels(pod.name) | {APPLICATION: application.name}
 
 
 def _secrets_digest(variables: Variables) -> str:
@@ -278,13 +269,14 @@ def files_name(pod: str, application: str) -> str:
     return service_name(pod, f"{application}-files", unique=False)
 
 
-def files_manifest(pod: KubernetesPod, application: Application) -> Manifest | None:
+def files_manifest(pod: KubernetesPod, application: Application, place: Place = OWN) -> Manifest | None:
     """The ConfigMap with an application's files, None if it has none."""
     if not application.files:
         return None
-    manifest = _head("v1", "ConfigMap", files_name(pod.name, application.name), _application_labels(pod, application))
+    name = files_name(pod.name, application.name)
+    manifest = _head("v1", "ConfigMap", name, _application_labels(pod, application, place), place)
     manifest["data"] = {file_key(path): text for path, text in sorted(application.files.items())}
-    return _with_digest(manifest)
+    return with_digest(manifest)
 
 
 def _files_digest(pod: KubernetesPod) -> str:

@@ -1,12 +1,9 @@
-"""Checks whether an object belongs to Gondolier by the object's own labels, never by the selector that found it.
-
-The labels do not name the environment, because a cluster belongs to only one.
-"""
+"""Checks whether an object belongs to Gondolier by the object's own labels, never by the selector that found it."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable
 from typing import Protocol
 
 from core.kube.access import Cluster, Object
@@ -14,11 +11,7 @@ from core.kube.problems import Conflict
 from core.kube.rows import AnyRow
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Transient
-from core.workloads.manifest import ID, MANAGED_BY, MANAGER, MANIFEST, NAMESPACE
-
-Marks = Mapping[str, str]
-OwnershipCheck = Callable[[Marks], bool]
-"""Whether an object with these labels may be changed."""
+from core.workloads.place import ENVIRONMENT, Marks, OwnershipCheck
 
 _TRIES = 20
 _RENAME = "delete it, or give the component another name"
@@ -30,21 +23,6 @@ class Owner(Protocol):
     async def check_names(self) -> None:
         """Raise `Refusal` if an object that is not Gondolier's has a name that this part needs."""
         ...
-
-
-def made_by_gondolier(marks: Marks) -> bool:
-    """Whether an object was created by Gondolier, for any component."""
-    return marks.get(MANAGED_BY) == MANAGER
-
-
-def belongs_to_component(name: str) -> OwnershipCheck:
-    """A check whether an object was created for this component."""
-    return lambda marks: made_by_gondolier(marks) and marks.get(ID) == name
-
-
-def belongs_to_manifest(name: str) -> OwnershipCheck:
-    """A check whether an object was created for this KubernetesManifest."""
-    return lambda marks: belongs_to_component(name)(marks) and marks.get(MANIFEST) == name
 
 
 def labels_of(live: Object) -> Marks:
@@ -64,7 +42,7 @@ async def apply_owned(cluster: Cluster, manifest: Object, is_ours: OwnershipChec
     for _ in range(_TRIES):
         live = await cluster.get(path)
         if live is not None and not is_ours(labels_of(live)):
-            raise foreign_object([_describe_manifest(manifest)], cluster.name)
+            raise refuse_object(_describe_manifest(manifest), labels_of(live), cluster.name)
         try:
             return await cluster.apply(manifest, over=live["metadata"]["resourceVersion"] if live else "")
         except Conflict:
@@ -93,7 +71,15 @@ def foreign_object(things: Iterable[str], where: str, fix: str = _RENAME) -> Ref
     return Refusal(f"not created by Gondolier: {', '.join(things)}", where=where, fix=fix)
 
 
-def describe_object(kind: str, name: str, namespace: str | None = NAMESPACE) -> str:
+def refuse_object(thing: str, marks: Marks, where: str) -> Refusal:
+    """The refusal to change one object that is not ours, with the environment that it belongs to, if any."""
+    environment = marks.get(ENVIRONMENT, "").rpartition(".")[0]
+    if environment:
+        return Refusal(f"{thing} belongs to environment {environment}", where=where, fix=_RENAME)
+    return foreign_object([thing], where)
+
+
+def describe_object(kind: str, name: str, namespace: str | None) -> str:
     """An object's kind, name and namespace, for messages."""
     return f"{kind} {name} in namespace {namespace}" if namespace else f"{kind} {name}"
 

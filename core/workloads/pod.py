@@ -1,5 +1,5 @@
-"""The steps of a cluster's pods: services → claims → settings → workload → ready → endpoints; first, pods that are no
-longer declared are removed."""
+"""The steps of a cluster's pods: services → publish → claims → settings → policies → workload → ready → endpoints;
+first, pods that are no longer declared are removed."""
 
 from __future__ import annotations
 
@@ -16,8 +16,11 @@ from core.model.pod import KubernetesPod
 from core.workloads.claims import Claims
 from core.workloads.endpoints import endpoint_lines, pod_endpoints
 from core.workloads.hooks import Hooks, find_hooks, finish_step, start_step
+from core.workloads.outer_addresses import Addresses, outer_endpoints
+from core.workloads.outside import Outside
 from core.workloads.ownership import Owner
 from core.workloads.pod_host import PodHost
+from core.workloads.policies import Policies
 from core.workloads.readiness import Readiness, deadline_for
 from core.workloads.removal import Removal
 from core.workloads.services import Services
@@ -47,7 +50,7 @@ def pod_steps(site: Site, requires: frozenset[str] = frozenset(), *, patience: f
     )
     needed = required_units(site.declaration)
     steps = [first]
-    for pod in site.declaration.pods(site.name):
+    for pod in site.pods:
         reachable = frozenset(reachable_step(unit) for unit in needed.get((pod.name, ""), ()))
         steps += _steps(site, pod, first.id, reachable, patience)
     return steps
@@ -64,12 +67,18 @@ def _steps(site: Site, pod: KubernetesPod, after: str, reachable: frozenset[str]
     first = NameCheck(services, (claims, settings, work))
     parts: tuple[_Phase, ...] = (
         ("services", f"services of {pod.name}", first, 60.0),
+        ("publish", f"published ports of {pod.name}", Outside(site, pod), 60.0),
         ("claims", f"volume claims of {pod.name}", claims, 60.0),
         ("settings", f"secrets and files of {pod.name}", settings, 60.0),
+        ("policies", f"autoscaler and disruption budget of {pod.name}", Policies(site, pod), 60.0),
         ("workload", f"{pod.effective_workload} {pod.name}", work, 180.0),
         ("ready", f"{pod.name} is ready", Readiness(site, pod, patience), deadline_for(patience)),
         ("endpoints", f"endpoints of {pod.name}", Endpoints(site, pod), 60.0),
     )
+    if site.place.shared or pod.has_hosts:
+        # In a cluster of ours, "published" is the step that waits for the gateways.
+        name, deadline = "published" if site.place.shared else "addresses", deadline_for(site.address_patience.working)
+        parts = (*parts[:-1], (name, f"addresses of {pod.name}", Addresses(site, pod), deadline), parts[-1])
     hooks = _hooks(site, pod, work, patience)
     steps: list[Step] = []
     for phase in parts:
@@ -155,4 +164,6 @@ class Endpoints:
 
     async def _current(self) -> list[Endpoint]:
         services = await self._site.services()
-        return pod_endpoints(self._pod, services, self._site.gateways())
+        found = pod_endpoints(self._pod, services, self._site.gateways(), self._site.place)
+        outer = self._site.place.shared or self._pod.has_hosts
+        return [*found, *(await outer_endpoints(self._site, self._pod))] if outer else found

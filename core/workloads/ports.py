@@ -6,25 +6,15 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from core.kube.rows import ServiceRow
+from core.model.addons import ingress_ports
 from core.model.allocation import EVERY_PORT, NoFreePort, PortKey, PortRoom, allocate, published_ports
 from core.model.container import Application, ApplicationPort
 from core.model.declaration import Declaration
 from core.model.pod import KubernetesPod
 from core.model.scope import Protocol, Scope
 from core.support.errors import Refusal
-from core.workloads.manifest import (
-    APPLICATION,
-    ID,
-    MANAGED_BY,
-    MANAGER,
-    MANIFEST,
-    NAMESPACE,
-    NOT_PUBLISHED,
-    Manifest,
-    has_service,
-    service_manifest,
-    service_name,
-)
+from core.workloads.manifest import NOT_PUBLISHED, Manifest, has_service, service_manifest, service_name
+from core.workloads.place import APPLICATION, ID, MANIFEST, OWN, SCOPE, Place
 
 _PROTOCOLS = {str(protocol): protocol for protocol in Protocol}
 
@@ -38,11 +28,16 @@ class WantedService:
     live: ServiceRow | None
 
 
-def is_ours(row: ServiceRow) -> bool:
+def is_ours(row: ServiceRow, place: Place = OWN) -> bool:
     """Whether a service belongs to a declared application; these services are all in one namespace."""
     labels = row.metadata.labels
-    ours = labels.get(MANAGED_BY) == MANAGER and ID in labels and APPLICATION in labels and MANIFEST not in labels
-    return ours and row.metadata.namespace == NAMESPACE
+    ours = place.owns(labels) and {ID, APPLICATION} <= labels.keys() and not {MANIFEST, SCOPE} & labels.keys()
+    return ours and row.metadata.namespace == place.namespace
+
+
+def in_namespace(live: Iterable[ServiceRow], place: Place) -> list[ServiceRow]:
+    """The services in the environment's namespace."""
+    return [row for row in live if row.metadata.namespace == place.namespace]
 
 
 def owner_of(row: ServiceRow) -> tuple[str, str]:
@@ -56,55 +51,62 @@ def wanted_services(
     pod: KubernetesPod,
     live: Sequence[ServiceRow],
     room: PortRoom = EVERY_PORT,
+    *,
+    place: Place = OWN,
 ) -> list[WantedService]:
     """The desired services of a pod; existing services keep their names and allocated ports.
 
     `live` are all services of the cluster, in all namespaces, because the gateway ports that they publish are taken.
-    `room` are the ports that the gateways offer.
+    `room` are the ports that the gateways offer. In a shared cluster, which has no gateways, services have the ports of
+    their containers.
 
     Raises:
         Refusal: no port of the gateways is free.
     """
-    ports = _allocate_ports(declaration, cluster, live, room)
-    there = {owner_of(row): row for row in live if is_ours(row)}
-    names = _names(declaration, cluster, live)
+    wanted_ports = published_ports(declaration, cluster)
+    if place.shared:
+        ports = {key: key.container_port for key in wanted_ports}
+    else:
+        ports = _allocate_ports(wanted_ports, cluster, live, room, ingress_ports(declaration, cluster))
+    there = {owner_of(row): row for row in live if is_ours(row, place)}
+    names = _names(declaration, cluster, live, place)
     found = []
     for application in pod.applications:
         if has_service(application):
             key = (pod.name, application.name)
             mine = _ports_of(pod.name, application, ports)
-            found.append(
-                WantedService(application.name, service_manifest(pod, application, names[key], mine), there.get(key))
-            )
+            manifest = service_manifest(pod, application, names[key], mine, place)
+            found.append(WantedService(application.name, manifest, there.get(key)))
     return found
 
 
-def obsolete_services(pod: KubernetesPod, live: Iterable[ServiceRow]) -> list[ServiceRow]:
+def obsolete_services(pod: KubernetesPod, live: Iterable[ServiceRow], place: Place = OWN) -> list[ServiceRow]:
     """Services of the pod that no application needs any more."""
     wanted = {application.name for application in pod.applications if has_service(application)}
-    mine = (row for row in live if is_ours(row) and owner_of(row)[0] == pod.name)
+    mine = (row for row in live if is_ours(row, place) and owner_of(row)[0] == pod.name)
     return [row for row in mine if owner_of(row)[1] not in wanted]
 
 
-def held_ports(live: Iterable[ServiceRow]) -> dict[PortKey, int]:
+def held_ports(live: Iterable[ServiceRow], place: Place = OWN) -> dict[PortKey, int]:
     """The current ports of the applications' services."""
     return {
         PortKey(*owner_of(row), int(port.target_port), _PROTOCOLS[port.protocol]): port.port
         for row in live
-        if is_ours(row)
+        if is_ours(row, place)
         for port in row.spec.ports
         if port.protocol in _PROTOCOLS and str(port.target_port).isdecimal()
     }
 
 
 def _allocate_ports(
-    declaration: Declaration, cluster: str, live: Sequence[ServiceRow], room: PortRoom
+    wanted: Sequence[PortKey], cluster: str, live: Sequence[ServiceRow], room: PortRoom, ingress: Sequence[int]
 ) -> dict[PortKey, int]:
-    others = _foreign_ports(live)
-    # Foreign ports come last, so that our services keep the ports that they have.
-    wanted = (*published_ports(declaration, cluster), *others)
+    others = _foreign_ports(live) | {
+        PortKey("", "kube-system/gondolier-ingress", port, Protocol.TCP): port for port in ingress
+    }
     try:
-        return allocate(wanted, others | held_ports(live), room)
+        # Foreign ports come last, so that our services keep the ports that they have.
+        return allocate((*wanted, *others), others | held_ports(live), room)
     except NoFreePort as error:
         raise Refusal(str(error), where=cluster) from None
 
@@ -126,6 +128,8 @@ def _published_ports(row: ServiceRow) -> list[tuple[int, Protocol]]:
     requested = row.metadata.annotations.publish
     if requested is not None:
         return [(port, protocol) for port, protocol in ports if f"{port}/{protocol}" in _parse_ports(requested)]
+    if any(one.ip for one in row.status.load_balancer.ingress):
+        return ports
     plain = row.metadata.namespace == "default" and row.metadata.name != "kubernetes"
     return ports if plain and row.spec.type != "ExternalName" and row.spec.cluster_ip != "None" else []
 
@@ -143,10 +147,12 @@ def _ports_of(pod: str, application: Application, ports: Mapping[PortKey, int]) 
     }
 
 
-def _names(declaration: Declaration, cluster: str, live: Iterable[ServiceRow]) -> dict[tuple[str, str], str]:
+def _names(
+    declaration: Declaration, cluster: str, live: Iterable[ServiceRow], place: Place
+) -> dict[tuple[str, str], str]:
     """A service name for each application: its existing one, else a unique one."""
-    names = {owner_of(row): row.metadata.name for row in live if is_ours(row)}
-    taken = {row.metadata.name for row in live if row.metadata.namespace == "default"}
+    names = {owner_of(row): row.metadata.name for row in live if is_ours(row, place)}
+    taken = {row.metadata.name for row in in_namespace(live, place)}
     for pod in declaration.pods(cluster):
         for application in pod.applications:
             key = (pod.name, application.name)

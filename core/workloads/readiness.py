@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from core.engine.step import Change, Report
-from core.kube import paths
 from core.kube.access import Cluster
 from core.kube.events import event_text, recent_warnings
 from core.kube.logs import last_lines
@@ -18,7 +17,7 @@ from core.machines.steps import Unknown
 from core.model.pod import KubernetesPod
 from core.store.vault import mask_secrets
 from core.support.errors import Trouble
-from core.workloads.manifest import NAMESPACE, digest_of, pod_selector, workload_manifest
+from core.workloads.manifest import digest_of, workload_manifest
 from core.workloads.missing_images import MissingImages
 from core.workloads.rollout import (
     RolloutStatus,
@@ -26,6 +25,7 @@ from core.workloads.rollout import (
     deployment_rollout,
     is_outdated,
     pods_rollout,
+    refusal,
     unready_reasons,
 )
 from core.workloads.site import Site
@@ -49,13 +49,15 @@ class Readiness:
         self._patience = patience
         self._images = MissingImages()
         self._digest = ""
+        self._refused = ""
         self._kind = pod.effective_workload if pod.applications else ""
-        self._wanted = max(1, pod.replicas)
+        self._wanted = max(1, pod.fewest_replicas)
 
     async def probe(self) -> Sequence[Change]:
         if not self._kind:
             return []
         found = await self._rollout()
+        self._wanted = max(1, self._pod.replicas_near(found.wanted))
         if found.complete:
             return []
         return [Change("wait", f"pod {self._pod.name}", before=str(found), after=f"{self._wanted} ready")]
@@ -68,7 +70,7 @@ class Readiness:
         return await self._live_rollout() if self._site.exists() else RolloutStatus(0, 0, False)
 
     def _declared_digest(self) -> str:
-        manifest = workload_manifest(self._pod, self._site.variables(self._pod, generate=False))
+        manifest = workload_manifest(self._pod, self._site.variables(self._pod, generate=False), self._site.place)
         return digest_of(manifest) if manifest else ""
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
@@ -86,7 +88,7 @@ class Readiness:
     async def _wait(self, cluster: Cluster, report: Report) -> Sequence[str]:
         """Wait until the pod is ready, or return why images are unavailable."""
         self._images = MissingImages()
-        reporting = asyncio.create_task(_report_reasons(cluster, self._pod.name, report, self._update_images))
+        reporting = asyncio.create_task(self._report_reasons(cluster, report))
         try:
             return await self._images.wait_for(self._wait_until_ready(cluster, report))
         finally:
@@ -95,9 +97,26 @@ class Readiness:
 
     async def _wait_until_ready(self, cluster: Cluster, report: Report) -> None:
         if self._kind == "Deployment":
-            await self._wait_for_rollout(cluster)
+            await self._wait_for_rollout(cluster, report)
         else:
             await self._replace_old_pods(cluster, report)
+
+    async def _report_reasons(self, cluster: Cluster, report: Report) -> None:
+        """Report each new reason why a replica is not ready, and note the state of its images."""
+        reported: dict[str, str] = {}
+        path, labels = self._site.path("v1", "pods"), self._site.place.selector(self._pod.name)
+        async for delta in watch(cluster, path, PodRow, labels=labels):
+            if isinstance(delta, Lost):
+                report(f"waiting for the cluster's API: {delta.reason}", "warning")
+            elif isinstance(delta, Deleted):
+                reported.pop(delta.row.metadata.uid, None)
+                self._update_images(delta.row, True)
+            elif isinstance(delta, Added | Modified):
+                text = "; ".join(unready_reasons([delta.row]))
+                if text and reported.get(delta.row.metadata.uid) != text:
+                    report(text)
+                reported[delta.row.metadata.uid] = text
+                self._update_images(delta.row, False)
 
     def _update_images(self, pod: PodRow, gone: bool) -> None:
         """Take the status of a pod's images; those of outdated pods do not matter, because these pods are removed."""
@@ -113,23 +132,31 @@ class Readiness:
             fix="correct the image's name, push the image, or set the registry's credentials, then deploy again",
         )
 
-    async def _wait_for_rollout(self, cluster: Cluster) -> None:
-        path = paths.collection("apps/v1", "deployments", NAMESPACE)
-        fields = f"metadata.name={self._pod.name}"
-        await wait_until(cluster, path, DeploymentRow, lambda rows: _is_complete(rows.values()), fields=fields)
+    async def _wait_for_rollout(self, cluster: Cluster, report: Report) -> None:
+        """Wait for a Deployment, and report why its pods are refused: there is no pod that could say so."""
+
+        def check(rows: Mapping[str, DeploymentRow]) -> bool:
+            refused = next((text for row in rows.values() if (text := refusal(row))), "")
+            if refused and refused != self._refused:
+                report(f"pod {self._pod.name}: {refused}", "warning")
+            self._refused = refused
+            return _is_complete(rows.values())
+
+        path = self._site.path("apps/v1", "deployments")
+        await wait_until(cluster, path, DeploymentRow, check, fields=f"metadata.name={self._pod.name}")
 
     async def _replace_old_pods(self, cluster: Cluster, report: Report) -> None:
         """Replace a ReplicationController's outdated pods one after another, each time waiting for the new pod."""
         for stale in [pod for pod in await self._pods(cluster) if is_outdated(pod, self._digest)]:
             name = stale.metadata.name
-            await cluster.delete(paths.pod(NAMESPACE, name), uid=stale.metadata.uid)
-            await wait_until_deleted(cluster, paths.pods(NAMESPACE), name, stale.metadata.uid)
+            await cluster.delete(self._site.path("v1", "pods", name), uid=stale.metadata.uid)
+            await wait_until_deleted(cluster, self._site.path("v1", "pods"), name, stale.metadata.uid)
             report(f"pod {name} replaced, because its declaration has changed")
             await self._wait_for_pods(cluster, self._new_pods_ready)
         await self._wait_for_pods(cluster, self._all_current)
 
     async def _wait_for_pods(self, cluster: Cluster, done: Callable[[Iterable[PodRow]], bool]) -> None:
-        path, labels = paths.pods(NAMESPACE), pod_selector(self._pod.name)
+        path, labels = self._site.path("v1", "pods"), self._site.place.selector(self._pod.name)
         await wait_until(cluster, path, PodRow, lambda rows: done(rows.values()), labels=labels)
 
     def _new_pods_ready(self, rows: Iterable[PodRow]) -> bool:
@@ -142,17 +169,20 @@ class Readiness:
 
     async def _live_rollout(self) -> RolloutStatus:
         if self._kind == "Deployment":
-            rows = await self._site.lists.rows(paths.collection("apps/v1", "deployments", NAMESPACE), DeploymentRow)
+            rows = await self._site.lists.rows(self._site.path("apps/v1", "deployments"), DeploymentRow)
             return deployment_rollout(next((row for row in rows if row.metadata.name == self._pod.name), None))
         return pods_rollout(self._wanted, self._digest, await self._pods(await self._site.cluster()))
 
     async def _pods(self, cluster: Cluster) -> Sequence[PodRow]:
-        return await cluster.list(paths.pods(NAMESPACE), PodRow, labels=pod_selector(self._pod.name))
+        labels = self._site.place.selector(self._pod.name)
+        return await cluster.list(self._site.path("v1", "pods"), PodRow, labels=labels)
 
     async def _give_up(self, cluster: Cluster) -> Trouble:
         found = await self._live_rollout()
         variables = self._site.variables(self._pod, generate=False)
-        details = "\n".join(await diagnose(cluster, self._pod.name, await self._pods(cluster), variables))
+        namespace = self._site.place.namespace
+        lines = await diagnose(cluster, namespace, self._pod.name, await self._pods(cluster), variables)
+        details = "\n".join([*([self._refused] if self._refused else []), *lines])
         return Trouble(
             f"pod {self._pod.name}: {found} after {self._patience:.0f} s\n{details}".rstrip(),
             where=self._site.name,
@@ -160,7 +190,9 @@ class Readiness:
         )
 
 
-async def diagnose(cluster: Cluster, name: str, pods: Sequence[PodRow], variables: Variables) -> list[str]:
+async def diagnose(
+    cluster: Cluster, namespace: str, name: str, pods: Sequence[PodRow], variables: Variables
+) -> list[str]:
     """Why a pod's replicas are not ready: their status, latest warning events and last log lines.
 
     Secrets among the pod's variables are masked.
@@ -168,7 +200,7 @@ async def diagnose(cluster: Cluster, name: str, pods: Sequence[PodRow], variable
     lines = unready_reasons(pods) or [f"{name} has no replicas"]
     owners = {owner.name for pod in pods for owner in pod.metadata.owner_references}
     names = {name} | owners | {pod.metadata.name for pod in pods}
-    lines += [event_text(event) for event in await recent_warnings(cluster, NAMESPACE, names, _LAST_EVENTS)]
+    lines += [event_text(event) for event in await recent_warnings(cluster, namespace, names, _LAST_EVENTS)]
     waiting = [pod for pod in pods if unready_reasons([pod])]
     for pod in waiting[:_PODS_SHOWN]:
         lines += await last_lines(cluster, pod, _LAST_LINES)
@@ -179,25 +211,6 @@ def hide_secrets(lines: Iterable[str], variables: Variables) -> list[str]:
     """The lines, with all secrets among the pod's variables masked."""
     secrets = [value for values in variables.values() for value in values.values()]
     return [mask_secrets(line, secrets) for line in lines]
-
-
-async def _report_reasons(
-    cluster: Cluster, name: str, report: Report, on_change: Callable[[PodRow, bool], None]
-) -> None:
-    """Report each new reason why a replica is not ready; `on_change` gets each changed pod, and whether it is gone."""
-    reported: dict[str, str] = {}
-    async for delta in watch(cluster, paths.pods(NAMESPACE), PodRow, labels=pod_selector(name)):
-        if isinstance(delta, Lost):
-            report(f"waiting for the cluster's API: {delta.reason}", "warning")
-        elif isinstance(delta, Deleted):
-            reported.pop(delta.row.metadata.uid, None)
-            on_change(delta.row, True)
-        elif isinstance(delta, Added | Modified):
-            text = "; ".join(unready_reasons([delta.row]))
-            if text and reported.get(delta.row.metadata.uid) != text:
-                report(text)
-            reported[delta.row.metadata.uid] = text
-            on_change(delta.row, False)
 
 
 def _is_complete(rows: Iterable[DeploymentRow]) -> bool:

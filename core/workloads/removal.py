@@ -13,20 +13,24 @@ from core.engine.step import Change, Report
 from core.kube import paths
 from core.kube.access import Cluster
 from core.kube.rows import AnyRow, Metadata, ServiceRow
-from core.workloads.manifest import API_VERSIONS, ID, NAMESPACE, OURS
+from core.workloads.manifest import API_VERSIONS
 from core.workloads.manifest import RESOURCES as WORKLOADS
+from core.workloads.outside import RESOURCES as OUTSIDE
+from core.workloads.outside import live_outside
+from core.workloads.place import ID
+from core.workloads.policies import RESOURCES as POLICIES
 from core.workloads.ports import is_ours
 from core.workloads.settings import RESOURCES
 from core.workloads.site import Site
 from core.workloads.workload import remove_workload
 
-_PLAIN = {"Service": "services"} | RESOURCES
+_PLAIN = OUTSIDE | POLICIES | {kind: ("v1", resource) for kind, resource in RESOURCES.items()}
 """Objects that are deleted without waiting, because nothing depends on them."""
 
 
 @dataclass(frozen=True, slots=True)
 class _Leftover:
-    """A workload, Service, Secret or ConfigMap of a pod that is no longer declared."""
+    """An object of a pod that is no longer declared."""
 
     kind: str
     metadata: Metadata
@@ -41,7 +45,7 @@ class Removal:
 
     def __init__(self, site: Site) -> None:
         self._site = site
-        self._declared = {pod.name for pod in site.declaration.pods(site.name)}
+        self._declared = {pod.name for pod in site.pods}
 
     async def probe(self) -> Sequence[Change]:
         found = await self._leftovers() if self._site.exists() else []
@@ -63,30 +67,34 @@ class Removal:
         report(f"{leftover.kind} {leftover.metadata.name} removed, because it is no longer declared")
 
     async def _leftovers(self) -> list[_Leftover]:
-        cluster = await self._site.cluster()
-        lists = await asyncio.gather(*(_of_kind(cluster, kind) for kind in API_VERSIONS))
-        services = await cluster.list(paths.services(NAMESPACE), ServiceRow, labels=OURS)
-        settings = await asyncio.gather(*(_settings(cluster, kind) for kind in RESOURCES))
+        lists = await asyncio.gather(*(self._of_kind(kind) for kind in API_VERSIONS))
+        cluster, ours = await self._site.cluster(), self._site.place.ours
+        services = await cluster.list(self._site.path("v1", "services"), ServiceRow, labels=ours)
+        settings = await asyncio.gather(*(self._plain(kind) for kind in (*RESOURCES, *POLICIES)))
         found = [leftover for group in (*lists, *settings) for leftover in group]
-        found += [_Leftover("Service", row.metadata) for row in services if is_ours(row)]
+        found += [_Leftover("Service", row.metadata) for row in services if is_ours(row, self._site.place)]
+        found += [_Leftover(kind, row.metadata) for (kind, _), row in (await live_outside(self._site)).items()]
         return [leftover for leftover in found if leftover.pod not in self._declared]
 
+    async def _plain(self, kind: str) -> list[_Leftover]:
+        rows = await self._list(*_PLAIN[kind])
+        return [_Leftover(kind, row.metadata) for row in rows]
 
-async def _settings(cluster: Cluster, kind: str) -> list[_Leftover]:
-    rows = await cluster.list(paths.collection("v1", RESOURCES[kind], NAMESPACE), AnyRow, labels=OURS)
-    return [_Leftover(kind, row.metadata) for row in rows]
+    async def _of_kind(self, kind: str) -> list[_Leftover]:
+        rows = await self._list(API_VERSIONS[kind], WORKLOADS[kind])
+        # Objects with an owner are deleted with it.
+        return [_Leftover(kind, row.metadata) for row in rows if not row.metadata.owner_references]
 
-
-async def _of_kind(cluster: Cluster, kind: str) -> list[_Leftover]:
-    path = paths.collection(API_VERSIONS[kind], WORKLOADS[kind], NAMESPACE)
-    rows = await cluster.list(path, AnyRow, labels=OURS)
-    # Objects with an owner are deleted with it.
-    return [_Leftover(kind, row.metadata) for row in rows if not row.metadata.owner_references]
+    async def _list(self, version: str, resource: str) -> Sequence[AnyRow]:
+        cluster = await self._site.cluster()
+        return await cluster.list(self._site.path(version, resource), AnyRow, labels=self._site.place.ours)
 
 
 async def _remove(cluster: Cluster, leftover: _Leftover) -> None:
+    metadata = leftover.metadata
     if leftover.kind in _PLAIN:
-        path = paths.item("v1", _PLAIN[leftover.kind], NAMESPACE, leftover.metadata.name)
-        await cluster.delete(path, uid=leftover.metadata.uid)
+        version, resource = _PLAIN[leftover.kind]
+        path = paths.item(version, resource, metadata.namespace, metadata.name)
+        await cluster.delete(path, uid=metadata.uid)
     else:
-        await remove_workload(cluster, leftover.kind, leftover.metadata.name, leftover.metadata.uid)
+        await remove_workload(cluster, leftover.kind, metadata.namespace, metadata.name, metadata.uid)

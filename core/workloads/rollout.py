@@ -33,6 +33,15 @@ def deployment_rollout(row: DeploymentRow | None) -> RolloutStatus:
     return RolloutStatus(wanted, ready, observed and updated and status.available_replicas == wanted)
 
 
+def refusal(row: DeploymentRow) -> str:
+    """Why the API server admits none of its new pods, such as Pod Security or a quota; "" if it admits them.
+
+    A Deployment repeats what its ReplicaSet reports (kubernetes, pkg/controller/deployment/sync.go, `ReplicaFailure`).
+    """
+    failing = (one for one in row.status.conditions if one.type == "ReplicaFailure" and one.status == "True")
+    return next((one.message for one in failing), "")
+
+
 def pods_rollout(wanted: int, digest: str, pods: Iterable[PodRow]) -> RolloutStatus:
     """The rollout of a ReplicationController or a bare pod, derived from its pods.
 

@@ -8,11 +8,11 @@ from typing import Any
 from core.engine.step import Change, Report
 from core.kube.rows import PUBLISH, ServiceRow
 from core.model.pod import KubernetesPod
-from core.workloads.manifest import NAMESPACE, digest_of
+from core.workloads.manifest import digest_of
 from core.workloads.outline import outline
-from core.workloads.ownership import apply_owned, belongs_to_component, describe_object, foreign_object
-from core.workloads.ports import WantedService, is_ours, obsolete_services, wanted_services
-from core.workloads.site import Site, service_path
+from core.workloads.ownership import apply_owned, describe_object, foreign_object
+from core.workloads.ports import WantedService, in_namespace, is_ours, obsolete_services, wanted_services
+from core.workloads.site import Site
 
 
 class Services:
@@ -25,28 +25,31 @@ class Services:
     async def probe(self) -> Sequence[Change]:
         live = await self._site.services()
         changes = [_change(wanted) for wanted in self._differing(live)]
-        deletions = [Change("delete", f"service {row.metadata.name}") for row in obsolete_services(self._pod, live)]
+        deletions = [
+            Change("delete", f"service {row.metadata.name}")
+            for row in obsolete_services(self._pod, live, self._site.place)
+        ]
         return [*changes, *deletions]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         cluster = await self._site.cluster()
         live = await self._site.services()
         for wanted in self._differing(live):
-            await apply_owned(cluster, wanted.manifest, belongs_to_component(self._pod.name))
+            await apply_owned(cluster, wanted.manifest, self._site.place.owned_by(self._pod.name))
             report(f"service {wanted.manifest['metadata']['name']}: {_ports(wanted.manifest)}")
-        for row in obsolete_services(self._pod, live):
-            await cluster.delete(service_path(row.metadata.name), uid=row.metadata.uid)
+        for row in obsolete_services(self._pod, live, self._site.place):
+            await cluster.delete(self._site.path("v1", "services", row.metadata.name), uid=row.metadata.uid)
             report(f"service {row.metadata.name} removed")
 
     def _differing(self, live: Sequence[ServiceRow]) -> list[WantedService]:
         """The services to create or update; raises `Refusal` if a foreign service has one of their names."""
-        site = self._site
-        wanted = wanted_services(site.declaration, site.name, self._pod, live, site.ports)
+        site, place = self._site, self._site.place
+        wanted = wanted_services(site.declaration, site.cluster_name, self._pod, live, site.ports, place=place)
         differing = [service for service in wanted if not _is_current(service)]
         names = {service.manifest["metadata"]["name"] for service in differing}
-        others = {row.metadata.name for row in live if row.metadata.namespace == NAMESPACE and not is_ours(row)}
+        others = {row.metadata.name for row in in_namespace(live, place) if not is_ours(row, place)}
         if taken := sorted(names & others):
-            raise foreign_object([describe_object("Service", name) for name in taken], site.name)
+            raise foreign_object([describe_object("Service", name, place.namespace) for name in taken], site.name)
         return differing
 
 

@@ -6,15 +6,10 @@ import asyncio
 from collections.abc import Iterator, Sequence
 
 from core.engine.step import Change, Report
-from core.kube import paths
 from core.kube.rows import AnyRow
 from core.machines.steps import Unknown
 from core.model.pod import KubernetesPod
 from core.workloads.manifest import (
-    APPLICATION,
-    ID,
-    NAMESPACE,
-    OURS,
     Manifest,
     digest_of,
     files_manifest,
@@ -22,7 +17,8 @@ from core.workloads.manifest import (
     secret_manifest,
     secret_name,
 )
-from core.workloads.ownership import apply_owned, belongs_to_component, check_names_free
+from core.workloads.ownership import apply_owned, check_names_free
+from core.workloads.place import APPLICATION, ID
 from core.workloads.site import Site
 
 RESOURCES = {"Secret": "secrets", "ConfigMap": "configmaps"}
@@ -43,8 +39,8 @@ class Settings:
         if not self._site.exists():
             return
         cluster, live = await self._site.cluster(), await self._live()
-        new = [_stub(*key) for key in _names(self._pod) if key not in live]
-        await check_names_free(cluster, new, belongs_to_component(self._pod.name))
+        new = [self._stub(*key) for key in _names(self._pod) if key not in live]
+        await check_names_free(cluster, new, self._site.place.owned_by(self._pod.name))
 
     async def probe(self) -> Sequence[Change]:
         live = await self._live()
@@ -62,10 +58,10 @@ class Settings:
         live, wanted = await self._live(), self._wanted(generate=True)
         for key, manifest in wanted.items():
             if _differs(manifest, live.get(key)):
-                await apply_owned(cluster, manifest, belongs_to_component(self._pod.name))
+                await apply_owned(cluster, manifest, self._site.place.owned_by(self._pod.name))
                 report(f"{' '.join(key)}: {', '.join(manifest['data'])}")
         for kind, name in live.keys() - wanted.keys():
-            await cluster.delete(_path(kind, name), uid=live[kind, name].metadata.uid)
+            await cluster.delete(self._site.path("v1", RESOURCES[kind], name), uid=live[kind, name].metadata.uid)
             report(f"{kind} {name} removed")
 
     def _wanted(self, *, generate: bool) -> dict[Key, Manifest]:
@@ -78,8 +74,8 @@ class Settings:
         variables = self._site.variables(self._pod, generate=generate)
         for application in self._pod.applications:
             made = (
-                secret_manifest(self._pod, application, variables[application.name]),
-                files_manifest(self._pod, application),
+                secret_manifest(self._pod, application, variables[application.name], self._site.place),
+                files_manifest(self._pod, application, self._site.place),
             )
             yield from (manifest for manifest in made if manifest is not None)
 
@@ -90,9 +86,13 @@ class Settings:
         return {key: row for found in lists for key, row in found.items()}
 
     async def _of_kind(self, kind: str) -> dict[Key, AnyRow]:
-        path = paths.collection("v1", RESOURCES[kind], NAMESPACE)
-        rows = await self._site.lists.rows(path, AnyRow, f"{OURS},{APPLICATION}")
+        path = self._site.path("v1", RESOURCES[kind])
+        rows = await self._site.lists.rows(path, AnyRow, f"{self._site.place.ours},{APPLICATION}")
         return {(kind, row.metadata.name): row for row in rows if row.metadata.labels[ID] == self._pod.name}
+
+    def _stub(self, kind: str, name: str) -> Manifest:
+        metadata = {"name": name, "namespace": self._site.place.namespace}
+        return {"apiVersion": "v1", "kind": kind, "metadata": metadata}
 
 
 def _names(pod: KubernetesPod) -> Iterator[Key]:
@@ -103,14 +103,6 @@ def _names(pod: KubernetesPod) -> Iterator[Key]:
     yield from (
         ("ConfigMap", files_name(pod.name, application.name)) for application in pod.applications if application.files
     )
-
-
-def _stub(kind: str, name: str) -> Manifest:
-    return {"apiVersion": "v1", "kind": kind, "metadata": {"name": name, "namespace": NAMESPACE}}
-
-
-def _path(kind: str, name: str) -> str:
-    return paths.item("v1", RESOURCES[kind], NAMESPACE, name)
 
 
 def _differs(wanted: Manifest, live: AnyRow | None) -> bool:

@@ -11,10 +11,24 @@ from core.kube.rows import ServiceRow
 from core.model.allocation import EVERY_PORT, PortRoom
 from core.model.declaration import Declaration
 from core.model.endpoint import Endpoint, GatewayAddress
+from core.model.manifest import KubernetesManifest
 from core.model.pod import KubernetesPod
+from core.model.providers.kubeconfig import PublicService
 from core.workloads.lists import Lists
-from core.workloads.manifest import NAMESPACE
+from core.workloads.place import OWN, Place
 from core.workloads.variables import Resolver, ValueSources, Variables
+
+
+@dataclass(frozen=True, slots=True)
+class AddressPatience:
+    """How long an address may take, in seconds since the object was created.
+
+    Whatever assigns addresses reports its work in events: after `silent` seconds without one, there is nothing that
+    does. Clouds take some minutes.
+    """
+
+    silent: float = 30.0
+    working: float = 300.0
 
 
 @dataclass(slots=True)
@@ -24,7 +38,8 @@ class Site:
     `sources` has the declaration and the sources of its variables' values; its endpoints are those last passed to
     `record`, which stores none for components that are no longer declared. `exists` is False while the cluster is not
     deployed; `cluster` must not be called then. `gateways` returns the gateways' current addresses, and `ports` are the
-    ports that they offer. `lists` shares requests between the steps of all pods.
+    ports that they offer. `place` is where the environment's objects are, and `publish` how ports become public where
+    there are no gateways. `lists` shares requests between the steps of all pods.
     """
 
     sources: ValueSources
@@ -34,10 +49,28 @@ class Site:
     gateways: Callable[[], Sequence[GatewayAddress]]
     record: Callable[[str, Sequence[Endpoint]], None]
     ports: PortRoom = EVERY_PORT
+    place: Place = OWN
+    publish: PublicService = "LoadBalancer"
+    address_patience: AddressPatience = AddressPatience()
     lists: Lists = field(init=False)
 
     def __post_init__(self) -> None:
         self.lists = Lists(self.cluster)
+
+    @property
+    def cluster_name(self) -> str:
+        """The cluster's name in the document, which only names clusters that it declares."""
+        return "" if self.place.shared else self.name
+
+    @property
+    def pods(self) -> Sequence[KubernetesPod]:
+        """The declared pods of the cluster."""
+        return self.declaration.pods(self.cluster_name)
+
+    @property
+    def manifests(self) -> Sequence[KubernetesManifest]:
+        """The declared raw objects of the cluster."""
+        return self.declaration.manifests(self.cluster_name)
 
     @property
     def declaration(self) -> Declaration:
@@ -54,12 +87,13 @@ class Site:
         return Resolver(self.sources, pod, generate=generate).all(pod.applications)
 
     async def services(self) -> Sequence[ServiceRow]:
-        """All services of the cluster; none if it does not exist."""
+        """All services of the cluster, of a shared one those in the namespace; none if it does not exist."""
         if not self.exists():
             return ()
-        return await self.lists.rows(paths.collection("v1", "services"), ServiceRow)
+        everywhere = paths.collection("v1", "services")
+        return await self.lists.rows(self.path("v1", "services") if self.place.shared else everywhere, ServiceRow)
 
-
-def service_path(name: str) -> str:
-    """The API path of a pod's service."""
-    return paths.item("v1", "services", NAMESPACE, name)
+    def path(self, api_version: str, resource: str, name: str = "") -> str:
+        """The API path of a collection in the environment's namespace, or of an object in it."""
+        where = api_version, resource, self.place.namespace
+        return paths.item(*where, name) if name else paths.collection(*where)

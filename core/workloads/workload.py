@@ -15,35 +15,25 @@ from core.kube.waiting import wait_until_deleted
 from core.machines.steps import Unknown
 from core.model.pod import KubernetesPod
 from core.support.errors import Transient
-from core.workloads.manifest import (
-    API_VERSIONS,
-    ID,
-    MANAGED_BY,
-    MANAGER,
-    NAMESPACE,
-    OURS,
-    RESOURCES,
-    Manifest,
-    digest_of,
-    workload_manifest,
-)
+from core.workloads.manifest import API_VERSIONS, RESOURCES, Manifest, digest_of, workload_manifest
 from core.workloads.outline import changed_values, outline
-from core.workloads.ownership import apply_owned, belongs_to_component, describe_object, foreign_object, labels_of
+from core.workloads.ownership import apply_owned, describe_object, foreign_object, labels_of, refuse_object
+from core.workloads.place import ID, MANAGED_BY, MANAGER
 from core.workloads.site import Site
 
 _GONE_SECONDS = 90.0
 
 _ADOPTABLE = {
-    "Deployment": ("ReplicaSet", paths.collection("apps/v1", "replicasets", NAMESPACE)),
-    "ReplicationController": ("Pod", paths.pods(NAMESPACE)),
+    "Deployment": ("ReplicaSet", "apps/v1", "replicasets"),
+    "ReplicationController": ("Pod", "v1", "pods"),
 }
 """Objects that a controller adopts, and may scale down, if they match its selector and have no owner
 (kubernetes.io: "Non-Template Pod acquisitions"); our controllers select by the label `id`."""
 
 
-def workload_path(kind: str, name: str) -> str:
+def workload_path(kind: str, namespace: str, name: str) -> str:
     """The API path of a pod's workload."""
-    return paths.item(API_VERSIONS[kind], RESOURCES[kind], NAMESPACE, name)
+    return paths.item(API_VERSIONS[kind], RESOURCES[kind], namespace, name)
 
 
 class Workload:
@@ -63,11 +53,15 @@ class Workload:
             return
         await self._live()
         if self._pod.effective_workload in _ADOPTABLE:
-            kind, path = _ADOPTABLE[self._pod.effective_workload]
+            kind, version, resource = _ADOPTABLE[self._pod.effective_workload]
+            path = self._site.path(version, resource)
             rows = await self._site.lists.rows(path, AnyRow, f"{ID},{MANAGED_BY}!={MANAGER}")
+            selected = self._site.place.replicas(self._pod.name).items()
             unowned = [row.metadata for row in rows if not row.metadata.owner_references]
             if found := [
-                describe_object(kind, metadata.name) for metadata in unowned if metadata.labels[ID] == self._pod.name
+                describe_object(kind, metadata.name, metadata.namespace)
+                for metadata in unowned
+                if selected <= metadata.labels.items()
             ]:
                 fix = f"remove its label {ID}, or give the component another name"
                 raise foreign_object(found, self._site.name, fix)
@@ -75,7 +69,7 @@ class Workload:
     async def probe(self) -> Sequence[Change]:
         live = await self._live() if self._site.exists() else {}
         try:
-            wanted = workload_manifest(self._pod, self._site.variables(self._pod, generate=False))
+            wanted = self._wanted(live, generate=False)
         except Unknown as unknown:
             kind = self._pod.effective_workload
             action: Action = "update" if kind in live else "create"
@@ -84,12 +78,19 @@ class Workload:
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         cluster = await self._site.cluster()
-        wanted = workload_manifest(self._pod, self._site.variables(self._pod, generate=True))
         live = await self._live()
+        wanted = self._wanted(live, generate=True)
         for kind in [found for found in live if not wanted or found != wanted["kind"]]:
             await _remove(cluster, kind, live[kind], report)
         if wanted is not None:
             await self._update(cluster, wanted, live.get(wanted["kind"]), report)
+
+    def _wanted(self, live: Mapping[str, Object], *, generate: bool) -> Manifest | None:
+        """The declared workload, with as many replicas as its autoscaler has chosen."""
+        present = live.get("Deployment", {}).get("spec", {}).get("replicas", 0)
+        return workload_manifest(
+            self._pod, self._site.variables(self._pod, generate=generate), self._site.place, present
+        )
 
     async def _update(self, cluster: Cluster, wanted: Manifest, live: Object | None, report: Report) -> None:
         if live is not None and not _differs(wanted, live):
@@ -97,13 +98,13 @@ class Workload:
         if live is not None and wanted["kind"] != "Pod" and _digest(live) == digest_of(wanted):
             replicas = wanted["spec"]["replicas"]
             uid = live["metadata"]["uid"]
-            before = await scale(cluster, wanted["kind"], NAMESPACE, self._pod.name, replicas, uid=uid)
+            before = await scale(cluster, wanted["kind"], self._site.place.namespace, self._pod.name, replicas, uid=uid)
             report(f"{wanted['kind']} {self._pod.name} scaled from {before} to {replicas}")
             return
         if live is not None and wanted["kind"] == "Pod":
             # Most fields of a pod are immutable, so it is replaced.
             await _remove(cluster, "Pod", live, report)
-        await apply_owned(cluster, wanted, belongs_to_component(self._pod.name))
+        await apply_owned(cluster, wanted, self._site.place.owned_by(self._pod.name))
         report(f"{wanted['kind']} {self._pod.name} {'created' if live is None else 'updated'}")
 
     async def _live(self) -> dict[str, Object]:
@@ -118,15 +119,17 @@ class Workload:
     async def _of_kind(self, kind: str) -> Object | None:
         name = self._pod.name
         if kind == self._pod.effective_workload == "Pod":
-            return await (await self._site.cluster()).get(workload_path(kind, name))
+            return await (await self._site.cluster()).get(workload_path(kind, self._site.place.namespace, name))
         # Only Gondolier's bare pods matter, which are few; there may be thousands of others.
-        labels = f"{OURS},!pod-template-hash" if kind == "Pod" else ""
-        found = await self._site.lists.objects(API_VERSIONS[kind], RESOURCES[kind], NAMESPACE, labels)
+        labels = f"{self._site.place.ours},!pod-template-hash" if kind == "Pod" else ""
+        found = await self._site.lists.rows(self._site.path(API_VERSIONS[kind], RESOURCES[kind]), dict, labels)
         return next((thing for thing in found if thing["metadata"]["name"] == name), None)
 
     def _check_owner(self, kind: str, thing: Object) -> None:
-        if not belongs_to_component(self._pod.name)(labels_of(thing)):
-            raise foreign_object([describe_object(kind, self._pod.name)], self._site.name)
+        place = self._site.place
+        if not place.owned_by(self._pod.name)(labels_of(thing)):
+            name = describe_object(kind, self._pod.name, place.namespace)
+            raise refuse_object(name, labels_of(thing), self._site.name)
 
 
 def _changes(name: str, wanted: Manifest | None, live: Mapping[str, Object]) -> list[Change]:
@@ -164,18 +167,18 @@ def _digest(live: Object) -> str:
 async def _remove(cluster: Cluster, kind: str, thing: Object, report: Report) -> None:
     """Delete a workload with its pods, and wait until it is gone."""
     metadata: dict[str, Any] = thing["metadata"]
-    await remove_workload(cluster, kind, metadata["name"], metadata["uid"])
+    await remove_workload(cluster, kind, metadata["namespace"], metadata["name"], metadata["uid"])
     report(f"{kind} {metadata['name']} removed")
 
 
-async def remove_workload(cluster: Cluster, kind: str, name: str, uid: str) -> None:
+async def remove_workload(cluster: Cluster, kind: str, namespace: str, name: str, uid: str) -> None:
     """Delete a workload, its pods first, and wait until it is gone.
 
     Raises:
         Transient: it still exists after 90 seconds.
     """
-    collection = paths.collection(API_VERSIONS[kind], RESOURCES[kind], NAMESPACE)
-    await cluster.delete(workload_path(kind, name), uid=uid, propagation="Foreground")
+    collection = paths.collection(API_VERSIONS[kind], RESOURCES[kind], namespace)
+    await cluster.delete(workload_path(kind, namespace, name), uid=uid, propagation="Foreground")
     try:
         async with asyncio.timeout(_GONE_SECONDS):
             await wait_until_deleted(cluster, collection, name, uid)

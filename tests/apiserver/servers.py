@@ -7,7 +7,7 @@ import base64
 import socket
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
@@ -35,14 +35,19 @@ def obstacle() -> str:
 
 
 @contextmanager
-def running(directory: Path) -> Iterator[dict[str, Any]]:
-    """An administrator's kubeconfig for a cluster that runs until the end of the block."""
+def running(directory: Path, minor: str = "", flags: Sequence[str] = ()) -> Iterator[dict[str, Any]]:
+    """An administrator's kubeconfig for a cluster until the end of the block; without controllers for another minor.
+
+    `flags` are further ones of the API server.
+    """
     pki, ports = _keys(directory), _free(3)
     config = _kubeconfig(pki, ports[2])
     (directory / "kubeconfig").write_text(yaml.safe_dump(config))
     with ExitStack() as stack:
         etcd = _etcd(directory, ports)
-        for words in (etcd, _api_server(directory, ports), *_others(directory)):
+        component = f"kubernetes-{minor}" if minor else "kubernetes"
+        others = () if minor else _others(directory)
+        for words in (etcd, [*_api_server(directory, ports, component), *flags], *others):
             stack.enter_context(_process(directory, words))
             if "kube-apiserver" in words[0]:
                 asyncio.run(_answers(config))
@@ -61,7 +66,7 @@ def _keys(directory: Path) -> Pki:
 
 def guest(directory: Path, config: dict[str, Any]) -> dict[str, Any]:
     """The kubeconfig of a user without rights."""
-    return config | {"users": [{"name": "me", "user": _user(Pki(directory), "guest")}]}
+    return config | {"users": [{"name": "me", "user": user_of(Pki(directory), "guest")}]}
 
 
 def _kubeconfig(pki: Pki, port: int) -> dict[str, Any]:
@@ -72,11 +77,12 @@ def _kubeconfig(pki: Pki, port: int) -> dict[str, Any]:
         "current-context": "real",
         "contexts": [{"name": "real", "context": {"cluster": "real", "user": "me"}}],
         "clusters": [{"name": "real", "cluster": cluster}],
-        "users": [{"name": "me", "user": _user(pki, "admin")}],
+        "users": [{"name": "me", "user": user_of(pki, "admin")}],
     }
 
 
-def _user(pki: Pki, name: str) -> dict[str, str]:
+def user_of(pki: Pki, name: str) -> dict[str, str]:
+    """The credentials of a certificate, as a kubeconfig has them."""
     pair = pki.pair(name)
     return {"client-certificate-data": _text(pair.certificate), "client-key-data": _text(pair.key)}
 
@@ -99,9 +105,9 @@ def _etcd(directory: Path, ports: list[int]) -> list[str]:
     ]
 
 
-def _api_server(directory: Path, ports: list[int]) -> list[str]:
+def _api_server(directory: Path, ports: list[int], component: str) -> list[str]:
     return [
-        str(programs_of("kubernetes") / "kube-apiserver"),
+        str(programs_of(component) / "kube-apiserver"),
         f"--etcd-servers=http://{ADDRESS}:{ports[0]}",
         f"--bind-address={ADDRESS}",
         f"--secure-port={ports[2]}",
@@ -161,3 +167,13 @@ async def _answers(config: dict[str, Any]) -> None:
                 last = str(trouble)
             await asyncio.sleep(0.3)
     raise AssertionError(f"the API server is not ready after {_PATIENCE:.0f} s: {last}")
+
+
+@contextmanager
+def scheduling(directory: Path) -> Iterator[None]:
+    """The real scheduler, for as long as a test needs it."""
+    program = str(programs_of("kubernetes") / "kube-scheduler")
+    with _process(
+        directory, [program, f"--kubeconfig={directory / 'kubeconfig'}", "--leader-elect=false", "--secure-port=0"]
+    ):
+        yield

@@ -25,6 +25,7 @@ from core.kube.problems import Conflict
 from core.kube.relations import owners, used_by
 from core.kube.reviews import Reviews
 from core.kube.scale import scale
+from core.kube.trees.listing import TreeListing
 from core.operations.service import Live
 from core.store.store import Store
 from core.support.errors import Refusal
@@ -366,3 +367,36 @@ async def test_columns_say_what_the_servers_own_table_says(cluster: Cluster) -> 
             await _eventually(same, 10)
         except TimeoutError:
             pytest.fail(f"{typed.kind.id}: {await differences(cluster, typed)}")
+
+
+async def test_a_tree_shows_what_the_user_may_see(cluster: Cluster, stranger: Cluster) -> None:
+    secret = {"name": "keys", "secret": {"secretName": "keys"}}
+    await _deploy(cluster, "branch", 1, volumes=[secret, {"name": "settings", "configMap": {"name": "lost"}}])
+    groups = {"": ("pods", "services", "configmaps"), "apps": ("deployments", "replicasets")}
+    rules = [
+        {"apiGroups": [group], "resources": list(kinds), "verbs": ["list", "watch"]} for group, kinds in groups.items()
+    ]
+    metadata = {"name": "gardener", "namespace": "default"}
+    rights = "rbac.authorization.k8s.io/v1"
+    await cluster.apply({"apiVersion": rights, "kind": "Role", "metadata": metadata, "rules": rules})
+    role = {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": "gardener"}
+    subjects = [{"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": "guest"}]
+    binding = {"apiVersion": rights, "kind": "RoleBinding", "metadata": metadata, "roleRef": role, "subjects": subjects}
+    await cluster.apply(binding)
+
+    async def opened(ref: ClusterRef) -> Cluster:
+        return stranger
+
+    query = TableQuery((REAL,), "tree deployments", ("default",), fields="metadata.name=branch")
+    listing = TreeListing(query, [DEPLOYMENT], opened)
+    async with listing.running():
+        await _until(listing, lambda: any(row.what == "container" for row in _lines(listing)))
+    said = [(row.what, row.status) for row in _lines(listing)]
+    assert said[:3] == [("Deployment", "0/1 ready"), ("ConfigMap", "missing"), ("Secret", "unchecked")]
+    assert [what for what, _ in said[3:]] == ["ReplicaSet", "Pod", "container"]
+    assert not any(source.trouble for source in listing.sources)
+
+
+def _lines(listing: Listing) -> list[Any]:
+    rows: list[Any] = list(listing.rows.values())
+    return sorted(rows, key=lambda row: row.place)

@@ -8,6 +8,7 @@ import sys
 PARTS = (
     "bench_engine",
     "bench_console",
+    "bench_start",
     "bench_screens",
     "bench_idle",
     "bench_soak",
@@ -17,6 +18,7 @@ PARTS = (
     "bench_simulated_api",
     "bench_simulator",
     "bench_kube",
+    "bench_gateway",
     "bench_cluster",
     "bench_openstack",
 )

@@ -1,8 +1,11 @@
-"""What simulated machines cost: `python -m tests.benchmarks.bench_machines [MACHINES]`.
+"""What simulated and real machines cost: `python -m tests.benchmarks.bench_machines [MACHINES [ROUNDS]]`.
 
-Each machine is made, met, and brought into eight wanted states (ten files and a daemon each) by the product's own
-connection, side by side; then all are looked at once more. Processor seconds hold both sides, client and server.
+Each simulated machine is made, met, and brought into eight wanted states (ten files and a daemon each) by the product's
+own connection, side by side; then all are looked at once more. Processor seconds hold both sides, client and server.
 Exits 1 where they are more than the bound.
+
+As root, four real machines are then brought into one state, by Gondolier and, in the same rounds, by pyinfra and
+Ansible where they are installed: on PATH, or in the folder that GONDOLIER_BENCH_TOOLS names.
 """
 
 from __future__ import annotations
@@ -24,6 +27,8 @@ from core.machines.facts import gather, gather_host
 from core.machines.state import DesiredState, Directory, File, Unit
 from core.simulator.world import World
 from tests.benchmarks.calibration import calibrate
+from tests.benchmarks.same_state.comparison import compare
+from tests.machines.nspawn_box import why_not
 from tests.simulator import app
 from tests.simulator.keys import Keys
 
@@ -41,6 +46,11 @@ def main() -> int:
         used = asyncio.run(_measure(count, Path(folder)))
     memory = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
     print(f"machines: {used:.1f} s of processor for {count} (at most {MOST_SECONDS:.0f}), {memory:.0f} MiB at most")
+    if reason := why_not():
+        print(f"same state: not measured: {reason}")
+    else:
+        with tempfile.TemporaryDirectory(prefix="gondolier-bench-") as folder:
+            asyncio.run(compare(Path(folder), int(sys.argv[2]) if len(sys.argv) > 2 else 1))
     return 0 if used <= MOST_SECONDS else 1
 
 

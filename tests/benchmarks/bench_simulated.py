@@ -47,6 +47,18 @@ def _twenty(home: Home) -> None:
     home.apply(document(workers=17, gateways=2))
     _say("1 + 17 + 2 machines deployed", _timed(home, "deploy", "lab"))
     _say("a plan that finds nothing over 20 machines", _timed(home, "plan", "lab"), 2)
+    _rolling(home, document(workers=17, gateways=2))
+
+
+def _rolling(home: Home, text: str) -> None:
+    """Another file for each kubelet: the control plane, four batches of workers, two gateways."""
+    idle = _timed(home, "deploy", "lab")
+    _say("a deploy that changes nothing on them", idle)
+    settings = "    updates: {max_unavailable: 5}\n    daemons: {kubelet: {maxPods: 100}}"
+    home.apply(text.replace("    network: calico", f"    network: calico\n{settings}"))
+    took = _timed(home, "deploy", "lab")
+    _say("a changed file on 20 machines, in 7 batches", took)
+    _say("of that, each batch", (took - idle) / 7)
 
 
 def _fifty(home: Home) -> None:

@@ -34,7 +34,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 class DockerLab(Lab):
     """The command line with one environment that has one Docker host, `box`."""
 
-    def declare(self, *applications: Document, **fields: str) -> None:
+    def declare(self, *applications: Document, **fields: object) -> None:
         """Make these the host's applications in the draft; `fields` are the host's own."""
         host = {
             "kind": "DockerStandaloneHost",
@@ -48,7 +48,7 @@ class DockerLab(Lab):
         file.write_text(json.dumps({"environment": ENVIRONMENT, "provider": provider, "components": [host]}))
         self.run("apply", str(file))
 
-    def deploy(self, *applications: Document, code: int = 0, **fields: str) -> str:
+    def deploy(self, *applications: Document, code: int = 0, **fields: object) -> str:
         """Declare and deploy; what the run printed."""
         self.declare(*applications, **fields)
         return self.run("deploy", ENVIRONMENT, code=code)

@@ -13,7 +13,8 @@ from core.machines.connection import Connection
 from core.workloads.docker.engine import open_engine
 from core.workloads.docker.labels import Owner
 from tests.docker.conftest import ENVIRONMENT, MACHINE, DockerLab
-from tests.kubernetes.lab import HOST_LINK
+from tests.kubernetes.company import MIRROR, proxy_running
+from tests.kubernetes.lab import HOST_LINK, Wire
 
 WEB = {"image": "nginx:1.29", "ports": [{"port": 80, "scope": "public"}], "probe": {"kind": "http", "port": 80}}
 
@@ -186,6 +187,14 @@ def test_two_that_log_in_as_root_and_as_another_reach_the_engine(lab: DockerLab)
         return names
 
     assert asyncio.run(containers("ops")) == asyncio.run(containers("root")) != []
+
+
+def test_images_come_through_a_proxy_until_it_is_taken_away(lab: DockerLab) -> None:
+    with proxy_running(Wire().host_address, lab.registry) as url:
+        lab.deploy(site(), {"name": "apache", "image": "httpd:2.4"}, http_proxy=url, registry={"mirror": MIRROR})
+        assert lab.plan(ENVIRONMENT) == []
+    lab.deploy(site(), registry={"mirror": MIRROR})
+    assert url not in lab.on_machine("docker info; apt-config dump")
 
 
 def test_networks_move_and_nothing_is_left_in_the_old_ranges(lab: DockerLab) -> None:

@@ -8,7 +8,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.kubernetes.lab import Lab, document, public_url
+from tests.kubernetes.company import MIRROR, proxy_running
+from tests.kubernetes.lab import Lab, Wire, document, public_url
 from tests.kubernetes.someone import machines
 from tests.kubernetes.test_1_deployed import fetch
 
@@ -31,9 +32,22 @@ def owned(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[s
         yield found
 
 
-def test_a_cluster_on_machines_someone_has(lab: Lab, owned: dict[str, dict[str, object]]) -> None:
+@pytest.fixture(scope="module")
+def company(lab: Lab) -> Iterator[dict[str, object]]:
+    """The fields of a cluster that gets all its images through a proxy, from a mirror with a path and a login."""
+    (password := lab.home / "robot").write_text("beep")
+    login = {"username": "robot$lab", "password": {"file": str(password)}}
+    with proxy_running(Wire().host_address, lab.registry, "project", "robot$lab:beep") as url:
+        yield {"http_proxy": url, "registry": {"mirror": f"{MIRROR}/v2/project", "mirror_login": login}}
+
+
+def test_a_cluster_on_machines_someone_has(
+    lab: Lab, owned: dict[str, dict[str, object]], company: dict[str, object]
+) -> None:
     wish = json.loads(
-        document(lab.registry, workers={"count": 1, "max": 1}, gateways={"count": 1, "max": 1}, network="flannel")
+        document(
+            lab.registry, workers={"count": 1, "max": 1}, gateways={"count": 1, "max": 1}, network="flannel", **company
+        )
     )
     wish["environment"] = "owned"
     wish["provider"] = {"kind": "inventory", "machines": list(owned.values())}
@@ -43,8 +57,21 @@ def test_a_cluster_on_machines_someone_has(lab: Lab, owned: dict[str, dict[str, 
     lab.run("deploy", "owned")
     assert "web-" in fetch(public_url(lab.json("endpoints", "owned")))
     assert lab.plan("owned") == []
+    assert str(company["http_proxy"]) in lab.shell(owned["one"], "apt-config dump Acquire::http::Proxy")
     nodes = {node["address"] for node in lab.component("owned", "alpha")["nodes"]}
     assert nodes == {entry["node_address"] for entry in owned.values()}
+
+
+def test_the_control_plane_moves_to_another_address(lab: Lab, owned: dict[str, dict[str, object]]) -> None:
+    entry, file, new = owned["one"], lab.home / "owned.yaml", f"{INSIDE}.11"
+    lab.shell(entry, f"ip address del {entry['node_address']}/24 dev host0 && ip address add {new}/24 dev host0")
+    entry["node_address"] = new
+    wish = json.loads(file.read_text())
+    file.write_text(json.dumps(wish | {"provider": {"kind": "inventory", "machines": list(owned.values())}}))
+    lab.run("apply", str(file))
+    assert "has moved from" in lab.run("deploy", "owned")
+    assert "web-" in fetch(public_url(lab.json("endpoints", "owned")))
+    assert lab.plan("owned") == []
 
 
 @pytest.fixture(scope="module")
@@ -103,6 +130,7 @@ def test_machines_given_back_run_nothing_of_the_cluster(
         assert ports == "", f"{name} still listens: {ports}"
         assert lab.shell(entry, "systemctl is-active kubelet etcd containerd || true").split() == ["inactive"] * 3
         assert lab.shell(entry, "ls -d /etc/kubernetes /etc/etcd /var/lib/etcd/data 2>/dev/null || true") == ""
+        assert lab.shell(entry, "grep -rl Authorization /etc/containerd || true") == ""
 
 
 def test_a_wrong_host_key_is_a_hard_stop(lab: Lab, owned: dict[str, dict[str, object]]) -> None:

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.kubernetes.lab import Lab, document, public_url
+from tests.kubernetes.metrics import check_metrics
 from tests.kubernetes.someone import Entry, machines
 from tests.kubernetes.test_1_deployed import fetch
 
@@ -56,13 +57,16 @@ def _login(entry: Entry, home: Path) -> Entry:
 
 def test_a_cluster_on_machines_that_nobody_enters_as_root(lab: Lab, people: list[Entry]) -> None:
     sizes = {"workers": {"count": 1, "max": 1}, "gateways": {"count": 1, "max": 1}}
-    wish = json.loads(document(lab.registry, **sizes, network="flannel"))
+    api = {"names": ["api.example.org"], "pod_security": "baseline"}
+    wish = json.loads(document(lab.registry, **sizes, network="flannel", expose_metrics=True, api=api))
     file = lab.home / "people.yaml"
     file.write_text(json.dumps(wish | {"environment": "people", "provider": {"kind": "inventory", "machines": people}}))
     lab.run("apply", str(file))
     lab.run("deploy", "people")
     assert "web-" in fetch(public_url(lab.json("endpoints", "people")))
     assert lab.plan("people") == []
+    assert "https://api.example.org:6443" in lab.run("kubeconfig", "people/alpha")
+    check_metrics(lab, "people/alpha", str(people[0]["address"]))
     said = "".join(path.read_text(encoding="utf-8", errors="replace") for path in (lab.home / "logs").glob("*"))
     assert PASSWORD not in said
     assert PASSPHRASE not in said

@@ -17,9 +17,11 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from tests.mirror import store
-from tests.mirror.components import COMPONENTS, Artifact, Component
+from tests.mirror.components import COMPONENTS, OTHER_MINORS, Artifact, Component
 
 TAIL_LINES = 30
+BY_HAND = {name for name in COMPONENTS if name.endswith(OTHER_MINORS)}
+"""What is built only if it is named, because it takes minutes and few tests need it."""
 
 
 class BuildError(Exception):
@@ -28,7 +30,7 @@ class BuildError(Exception):
 
 def module_folder(component: Component) -> Path:
     """Return the folder of the component's own Go module."""
-    return store.HERE / "modules" / component.name
+    return store.HERE / "modules" / (component.module or component.name)
 
 
 def key_of(component: Component, version: str) -> str:
@@ -66,7 +68,8 @@ def go_build(component: Component, version: str, out: Path) -> None:
     flags = ["-p", "2", "-trimpath", "-buildvcs=false", "-tags", component.tags]
     linker = f"-s -w {fill(component.ldflags, version)}"
     command = ["go", "build", *flags, "-ldflags", linker, "-o", f"{out}/", *component.programs.values()]
-    env = {**os.environ, "CGO_ENABLED": "1" if component.cgo else "0", "GOWORK": "off"}
+    # Fewer garbage collections in the compiler, for more memory.
+    env = {"GOGC": "400", **os.environ, "CGO_ENABLED": "1" if component.cgo else "0", "GOWORK": "off"}
     folder = module_folder(component)
     done = subprocess.run(command, check=False, cwd=folder, env=env, stderr=subprocess.PIPE, text=True)
     if done.returncode:
@@ -146,10 +149,12 @@ def report(component: Component) -> bool:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Build the named components, or all of them."""
+    """Build the named components, or all except those of other minors."""
     parser = argparse.ArgumentParser(prog="python -m tests.mirror.build", description=__doc__)
     parser.add_argument("component", nargs="*", help=", ".join(COMPONENTS))
-    names = parser.parse_args(arguments).component or list(COMPONENTS)
+    parser.add_argument("--all", action="store_true", help="also those of other minors")
+    chosen = parser.parse_args(arguments)
+    names = chosen.component or [name for name in COMPONENTS if chosen.all or name not in BY_HAND]
     unknown = [name for name in names if name not in COMPONENTS]
     if unknown:
         parser.error(f"unknown: {', '.join(unknown)}")

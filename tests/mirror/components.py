@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 GITHUB = "github.com"
 STATIC = "-linkmode external -extldflags -static"
 STATIC_TAGS = "osusergo,netgo"
+OTHER_MINORS = ("1.35", "1.37")
 
 
 @dataclass(frozen=True)
@@ -24,7 +25,8 @@ class Artifact:
 class Component:
     """One Go module under modules/: programs by file name, and the artifacts made of them.
 
-    `source` is the release that is really built, where it stands in for the one of the version table.
+    `source` is the release that is really built, where it stands in for the one of the version table. `module` is the
+    folder with the Go module, if it has not the component's name.
     """
 
     name: str
@@ -34,8 +36,9 @@ class Component:
     tags: str = ""
     cgo: bool = False
     needs: tuple[str, ...] = ()
-    # No part of a build's name: the module's files are, and they pin it.
+    # No parts of a build's name: the module's files are, and they pin it.
     source: str = field(default="", repr=False)
+    module: str = field(default="", repr=False)
 
 
 def _kubernetes() -> Component:
@@ -159,6 +162,14 @@ def _calico() -> Component:
     )
 
 
+def _of_other_minors() -> tuple[Component, ...]:
+    """What the rows of other minors have in another version than the tests' own: the name ends with the minor."""
+    kubernetes = (replace(_kubernetes(), name=f"kubernetes-{minor}") for minor in OTHER_MINORS)
+    # crictl 1.35 cannot be had as a module.
+    crictl = replace(_crictl(), name="crictl-1.35", source="1.36.0", module="crictl")
+    return (*kubernetes, replace(_etcd(), name="etcd-1.37"), crictl)
+
+
 COMPONENTS: dict[str, Component] = {
     component.name: component
     for component in (
@@ -173,5 +184,13 @@ COMPONENTS: dict[str, Component] = {
         _flannel_cni(),
         Component("coredns", {"coredns": f"{GITHUB}/coredns/coredns"}),
         _calico(),
+        # One module, so that Kubernetes' libraries are compiled once for both.
+        Component(
+            "metrics-server", {"metrics-server": "sigs.k8s.io/metrics-server/cmd/metrics-server"}, module="addons"
+        ),
+        Component(
+            "local-path", {"local-path-provisioner": f"{GITHUB}/rancher/local-path-provisioner"}, module="addons"
+        ),
+        *_of_other_minors(),
     )
 }

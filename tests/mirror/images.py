@@ -1,6 +1,6 @@
 """Make the container images the tests' clusters run, as OCI layouts in the cache.
 
-Run as ``python -m tests.mirror.images [name ...]``; without names all images are made.
+Run as ``python -m tests.mirror.images [name ...]``; without names all images are made, except those of other minors.
 """
 
 from __future__ import annotations
@@ -10,11 +10,11 @@ import sys
 import tempfile
 import time
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from tests.mirror import application_recipes, build, oci, recipes, store
-from tests.mirror.components import COMPONENTS
+from tests.mirror.components import COMPONENTS, OTHER_MINORS
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -60,6 +60,18 @@ IMAGES: dict[str, Image] = {
         entrypoint=("/coredns",),
         components=("coredns",),
     ),
+    "metrics-server": Image(
+        "registry.k8s.io/metrics-server/metrics-server",
+        recipes.metrics_server,
+        "metrics-server",
+        "v",
+        entrypoint=("/metrics-server",),
+        components=("metrics-server",),
+    ),
+    "local-path": Image(
+        "docker.io/rancher/local-path-provisioner", recipes.local_path, "local-path", "v", components=("local-path",)
+    ),
+    "traefik": Image("docker.io/library/traefik", recipes.traefik, "traefik", "v", entrypoint=("/traefik",)),
     "busybox": Image("docker.io/library/busybox", recipes.busybox, "busybox", command=("sh",)),
     "nginx": Image(
         "docker.io/library/nginx",
@@ -128,6 +140,12 @@ IMAGES: dict[str, Image] = {
     ),
 }
 
+# The same programs under the tags that the row of another minor asks for.
+IMAGES |= {f"{name}-1.35": replace(IMAGES[name], version_of=f"{name}-1.35") for name in ("pause", "coredns")}
+
+USUAL = tuple(name for name in IMAGES if not name.endswith(OTHER_MINORS))
+"""The images of the row that most tests use; those of other minors are made only if they are named."""
+
 
 def key_of(image: Image) -> str:
     """Name an image's contents by everything of ours that decides them."""
@@ -162,10 +180,10 @@ def ensure(name: str) -> str:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Make the named images, or all of them."""
+    """Make the named images, or the usual ones."""
     parser = argparse.ArgumentParser(prog="python -m tests.mirror.images", description=__doc__)
     parser.add_argument("image", nargs="*", help=", ".join(IMAGES))
-    names = parser.parse_args(arguments).image or list(IMAGES)
+    names = parser.parse_args(arguments).image or USUAL
     unknown = [name for name in names if name not in IMAGES]
     if unknown:
         parser.error(f"unknown: {', '.join(unknown)}")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shutil
+import subprocess
 from pathlib import Path
 
 from tests.mirror import build, debian, store
@@ -31,6 +32,28 @@ def coredns(root: Path) -> None:
     """CoreDNS alone, as upstream has it."""
     put_program("coredns", "coredns", root / "coredns")
     debian.add_basics(root)
+
+
+def metrics_server(root: Path) -> None:
+    """metrics-server alone, as upstream has it."""
+    put_program("metrics-server", "metrics-server", root / "metrics-server")
+    debian.add_basics(root)
+
+
+def local_path(root: Path) -> None:
+    """Rancher's provisioner of local directories."""
+    put_program("local-path", "local-path-provisioner", root / "usr/bin/local-path-provisioner")
+    debian.add_basics(root)
+
+
+def traefik(root: Path) -> None:
+    """conda-forge's build of Traefik, whose Go module cannot be compiled by itself."""
+    prefix = store.cache() / "traefik"
+    if not (prefix / "bin/traefik").exists():
+        subprocess.run(["micromamba", "create", "-yq", "-p", prefix, "-c", "conda-forge", "traefik=3.7"], check=True)
+    debian.unpack(["libc6"], root)
+    debian.add_basics(root)
+    shutil.copy(prefix / "bin/traefik", root / "traefik")
 
 
 def busybox(root: Path) -> None:

@@ -94,7 +94,7 @@ def stop(process: subprocess.Popen[bytes]) -> None:
 
 
 @contextlib.contextmanager
-def serving(address: str, netns: str | None = None, names: Sequence[str] = tuple(images.IMAGES)) -> Iterator[str]:
+def serving(address: str, netns: str | None = None, names: Sequence[str] = images.USUAL) -> Iterator[str]:
     """Serve the named images at an address (``IP:port``) while the block runs, and give the URL."""
     check_tools()
     if answers(address, netns):
@@ -127,7 +127,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         signal.signal(number, lambda *_: sys.exit(0))
     try:
         with serving(chosen.address, chosen.netns) as url:
-            print(f"serving {len(images.IMAGES)} images at {url}", flush=True)
+            print(f"serving {len(images.USUAL)} images at {url}", flush=True)
             signal.pause()
     except (RegistryError, build.BuildError) as problem:
         sys.exit(str(problem))

@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
+import asyncio
 from pathlib import Path
 
 import yaml
 
-from core.cluster.etcd import etcdctl, list_members
+from core.cluster.certificates import cluster_leaves, node_leaves
+from core.cluster.control_plane import control_plane_state
+from core.cluster.etcd import etcd_state, etcdctl, list_members
+from core.cluster.kubelet import kubelet_state
 from core.cluster.membership import Member
+from core.cluster.network import network_state
 from core.environment.context import EnvironmentContext
 from core.kube.access import Cluster
 from core.machines.connection import Connection
 from core.model.document import parse
 from core.store.store import Store
-from core.support.errors import Transient
+from core.support.errors import Transient, Trouble
 from tests.simulator.lab import Lab
 
 
@@ -54,6 +59,45 @@ class OperatedLab(Lab):
                 return
             except Transient as refusal:
                 assert "unhealthy cluster" in str(refusal)
+
+    async def expire(self) -> None:
+        """Issue every certificate anew, with the patched `LEAF_LIFE`, and put it onto its machine."""
+        await self._context.observe()
+        cluster = self._context.clusters["alpha"]
+        blueprint, nodes = cluster.blueprint, cluster.blueprint.layout.nodes
+        for leaf in (*cluster_leaves(), *(leaf for node in nodes for leaf in node_leaves(blueprint, node))):
+            blueprint.pki.issue(leaf)
+        for node in nodes:
+            states = [kubelet_state(blueprint, node), network_state(blueprint, node)]
+            states += [etcd_state(blueprint, node)] if node.name in blueprint.voters else []
+            states += [control_plane_state(blueprint, node)] if node.role == "control-plane" else []
+            await (await self.link(node.name)).put(*(file for state in states for file in state.files))
+
+    async def pod_client(self) -> Cluster:
+        """The API as a pod sees it: with a token, and the authority as it was when the pod started."""
+        config = yaml.safe_load(await self.backend.clusters.kubeconfig("lab", "alpha"))
+        async with await self.api() as operator:
+            wanted = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {}}
+            made = await operator.create("/api/v1/namespaces/default/serviceaccounts/default/token", wanted)
+        config["users"][0]["user"] = {"token": made["status"]["token"]}
+        return Cluster(config, "alpha")
+
+    async def ask_steadily(self, failures: list[str]) -> None:
+        """Ask the API without a pause, as this program does, and note every request that fails twice.
+
+        An API server knows only the etcd of its own machine, as with kubeadm: while that restarts, it answers with an
+        error, and the next request goes to another one.
+        """
+        await self._context.observe()
+        trouble = ""
+        while True:
+            try:
+                await (await self._context.api("alpha")()).get("/api/v1/namespaces/default")
+                trouble = ""
+            except Trouble as error:
+                failures.extend([f"{trouble}, then {error}"] if trouble else [])
+                trouble = str(error)
+            await asyncio.sleep(0.02)
 
     async def close(self) -> None:
         """Close the connections."""

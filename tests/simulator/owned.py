@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from core.cluster.gateway import STATUS
 from core.environment import context
 from core.providers.simulated.artifacts import StandInArtifacts
 from core.simulator.addresses import SSH_PORT
@@ -72,9 +73,16 @@ class Owned:
 
 
 def seen(machines: Sequence[Machine]) -> list[dict[str, object]]:
-    """All files of the machines with their digests and times, and the start time of each unit."""
+    """All files of the machines with their digests and times, and the start time of each unit.
+
+    A gateway's status is left out: its agent writes it every ten seconds, whatever anybody does.
+    """
     return [
-        {path: (entry.kind, entry.mode, entry.changed, entry.sha256) for path, entry in machine.files.tree("/")}
+        {
+            path: (entry.kind, entry.mode, entry.changed, entry.sha256)
+            for path, entry in machine.files.tree("/")
+            if path != STATUS
+        }
         | {"units": machine.units.dump()}
         for machine in machines
     ]
@@ -82,4 +90,4 @@ def seen(machines: Sequence[Machine]) -> list[dict[str, object]]:
 
 def with_stand_ins(monkeypatch: pytest.MonkeyPatch, folder: Path) -> None:
     """Install simulated programs on machines of an inventory, so that nothing is downloaded."""
-    monkeypatch.setattr(context, "open_artifacts", lambda settings: StandInArtifacts(folder / "stand-ins"))
+    monkeypatch.setattr(context, "open_artifacts", lambda *_: StandInArtifacts(folder / "stand-ins"))

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 import core.cluster
-from core.cluster import etcd, system
+from core.cluster import etcd, rescue, steps, supplies, system
 from core.cluster.gateway import gateway_state
 from core.cluster.retire import _SCRIPT as RETIRE
 from core.environment import docker_host
@@ -38,14 +38,18 @@ COMMANDS = {
     "set settings": (kernel._SET, "net/ipv4/ip_forward 1\n"),
     "load modules": (kernel._LOAD, "overlay\n"),
     "retire": ("sh -s lab", RETIRE),
+    "rescue": ("sh -s /tmp/rescued", rescue._SCRIPT),
     "install": (f"setsid --wait sh -c {shlex.quote(script('packages.sh'))} packages 180", "socat"),
     "stream": (f"{_STREAM}\nstream {shlex.quote('journalctl -u etcd -n 5 -o cat')}", ""),
     "etcd's data": (f"test -d {etcd.DATA}/member", ""),
     "flannel's subnet": ("test -s /run/flannel/subnet.env", ""),
-    "two states": ("systemctl is-active calico-node.service flanneld.service", ""),
+    "two states": ("systemctl is-active calico-node.service flanneld.service; cat /proc/net/arp", ""),
+    "tunnel": ("systemctl stop calico-node.service; ip link delete vxlan.calico", ""),
+    "pull": (f"{supplies._PULL} quay.io/calico/node:v3.31.7".removeprefix("/usr/local/bin/"), ""),
     "stop": ("systemctl stop kubelet.service", ""),
     "restart": ("systemctl restart kubelet.service calico-node.service", ""),
     "set aside": (f"systemctl stop etcd.service; mv {etcd.DATA} {etcd.DATA}.removed-$(date +%s)", ""),
+    "own API server": (steps._OWN_READYZ.removeprefix("/usr/local/bin/"), ""),
     "last words": ("journalctl -u etcd.service -n 10 --no-pager -o cat", ""),
     "list containers": (list_command("0f2c"), ""),
     "stop containers": (stop_command(["0f2c"]), ""),
@@ -74,13 +78,18 @@ def test_the_list_of_commands_is_complete() -> None:
     files = [path for room in rooms for path in sorted((PRODUCT / room).rglob("*.py"))]
     found = {str(path.relative_to(PRODUCT)): len(sent.findall(path.read_text())) for path in files}
     assert {path: count for path, count in found.items() if count} == {
-        "cluster/calico.py": 2,
-        "cluster/departure.py": 2,
+        "cluster/calico.py": 1,
+        "cluster/departure.py": 1,
         "cluster/etcd.py": 3,
         "cluster/conditions.py": 1,
-        "cluster/network.py": 2,
+        "cluster/network.py": 3,
         "cluster/registration.py": 2,
+        "cluster/rescue.py": 1,
+        "cluster/restoring.py": 8,
         "cluster/retire.py": 1,
+        "cluster/snapshots.py": 1,
+        "cluster/steps.py": 1,
+        "cluster/supplies.py": 2,
         "cluster/voters.py": 1,
         "machines/facts.py": 1,
         "machines/kernel.py": 2,

@@ -117,7 +117,7 @@ async def test_gateways_keep_working_without_the_api(lab: Lab) -> None:
 
 async def test_a_refresh_notifies_listeners_at_once(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(changes, "LONGEST", 1000.0)
-    monkeypatch.setattr(changes, "_WATCHED", ())
+    monkeypatch.setattr(changes.Changes, "_watch", lambda _: None)
     async with asyncio.timeout(30), aclosing(lab.backend.environments.changes("lab")) as statuses:  # type: ignore[type-var]
         assert all(map(_holds, (await anext(statuses)).components))
         await lab.inject("etcd-member-down", "kube-2")

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import signal
 import subprocess
 from collections.abc import AsyncIterator, Iterator
 from contextlib import aclosing
@@ -83,6 +84,26 @@ async def test_kubectl_works_with_the_kubeconfig(demo: Lab, tmp_path: Path) -> N
     command = [str(programs()[0]), "--kubeconfig", str(file), "get", "nodes", "-o", "name"]
     done = await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True, check=True)
     assert set(done.stdout.split()) == {f"node/{name}" for name in await demo.machines()}
+
+
+@pytest.mark.skipif(not programs(), reason=NOT_FOUND)
+def test_the_command_kubectl_is_the_users_own(home: Home, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "kubectl").symlink_to(programs()[0])
+    monkeypatch.setitem(home.environ, "PATH", str(tmp_path))
+    assert "node/kube-1" in home.run("kubectl", "demo/alpha", "get", "nodes", "-o", "name").split()
+    assert "NotFound" in home.run("kubectl", "demo/alpha", "get", "node", "nowhere", status=1)
+
+
+def test_a_program_has_the_cluster_until_it_ends(home: Home, monkeypatch: pytest.MonkeyPatch) -> None:
+    kubeconfig = Path(home.run("exec", "demo/alpha", "sh", "-c", "echo $KUBECONFIG; exit 7", status=7).strip())
+    assert kubeconfig.is_absolute() and not kubeconfig.exists()
+    running = home.start("exec", "demo/alpha", "sh", "-c", "echo started; exec sleep 60")
+    assert running.stdout is not None and running.stdout.readline() == "started\n"
+    running.terminate()
+    assert running.wait(PATIENCE) == 128 + signal.SIGTERM
+    monkeypatch.setitem(home.environ, "PATH", "/nowhere")
+    assert "kubectl is not installed" in home.run("kubectl", "demo/alpha", "get", "nodes", status=4)
+    assert "there is no cluster beta" in home.run("exec", "demo/beta", "/bin/true", status=5)
 
 
 async def test_scaling_changes_nothing_else(demo: Lab) -> None:

@@ -133,6 +133,19 @@ async def test_containers_are_restarted_on_their_node(lab: Lab) -> None:
     await lab.until(is_ready, "web")
 
 
+async def test_a_stopped_kubelet_is_told_with_what_starts_it_again(lab: Lab) -> None:
+    node = Target(ALPHA, NODE, "kube-2")
+    machine = await lab.backend.connections.machine(ALPHA, "kube-2")
+    await machine.run("systemctl stop kubelet")
+    found = await lab.backend.diagnosis.explain(node)
+    assert found.reason.endswith("its kubelet is stopped")
+    (finding,) = found.findings
+    assert any("Stopped kubelet.service" in evidence.text for evidence in finding.evidence)
+    assert [(way.action, way.target.name) for way in finding.remedies] == [("deploy", "lab")]
+    assert (await lab.deploy()).good
+    assert (await lab.backend.diagnosis.explain(node)).reason == "node kube-2 is healthy: it takes and runs pods"
+
+
 async def test_a_machines_node_is_never_deleted_alone(lab: Lab) -> None:
     node = Target(ALPHA, NODE, "kube-2")
     with pytest.raises(Refusal, match="scale the cluster down"):

@@ -25,6 +25,8 @@ from tui.app import GondolierApp
 _DEADLINE = 180.0
 """The timeout for an expected screen in seconds."""
 
+_FIRST_SCREEN = "Where should your first cluster be?"
+
 
 @dataclass(slots=True)
 class Guide:
@@ -74,10 +76,8 @@ class Guide:
 
 async def tour(guide: Guide) -> None:
     """The lifecycle of an environment, from deployment to destruction."""
-    await guide.see("The console opens and explains how to start", "No environments yet")
-    await guide.press("colon")
-    await guide.type("new")
-    await guide.press("enter")
+    await guide.see("The console opens with three ways to a first cluster", _FIRST_SCREEN, "New document")
+    await guide.press("n")
     await guide.see("A new environment is given a name", "New environment")
     await guide.press("enter")
     await guide.see("The form checks each change", "no errors", "KubernetesCluster alpha")
@@ -145,8 +145,8 @@ async def destroyed(guide: Guide) -> None:
     await guide.type("lab")
     await guide.press("enter")
     await guide.until(lambda: len(guide.app.main.board) == 0, "the end of the environment")
-    await guide.press("1")
-    await guide.see("Nothing is left", "No environments yet")
+    await guide.see("Nothing is left", _FIRST_SCREEN)
+    await guide.press("escape")
     await guide.press("J")
     await guide.see("The journal has it all", "destroy", "deploy", "scale-workers-up")
 
@@ -166,7 +166,7 @@ async def main() -> None:
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory(prefix="gondolier-tour-", ignore_cleanup_errors=True) as home:
-        os.environ["GONDOLIER_HOME"] = home
+        os.environ |= {"GONDOLIER_HOME": home, "KUBECONFIG": os.devnull}
         try:
             asyncio.run(main())
         finally:

@@ -8,13 +8,17 @@ from typing import Any
 from textual.screen import Screen
 
 from tests.tui.action_places import (
+    APPLICATION,
     CLUSTER,
     CRONJOB,
+    FLUX,
     GATEWAYS,
     HOST,
     LAB,
+    MACHINE,
     NODE,
     POD,
+    RELEASES,
     REPLICA,
     SECRETS,
     WEB,
@@ -34,12 +38,17 @@ from tests.tui.action_places import (
     smallest,
 )
 from tui.dialogs.ask import AskScreen
+from tui.dialogs.choose import ChooseScreen
 from tui.dialogs.confirm import ConfirmScreen
 from tui.dialogs.text import TextScreen
+from tui.dialogs.value import ValueScreen
 from tui.documents.catalogue_screen import CatalogueScreen
 from tui.documents.document_screen import DocumentScreen
 from tui.logs.logs_screen import LogScreen
 from tui.main.main_screen import MainScreen
+from tui.objects.changes_screen import ChangesScreen
+from tui.objects.diagnosis_screen import DiagnosisScreen
+from tui.objects.release_screen import ReleaseScreen
 from tui.runs.plan_screen import PlanScreen
 from tui.runs.runs_screen import RunsScreen
 
@@ -117,6 +126,10 @@ DECLARED = (
          Refused("maximum of 2 reached", GATEWAYS, largest)),
     Case("scale-gateways-down", GATEWAYS, ConfirmScreen, _act("alpha", "scale-gateways-down"), YES,
          Refused("at least one gateway must stay", GATEWAYS, smallest), largest),
+    Case("remove-node", MACHINE, ConfirmScreen, _act("alpha/kube-2", "remove-node"), YES,
+         Refused("at least one worker must stay", MACHINE, smallest)),
+    Case("replace-node", MACHINE, ConfirmScreen, _act("alpha/kube-2", "replace-node"), YES,
+         Refused("is deploying", MACHINE, running)),
     Case("scale-pod-up", POD, ConfirmScreen, _act("web", "scale-pod-up"), YES,
          Refused("web is a bare pod (replicas: 0)", POD, bare)),
     Case("scale-pod-down", POD, ConfirmScreen, _act("web", "scale-pod-down"), YES,
@@ -139,6 +152,7 @@ CONSOLE = (
     Case("draft", LAB, TextScreen, ("state", "lab"), (), Refused("has no draft", LAB), drafted),
     Case("component-log", CLUSTER, TextScreen, ("component_lines", "lab", "alpha")),
     Case("cancel", LAB, ConfirmScreen, ("cancel", "lab"), YES, Refused("no run in progress", LAB), running),
+    Case("pause", LAB, MainScreen, ("pause", "lab"), (), Refused("no run in progress", LAB), running),
     Case("rename-environment", LAB, AskScreen, ("rename", "lab", "labz"), ("end", "z", "enter"),
          Refused("already use its name: clone it", LAB), never_deployed),
     Case("clone-environment", LAB, AskScreen, ("clone", "lab", "lab-2z"), ("end", "z", "enter")),
@@ -149,6 +163,7 @@ CONSOLE = (
 LIVE = (
     Case("describe", WEB, TextScreen, ("describe", _WEB), (), _no_right(WEB)),
     Case("yaml", WEB, TextScreen, ("yaml", _WEB), (), _no_right(WEB)),
+    Case("why", WEB, DiagnosisScreen, ("explain", _WEB), (), _no_right(WEB)),
     Case("instance-logs", REPLICA, LogScreen, ("logs", (_REPLICA,)), (), _no_right(REPLICA)),
     Case("service-logs", NODE, LogScreen, ("service_logs", "lab/alpha", "kube-2", "kubelet", None), (),
          Refused(_TWO, _NODES)),
@@ -157,13 +172,20 @@ LIVE = (
     Case("shell", REPLICA, MainScreen, ("shell", _REPLICA, ()), (), _OVER),
     Case("ssh", NODE, MainScreen, ("ssh", "lab/alpha", "kube-2"), (), Refused(_TWO, _NODES)),
     Case("attach", REPLICA, MainScreen, ("attach", _REPLICA), (), _OVER),
+    Case("debug", REPLICA, AskScreen, ("debug", _REPLICA, "busybox:1.37", "general", ""), ("enter",), _OVER),
+    Case("debug-node", NODE, AskScreen, ("debug", "Node kube-2", "busybox:1.37", "general", "default"), ("enter",),
+         Refused(_READ_ONLY, NODE, closed)),
     Case("forward", WEB, AskScreen, ("forward", _WEB, 80, 0), (*"80", "enter"), _no_right(WEB)),
     Case("show-node", REPLICA, MainScreen, ("listing", "nodes"), (), Refused("waiting is not scheduled", _WAITING)),
     Case("show-owner", REPLICA, MainScreen, ("owners", _REPLICA), (), Refused("alone has no owner", _ALONE)),
     Case("used-by", REPLICA, MainScreen, ("used_by", _REPLICA), (), Refused(_TWO, _NODES)),
+    Case("compare", WEB, ChooseScreen, ("applied", _WEB), ("enter",), _no_right(WEB)),
+    Case("tree", REPLICA, MainScreen, ("listing", "tree pods"), (), Refused("a Node has no tree", NODE)),
     Case("history", WEB, TextScreen, ("rollout", _WEB), (),
          Refused(_TWO, row("deployments", "held", several=True))),
-    Case("reveal", SECRETS, TextScreen, ("secret", "Secret default/keys"), (), _no_right(SECRETS)),
+    Case("timeline", WEB, ChangesScreen, ("timeline", _WEB), (), _no_right(WEB)),
+    Case("incident", WEB, MainScreen, ("incident", _WEB), (), _no_right(WEB)),
+    Case("reveal", SECRETS, ValueScreen, ("secret", "Secret default/keys"), (), _no_right(SECRETS)),
     Case("inside", CLUSTER, TextScreen, ("etcd", "lab/alpha"), (), Refused(_TWO, _NODES)),
     Case("copy-from", REPLICA, AskScreen, _perform("copy-from", _REPLICA, remote="/from", local="here"),
          (*"/from", "down", *"here", "enter"), _OVER),
@@ -182,6 +204,19 @@ LIVE = (
          Refused(_READ_ONLY, CRONJOB, closed)),
     Case("trigger", CRONJOB, ConfirmScreen, _perform("trigger", "CronJob default/nightly"), YES,
          Refused(_READ_ONLY, CRONJOB, closed)),
+    Case("reconcile", FLUX, ConfirmScreen, _perform("reconcile", "Kustomization default/apps"), YES,
+         Refused("paused is suspended: resume it first", row("kustomizations", "paused"))),
+    Case("sync", APPLICATION, AskScreen, _perform("sync", "Application default/shop", mode="sync", prune=False),
+         ("enter",), Refused(_READ_ONLY, APPLICATION, closed)),
+    Case("release", RELEASES, ReleaseScreen, ("release", "Release default/web"), (),
+         Refused(_TWO, row("releases", "web", several=True))),
+    Case("release-objects", RELEASES, MainScreen, ("listing", "release-objects"), (),
+         Refused(_TWO, row("releases", "web", several=True))),
+    Case("rollback-release", RELEASES, AskScreen, _perform("rollback-release", "Release default/web", revision=3),
+         ("backspace", "3", "enter"), Refused("once has only one revision", row("releases", "once"))),
+    Case("uninstall", RELEASES, AskScreen,
+         _perform("uninstall", "Release default/web", **{"keep-history": False}), TAKE,
+         Refused(_READ_ONLY, RELEASES, closed)),
     Case("set-image", WEB, AskScreen, _perform("set-image", _WEB, container="site", image="nginx:1.29-alpine"),
          ("down", "end", *"-alpine", "enter"), _CONTROLLED),
     Case("recreate", REPLICA, ConfirmScreen, _perform("recreate", _REPLICA), YES,

@@ -6,7 +6,8 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from core.actions import LIVE_ACTIONS, Subject
-from core.api.status import ComponentStatus, NodeStatus
+from core.api.releases import RELEASE_OBJECTS
+from core.api.status import ComponentStatus, NodeStatus, PoolStatus
 from core.api.tables import LiveRow, SourceState, TableQuery
 from core.kube.kinds import SECRET
 from core.kube.rows import AnyRow, Metadata
@@ -14,7 +15,7 @@ from core.kube.tables.server import server_shape
 from tests.tui.data import ALPHA, alpha, web
 from tests.tui.fake_backend import FakeBackend
 from tests.tui.fake_live import FakeListing
-from tests.tui.live_data import deployment, listing, listings, live_row, node, pod, pods
+from tests.tui.live_data import deployment, listing, listings, live_row, node, pod, pods, releases
 from tui.state.tree import Key
 
 Change = Callable[[FakeBackend], None]
@@ -44,6 +45,8 @@ def row(resource: str, name: str = "", *, namespace: str = "default", several: b
 LAB = Place(("lab",))
 CLUSTER = Place(("lab", "alpha"))
 WORKERS = Place(("lab", "alpha", "workers"))
+POOL = Place(("lab", "alpha", "pool gpu"))
+MACHINE = Place((*WORKERS.line, "kube-2"))
 GATEWAYS = Place(("lab", "alpha", "gateways"))
 POD = Place(("lab", "alpha", "web"))
 HOST = Place(("lab", "docker"))
@@ -52,12 +55,17 @@ REPLICA = row("pods", "web-6c9f7d4b5-x2kqp")
 NODE = row("nodes", "kube-2", namespace="")
 CRONJOB = row("cronjobs", "nightly")
 SECRETS = row("secrets", "keys")
+FLUX = row("kustomizations", "apps")
+APPLICATION = row("applications", "shop")
+RELEASES = row("releases", "web")
 
 PLACES: Mapping[Subject, Place] = {
     "environment": LAB,
     "cluster": CLUSTER,
     "workers": WORKERS,
+    "pool": POOL,
     "gateways": GATEWAYS,
+    "machine": MACHINE,
     "pod": POD,
     "host": HOST,
     "container": Place((*HOST.line, "cache-1")),
@@ -70,6 +78,10 @@ PLACES: Mapping[Subject, Place] = {
     "cronjob": CRONJOB,
     "service": row("services", "web"),
     "secret": SECRETS,
+    "flux": FLUX,
+    "application": APPLICATION,
+    "applicationset": row("applicationsets", "teams"),
+    "release": RELEASES,
 }
 """A place for each subject."""
 
@@ -78,6 +90,7 @@ def furnish(fake: FakeBackend) -> None:
     """Add a Docker host, and rows of each kind for allowed and for refused actions."""
     lab = fake.statuses["lab"]
     fake.statuses["lab"] = replace(lab, components=(*lab.components, _host()))
+    _put(fake, replace(alpha(), pools=(PoolStatus("gpu", 0, 2),)))
     nightly, agent, service = (
         _plain(*one) for one in (("CronJob", "nightly"), ("DaemonSet", "agent"), ("Service", "web"))
     )
@@ -93,17 +106,29 @@ def furnish(fake: FakeBackend) -> None:
         "cronjobs": listing("CronJob", [nightly]),
         "services": listing("Service", [service]),
         "secrets": _secrets(),
+        "kustomizations": listing("Kustomization", [_plain("Kustomization", "apps"), _suspended()]),
+        "applications": listing("Application", [_plain("Application", "shop")]),
+        "applicationsets": listing("ApplicationSet", [_plain("ApplicationSet", "teams")]),
+        "releases": releases(),
+        "tree pods": listing("Pod", pods()),
+        RELEASE_OBJECTS.resource: listing("Deployment", [deployment("web")]),
     }
 
 
 def _host() -> ComponentStatus:
     instances = (replace(web().instances[0], name="cache-1", node="docker", containers=()),)
-    host = replace(web(1), name="docker", kind="DockerStandaloneHost", cluster="", workload="", instances=instances)
-    return replace(host, nodes=(NodeStatus("docker-1", "docker-host", True, "10.7.0.31"),))
+    host = replace(web(1), name="docker", kind="DockerStandaloneHost", cluster="", instances=instances)
+    return replace(host, namespace="", workload="", nodes=(NodeStatus("docker-1", "docker-host", True, "10.7.0.31"),))
 
 
 def _plain(kind: str, name: str) -> LiveRow:
     return live_row(kind, {"metadata": {"name": name, "namespace": "default", "uid": f"p-{name}"}})
+
+
+def _suspended() -> LiveRow:
+    return live_row(
+        "Kustomization", {"metadata": {"name": "paused", "namespace": "default"}, "spec": {"suspend": True}}
+    )
 
 
 def _secrets() -> FakeListing:

@@ -9,6 +9,8 @@ from typing import Any, cast
 
 from textual._context import active_app
 from textual.app import App
+from textual.events import Key as KeyPress
+from textual.keys import _character_to_key
 from textual.pilot import Pilot
 
 from tests.tui.fake_backend import FakeBackend
@@ -19,11 +21,13 @@ from tui.dialogs.pane_tab import PaneTab
 from tui.main.key_line import KeyLine
 from tui.main.main_screen import MainScreen
 from tui.state.tree import Key
+from tui.terminal.ordered_keys import OrderedKeysApp
 from tui.widgets.line_view import LineView
 from tui.widgets.notice_line import NoticeLine
 from tui.widgets.text import plain
 
 _DEADLINE = 45.0
+_NAMES = {"\r": "enter", "\x1b": "escape", "\t": "tab", "\x7f": "backspace", "\x10": "ctrl+p"}
 _LOOK = 0.005
 """Seconds between two checks of a condition while nothing happens."""
 
@@ -89,6 +93,15 @@ class Driven:
         return text_of(content)
 
 
+async def burst(driven: Driven, typed: str) -> None:
+    """Send characters as a terminal does that delivers them all at once."""
+    driver = driven.app._driver
+    assert driver is not None
+    for character in typed:
+        driver.send_message(KeyPress(_NAMES.get(character) or _character_to_key(character), character))
+    await driven.pilot.pause()
+
+
 async def dialog(driven: Driven) -> str:
     """Wait for a dialog and return its text; "▸" marks the answer with the focus."""
     await driven.until(lambda: isinstance(driven.app.screen, ConfirmScreen))
@@ -116,10 +129,18 @@ async def drained(min_sleep: float = 0, max_sleep: float = _DEADLINE) -> None:
     async with asyncio.timeout(max_sleep):
         while True:
             await asyncio.sleep(0)
-            while queued:
+            while await _typed(active_app.get()) or queued:
                 await asyncio.sleep(0)
             if not _laid_out(active_app.get()):
                 return
+
+
+async def _typed(app: App[object]) -> bool:
+    """Wait until the effects of the last key are complete; returns whether there were any."""
+    task = app._settling if isinstance(app, OrderedKeysApp) else None
+    if task is not None:
+        await asyncio.wait({task})
+    return task is not None
 
 
 def _laid_out(app: App[object]) -> bool:

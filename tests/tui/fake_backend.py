@@ -14,8 +14,15 @@ from core.catalogue import entries
 from core.model.catalogue import Entry
 from core.model.composition import Order
 from core.support.errors import Refusal, Trouble
+from tests.tui.fake_changes import FakeChanges
+from tests.tui.fake_comparison import FakeComparison, FakeSearch
+from tests.tui.fake_contexts import FakeContexts
+from tests.tui.fake_debugging import FakeDebugging, FakeIncidents
+from tests.tui.fake_diagnosis import FakeDiagnosis
 from tests.tui.fake_documents import FakeDocuments
+from tests.tui.fake_environments import FakeEnvironments
 from tests.tui.fake_live import FakeLive
+from tests.tui.fake_releases import FakeReleases
 from tests.tui.fake_runs import FakeRuns
 
 Call = tuple[object, ...]
@@ -30,8 +37,16 @@ class FakeBackend:
     """
 
     live: FakeLive = field(default_factory=FakeLive)
+    contexts: FakeContexts = field(default_factory=FakeContexts)
     documents: FakeDocuments = field(default_factory=FakeDocuments)
     runs: FakeRuns = field(default_factory=FakeRuns)
+    search: FakeSearch = field(default_factory=FakeSearch)
+    comparison: FakeComparison = field(default_factory=FakeComparison)
+    releases: FakeReleases = field(default_factory=FakeReleases)
+    debugging: FakeDebugging = field(default_factory=FakeDebugging)
+    incidents: FakeIncidents = field(default_factory=FakeIncidents)
+    changes: FakeChanges = field(default_factory=FakeChanges)
+    diagnosis: FakeDiagnosis = field(default_factory=FakeDiagnosis)
     statuses: dict[str, EnvironmentStatus] = field(default_factory=dict)
     endpoint_list: dict[str, builtins.list[EndpointStatus]] = field(default_factory=dict)
     catalogue_trouble_list: builtins.list[str] = field(default_factory=builtins.list)
@@ -45,11 +60,12 @@ class FakeBackend:
     def __post_init__(self) -> None:
         self.runs.calls, self.runs.failures = self.calls, self.failures
         self.documents.calls, self.documents.failures = self.calls, self.failures
+        self.diagnosis.calls = self.calls
         self.runs.guard = self._guard
 
     @property
-    def environments(self) -> FakeBackend:
-        return self
+    def environments(self) -> FakeEnvironments:
+        return FakeEnvironments(self)
 
     @property
     def applications(self) -> FakeBackend:
@@ -58,6 +74,16 @@ class FakeBackend:
     @property
     def catalogue(self) -> FakeBackend:
         return self
+
+    @property
+    def tables(self) -> FakeLive:
+        return self.live
+
+    async def finish_opening(self) -> None:
+        self._call("finish_opening")
+
+    async def close(self) -> None:
+        await self.live.close()
 
     async def connect(self) -> FakeBackend:
         self._call("connect")
@@ -97,7 +123,7 @@ class FakeBackend:
         self.orders.append(order)
         return f"{environment}: {order.name} is in the draft"
 
-    async def changes(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
+    async def follow(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
         self._call("changes", environment)
         yield self.statuses[environment]
         queue = self.queue(environment)
@@ -112,7 +138,7 @@ class FakeBackend:
         self._call("look_again")
 
     def queue(self, environment: str) -> asyncio.Queue[EnvironmentStatus | Trouble]:
-        """The queue with the next results of `changes` for this environment."""
+        """The queue with the next results of `follow` for this environment."""
         return self.changed.setdefault(environment, asyncio.Queue())
 
     def called(self, name: str) -> builtins.list[Call]:

@@ -72,7 +72,7 @@ class FakeDocuments:
         self._call("read", path)
         return self.files.get(path.name, SAMPLE)
 
-    async def sample(self, environment: str) -> str:
+    async def sample(self, environment: str, provider: str = "simulated") -> str:
         return SAMPLE.replace("lab", environment, 1)
 
     def draft(self, text: str, base: int = 1, version: int = 1) -> None:

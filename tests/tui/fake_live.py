@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 
+from core.api.access import AccessRules
 from core.api.live import Arguments
 from core.api.logs import LogQuery, LogRecord
 from core.api.objects import ClusterRef, Kind, Right, Rights, Target
@@ -14,6 +15,7 @@ from core.api.operations import EditConflict, Finished, Forward, JournalEntry, J
 from core.api.status import EndpointStatus
 from core.api.tables import LiveRow, SourceState, TableChanged, TableQuery, TableShape
 from core.api.views import EtcdView, GatewayView, Reachability, Usage
+from core.model.guardrails import Guardrails
 from core.support.errors import Trouble
 
 
@@ -80,11 +82,14 @@ class FakeLive:
     forward_list: list[Forward] = field(default_factory=list)
     port_list: list[int] = field(default_factory=list)
     container_list: list[str] = field(default_factory=lambda: ["site"])
+    log_container_list: list[str] = field(default_factory=lambda: ["site"])
     ports_told: asyncio.Event = field(default_factory=asyncio.Event)
     read_only_list: set[str] = field(default_factory=set)
     related: list[Target] = field(default_factory=list)
     reach: dict[str, Reachability] = field(default_factory=dict)
-    values: dict[str, str] = field(default_factory=dict)
+    access: AccessRules = field(default_factory=lambda: AccessRules(()))
+    rails: Guardrails = field(default_factory=Guardrails)
+    values: dict[str, bytes] = field(default_factory=lambda: {"password": b"hunter2"})
     failures: dict[str, Trouble] = field(default_factory=dict)
     calls: list[tuple[object, ...]] = field(default_factory=list)
 
@@ -111,6 +116,10 @@ class FakeLive:
         self._call("rights")
         return Rights({one: self.answers.get(one) for one in wanted})
 
+    async def access_rules(self, cluster: ClusterRef, namespace: str) -> AccessRules:
+        self._call("access_rules", cluster, namespace)
+        return self.access
+
     async def usage(self, cluster: ClusterRef) -> AsyncIterator[Usage]:
         self._call("usage", cluster)
         found = self.views.get("usage", Usage(False, "no metrics"))
@@ -129,7 +138,7 @@ class FakeLive:
         self._call("replace", target, base, edited)
         return self.edits
 
-    async def secret(self, target: Target) -> Mapping[str, str]:
+    async def secret(self, target: Target) -> Mapping[str, bytes]:
         self._call("secret", target)
         return self.values
 
@@ -160,6 +169,9 @@ class FakeLive:
         yield self.records
         while (batch := await self.coming.get()) is not None:
             yield batch
+
+    async def log_containers(self, query: LogQuery) -> Sequence[str]:
+        return self.log_container_list
 
     async def service_logs(
         self,
@@ -211,6 +223,11 @@ class FakeLive:
         self._call("ssh", cluster, machine)
         return ["ssh", machine]
 
+    @asynccontextmanager
+    async def program(self, target: Target, command: str) -> AsyncIterator[Mapping[str, str]]:
+        self._call("program", target, command)
+        yield {"NAME": target.name, "NAMESPACE": target.namespace}
+
     async def gateway(self, cluster: ClusterRef, machine: str) -> GatewayView:
         self._call("gateway", cluster, machine)
         found = self.views["gateway"]
@@ -237,6 +254,9 @@ class FakeLive:
     async def set_read_only(self, environment: str, on: bool) -> None:
         self._call("set_read_only", environment, on)
         (self.read_only_list.add if on else self.read_only_list.discard)(environment)
+
+    async def guardrails(self) -> Guardrails:
+        return self.rails
 
     def called(self, name: str) -> list[tuple[object, ...]]:
         """All calls of this method, in order."""

@@ -37,6 +37,12 @@ class FakeRuns:
     async def cancel(self, environment: str) -> None:
         self._call("cancel", environment)
 
+    async def pause(self, environment: str) -> None:
+        self._call("pause", environment)
+
+    async def resume(self, environment: str) -> None:
+        self._call("resume", environment)
+
     async def list(self, environment: str) -> builtins.list[DeploymentStatus]:
         self._call("deployments", environment)
         return self.deployed

@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from datetime import UTC, datetime
 from typing import Any
 
 import msgspec
 
 from core.api.objects import ClusterRef
+from core.api.releases import RELEASE
 from core.api.tables import LiveRow, SourceState, TableQuery
-from core.kube.kinds import TYPED, TypedKind
+from core.kube.helm.table import SHAPE, ReleaseRow
+from core.kube.kinds import CUSTOM, SECRET, TYPED, TypedKind
+from core.kube.rows import Metadata
 from tests.tui.data import ALPHA, NOON
 from tests.tui.fake_live import FakeListing
 
-KINDS = {typed.kind.kind: typed for typed in TYPED}
+KINDS = {typed.kind.kind: typed for typed in (*TYPED, *CUSTOM)}
 
 
 def live_row(kind: str, document: Mapping[str, Any], cluster: ClusterRef = ALPHA) -> LiveRow:
@@ -26,8 +30,6 @@ def live_row(kind: str, document: Mapping[str, Any], cluster: ClusterRef = ALPHA
 
 def stamp(age: float) -> str:
     """The time this many seconds before noon, in the API's format."""
-    from datetime import UTC, datetime
-
     return datetime.fromtimestamp(NOON - age, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
@@ -38,15 +40,19 @@ def pod(
     node: str = "kube-2",
     phase: str = "Running",
     restarts: int = 0,
+    restarted: float | None = None,
+    resources: Mapping[str, Any] | None = None,
     owner: str = "ReplicaSet",
     labels: Mapping[str, str] | None = None,
     cluster: ClusterRef = ALPHA,
     version: int = 1,
 ) -> LiveRow:
-    """A pod with one container."""
+    """A pod with one container; its last restart was `restarted` seconds before noon."""
     ready = phase == "Running"
     owners = [{"kind": owner, "name": "web-6c9f7d4b5", "uid": "r-1", "controller": True}] if owner else []
     state = {"running": {}} if ready else {"waiting": {"reason": phase}}
+    last = {} if restarted is None else {"terminated": {"exitCode": 1, "finishedAt": stamp(restarted)}}
+    container = {"name": "site", "ready": ready, "restartCount": restarts, "state": state, "lastState": last}
     return live_row(
         "Pod",
         {
@@ -59,13 +65,14 @@ def pod(
                 "labels": dict(labels or {"id": "web"}),
                 "ownerReferences": owners,
             },
-            "spec": {"nodeName": node, "containers": [{"name": "site", "image": "nginx:1.29"}]},
+            "spec": {
+                "nodeName": node,
+                "containers": [{"name": "site", "image": "nginx:1.29", "resources": resources or {}}],
+            },
             "status": {
                 "phase": "Running" if phase not in ("Pending", "Succeeded") else phase,
                 "podIP": "10.1.2.3",
-                "containerStatuses": [
-                    {"name": "site", "ready": ready, "restartCount": restarts, "state": state, "image": "nginx:1.29"}
-                ],
+                "containerStatuses": [container | {"image": "nginx:1.29"}],
             },
         },
         cluster,
@@ -103,7 +110,11 @@ def node(name: str, *, unschedulable: bool = False) -> LiveRow:
         {
             "metadata": {"name": name, "uid": f"n-{name}", "creationTimestamp": stamp(90000)},
             "spec": {"unschedulable": unschedulable},
-            "status": {"conditions": [{"type": "Ready", "status": "True"}], "nodeInfo": {"kubeletVersion": "v1.36.4"}},
+            "status": {
+                "conditions": [{"type": "Ready", "status": "True"}],
+                "nodeInfo": {"kubeletVersion": "v1.36.4"},
+                "allocatable": {"cpu": "4", "memory": "8Gi"},
+            },
         },
     )
 
@@ -150,3 +161,17 @@ def listings() -> dict[str, FakeListing]:
         "deployments": listing("Deployment", [deployment("web"), deployment("queue", 1)]),
         "events": listing("Event", [warning("queue-7d9c5b-m4rtl", "BackOff", "restarting failed container")]),
     }
+
+
+def release(name: str, revision: int = 4, status: str = "deployed") -> LiveRow:
+    """A Helm release."""
+    metadata = Metadata(name=name, namespace="default", uid=f"h-{name}")
+    updated = datetime.fromtimestamp(NOON - 7200, UTC)
+    row = ReleaseRow(metadata, revision, status, updated, SECRET, f"{name}-1.2.0", "1.29")
+    return LiveRow(f"{ALPHA} default/{name}", ALPHA, RELEASE, row)
+
+
+def releases() -> FakeListing:
+    """The lab's Helm releases: one in its fourth revision, one in its first, and one that failed."""
+    found = {row.key: row for row in (release("web"), release("once", 1), release("queue", 2, "failed"))}
+    return FakeListing(TableQuery((ALPHA,), RELEASE.resource), SHAPE, found, [SourceState(ALPHA, "", synced=True)])

@@ -146,7 +146,10 @@ async def test_a_key_of_another_line_reports_where_it_is_available(console: Open
         await driven.select("lab", "alpha", "control-plane")
         await driven.press("+")
         await driven.until(
-            lambda: "select a cluster, its workers, its gateways, a pod or an object with replicas" in driven.notice
+            lambda: (
+                "select a cluster, its workers, one of its pools, its gateways, a pod or an object with replicas"
+                in driven.notice
+            )
         )
         await driven.press("l")
         await driven.until(lambda: "l is not available here: select a pod" in driven.notice)
@@ -181,6 +184,17 @@ async def test_cancel_stops_the_run_after_confirmation(console: Open, fake: Fake
         assert "▸ n Keep running" in await dialog(driven)
         await driven.press("y")
         await driven.until(lambda: fake.called("cancel") == [("cancel", "lab")])
+
+
+async def test_the_same_key_pauses_and_resumes_a_run(console: Open, fake: FakeBackend) -> None:
+    fake.statuses["lab"] = lab("deploying")
+    async with console() as driven:
+        await driven.press("H")
+        await driven.until(lambda: fake.called("pause") == [("pause", "lab")])
+    fake.statuses["lab"] = replace(lab("deploying"), paused=True)
+    async with console() as driven:
+        await driven.press("H")
+        await driven.until(lambda: fake.called("resume") == [("resume", "lab")])
 
 
 async def test_cancel_without_a_run_is_refused(console: Open, fake: FakeBackend) -> None:
@@ -225,6 +239,17 @@ async def test_the_palette_offers_commands_and_asks_for_arguments(console: Open)
         await driven.press("enter")
         await driven.until(lambda: bool(driven.main.query(PromptLine)))
         assert driven.main.query_one(PromptLine).value == "ctx "
+
+
+async def test_the_palette_lists_the_keys_of_other_pages(console: Open) -> None:
+    async with console() as driven:
+        await driven.press("question_mark")
+        await driven.until(lambda: isinstance(driven.app.screen, HelpScreen))
+        await driven.press("ctrl+p", *"back")
+        screen = driven.app.screen
+        await driven.until(lambda: screen.query_one("CommandList").option_count == 1)  # type: ignore[attr-defined]
+        await driven.press("enter")
+        await driven.until(lambda: driven.app.screen is driven.main)
 
 
 # Help and leaving

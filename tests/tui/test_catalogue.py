@@ -209,3 +209,10 @@ def test_an_environment_without_clusters_and_hosts_is_reported() -> None:
 def test_an_invalid_document_is_reported_without_an_unexpected_error() -> None:
     error = DocumentError([Problem("lab with redis", 4, "components[1].name", "redis", "a name that is free")])
     assert describe_error(error) == "lab with redis:4: components[1].name: found redis; allowed: a name that is free"
+
+
+def test_an_entry_for_a_cluster_that_exists_names_none() -> None:
+    declared = parse("environment: shop\nprovider: {kind: kubeconfig, context: prod}\n")
+    form = OrderForm(entry_of("nginx"), declared)
+    assert form.errors == 0
+    assert (form.order.cluster, form.order.host) == ("", None)

@@ -12,7 +12,7 @@ from typing import cast
 
 import pytest
 from textual.app import App
-from textual.events import Key
+from textual.events import Key, Paste
 from textual.message import Message
 
 from tui.terminal.driver import BlockingDriver
@@ -43,8 +43,8 @@ class Reader(BlockingDriver):
     def key(self) -> str:
         """Wait for the next key."""
         event = self.told.get(timeout=PATIENCE)
-        assert isinstance(event, Key)
-        return event.key
+        assert isinstance(event, Key | Paste)
+        return event.key if isinstance(event, Key) else event.text
 
 
 @pytest.fixture
@@ -68,6 +68,29 @@ async def test_keys_are_reported_and_a_single_escape_is_a_key(terminal: tuple[Re
     for written, keys in ((b"a", ["a"]), (b"\x1b", ["escape"]), (b"\x1b[A", ["up"]), ("é".encode(), ["é"])):
         os.write(typed, written)
         assert [reader.key() for _ in keys] == keys
+
+
+@pytest.mark.parametrize(
+    ("written", "keys"),
+    [
+        ("a\x1bl", ["a", "escape", "l"]),
+        ("\x1bjjd\r", ["escape", "j", "j", "d", "enter"]),
+        ("\x1b?", ["escape", "question_mark"]),
+        ("\x1b1\x1b/x", ["escape", "1", "escape", "slash", "x"]),
+        ("\x1b:\x1b[A\x1bOPG", ["escape", "colon", "up", "f1", "G"]),
+        ("\x1bb\x1b[200~some text\x1b[201~x", ["ctrl+left", "some text", "x"]),
+    ],
+)
+@pytest.mark.parametrize("size", [4096, 1])
+async def test_escape_is_a_key_of_its_own_when_others_follow_at_once(
+    terminal: tuple[Reader, int], monkeypatch: pytest.MonkeyPatch, written: str, keys: list[str], size: int
+) -> None:
+    reader, typed = terminal
+    read = os.read
+    monkeypatch.setattr("os.read", lambda file, most: read(file, min(size, most)))
+    reader.begin()
+    os.write(typed, written.encode())
+    assert [reader.key() for _ in keys] == keys
 
 
 async def test_a_character_that_arrives_in_two_parts_is_one_key(

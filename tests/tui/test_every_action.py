@@ -14,6 +14,7 @@ import pytest
 
 from core.actions import Action, Subject
 from core.actions.registry import always
+from core.api.changes import ChangesQuery
 from core.api.logs import LogQuery
 from core.api.objects import ClusterRef, Target
 from core.api.tables import TableQuery
@@ -85,6 +86,8 @@ def plain(part: object) -> object:
         case LogQuery():
             named = (*part.clusters, *part.targets, part.labels, "previous" if part.previous else "")
             return tuple(str(one) for one in named if one)
+        case ChangesQuery():
+            return str(part.target)
         case tuple():
             return tuple(plain(one) for one in part)
     return part
@@ -92,8 +95,9 @@ def plain(part: object) -> object:
 
 def reached(fake: FakeBackend) -> list[Call]:
     """All calls of the backend so far."""
-    calls: Sequence[Sequence[Call]] = (fake.calls, fake.documents.calls, fake.runs.calls, fake.live.calls)
-    return [tuple(plain(part) for part in call) for some in calls for call in some]
+    subjects = (fake.releases, fake.changes, fake.debugging, fake.comparison, fake.incidents)
+    parts = (fake, fake.documents, fake.runs, fake.live, *subjects)
+    return [tuple(plain(value) for value in call) for part in parts for call in part.calls]
 
 
 def count(fake: FakeBackend, case: Case) -> int:
@@ -133,7 +137,7 @@ async def test_ssh_to_a_docker_host_uses_its_machine(console: Open, fake: FakeBa
     async with console() as driven:
         await go(driven, PLACES["host"])
         await driven.press("s")
-        await driven.until(lambda: ("ssh", "lab/", "docker-1") in reached(fake))
+        await driven.until(lambda: ("ssh", "lab", "docker-1") in reached(fake))
     nowhere = [replace(one, nodes=()) for one in fake.statuses["lab"].components]
     fake.statuses["lab"] = replace(fake.statuses["lab"], components=tuple(nowhere))
     async with console() as driven:

@@ -76,11 +76,11 @@ async def test_a_watch_cancelled_elsewhere_is_retried() -> None:
     class Closing(FakeBackend):
         """The first stream ends as if its connection was closed."""
 
-        async def changes(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
+        async def follow(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
             if len(self.called("changes")) < len(self.statuses):
                 self._call("changes", environment)
                 raise asyncio.CancelledError
-            async for status in super().changes(environment):
+            async for status in super().follow(environment):
                 yield status
 
     board, fake = Board(), landscape()

@@ -56,7 +56,7 @@ FORBIDDEN = (
     "core.machines",
 )
 
-LIGHT = {"core.model", "core.model.encoding", "core.model.role", "core.model.toml"}
+LIGHT = {"core.model", "core.model.encoding", "core.model.guardrails", "core.model.role", "core.model.toml"}
 """Modules that import only the standard library."""
 
 

@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from contextlib import nullcontext
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, nullcontext
 from dataclasses import replace
 from pathlib import Path
+from typing import cast
 
 import pytest
 from textual.app import App
 
-from core.api.objects import Right
+from core.api.access import AccessRule, AccessRules
+from core.api.debugging import NoShell
+from core.api.objects import Right, Target
 from core.api.operations import EditConflict, Finished, JournalEntry, Progress, Replaced, Result
 from core.api.views import EtcdView, GatewayView, MemberView, ProxyView, PublicationView, ServerView, Usage, UsagePoint
+from core.kube.kinds import POD
+from core.model.guardrails import Guardrail, Guardrails
 from core.support.errors import Refusal, Trouble
 from tests.tui.conftest import Open
 from tests.tui.data import ALPHA, NOON
@@ -228,6 +233,22 @@ async def test_a_missing_permission_is_reported_before_the_confirmation(console:
         await driven.press("delete")
         await driven.until(lambda: "you may not delete pods in default" in driven.notice)
         assert isinstance(driven.app.screen, MainScreen)
+
+
+async def test_guardrails_dim_an_action_or_ask_for_the_name(console: Open, fake: FakeBackend) -> None:
+    fake.live.rails = Guardrails((Guardrail(actions=("delete",), deny=True, reason="ask Ada"), Guardrail(confirm=True)))
+    async with console() as driven:
+        await driven.select("lab", "alpha")
+        await command(driven, "deployments")
+        await driven.until(lambda: "Rolling restart" in driven.keys)
+        await driven.press("delete")
+        await driven.until(lambda: "refuses this: ask Ada" in driven.notice)
+        await driven.press("plus")
+        assert "Type queue to continue" in await form(driven)
+        await driven.press(*"queue", "enter")
+        await driven.until(lambda: bool(fake.live.called("perform")))
+        objects = fake.live.called("perform")[0][2]
+        assert [target.confirmed for target in cast("tuple[Target, ...]", objects)] == ["queue"]
 
 
 async def test_read_only_shows_a_badge_and_refuses_changes(console: Open, fake: FakeBackend) -> None:
@@ -511,6 +532,25 @@ async def test_only_one_program_at_a_time_uses_the_terminal(console: Open, monke
         assert await run_program(driven.app, ["true"]) == 0
 
 
+async def test_the_console_comes_back_after_a_session_that_failed(
+    console: Open, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    states: list[str] = []
+
+    @contextmanager
+    def suspend() -> Iterator[None]:
+        """As Textual's own: without a `finally`."""
+        states.append("suspended")
+        yield
+        states.append("resumed")
+
+    async with console() as driven:
+        monkeypatch.setattr(driven.app, "suspend", suspend)
+        with pytest.raises(Trouble, match="lost"), hand_over_terminal(driven.app, "open a terminal"):
+            raise Trouble("the connection was lost")
+        assert states == ["suspended", "resumed"]
+
+
 async def test_a_console_without_a_terminal_shows_the_command_to_run(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         await driven.select(*KUBE_2)
@@ -529,3 +569,35 @@ async def test_an_error_while_listing_clusters_is_reported(console: Open, fake: 
     async with console() as driven:
         await driven.until(lambda: driven.notice == "cannot list the clusters: the store is locked")
         assert not driven.app.screen.query(Answer)
+
+
+async def test_a_container_without_a_shell_gets_a_debug_container_with_one_key(
+    console: Open, fake: FakeBackend
+) -> None:
+    fake.live.failures["shell"] = NoShell("the image of this container has no shell")
+    async with console() as driven:
+        await driven.select("lab", "alpha", "web", "web-6c9f7d4b5-k8wzn")
+        await driven.press("s")
+        assert "the image of this container has no shell" in await form(driven)
+        await driven.press("enter")
+        await driven.until(lambda: [call[0] for call in fake.debugging.calls] == ["debug", "end_debug"])
+
+
+async def test_what_one_may_do_is_listed_or_answered(console: Open, fake: FakeBackend) -> None:
+    rules = (AccessRule("deployments.apps", ("get", "list")), AccessRule("pods", ("*",), ("web",)))
+    fake.live.access = AccessRules(rules, "a webhook did not answer")
+    fake.live.kind_list = [POD]
+    fake.live.answers = {(ALPHA, Right("delete", "pods", namespace="shop")): "you may not delete pods"}
+    async with console() as driven:
+        await driven.select("lab", "alpha")
+        await command(driven, "can-i shop")
+        await driven.until(lambda: isinstance(driven.app.screen, TextScreen))
+        await driven.until(lambda: "everything (only web)" in text_of(driven.app.screen.query_one("#text", LineView)))
+        told = text_of(driven.app.screen.query_one("#text", LineView))
+        assert "More may be allowed: a webhook did not answer" in told
+        assert "deployments.apps  get list" in told
+        await driven.press("escape")
+        await command(driven, "can-i shop delete pods")
+        await driven.until(lambda: driven.notice == "you may not delete pods")
+        await command(driven, "can-i shop get po")
+        await driven.until(lambda: driven.notice == "yes, you may get po in shop")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from itertools import pairwise
 
 import pytest
@@ -14,10 +15,12 @@ from tests.tui.data import ALPHA, K8, LOG, NOON, X2, record
 from tui.logs.buffer import Entry, LogBuffer
 from tui.logs.feed import SINCE, LogFeed
 from tui.logs.heading import LogStatus, log_heading, no_heading
-from tui.logs.line_style import LineStyle, count_rows, display_text, log_row, row_breaks
+from tui.logs.line_style import LineStyle, log_row, shown_text, time_text
 from tui.logs.records import RecordFormatter
-from tui.logs.rows import LogRows
+from tui.logs.rows import LineFinder, LogRows
 from tui.logs.search import LogSearch
+from tui.state.log_settings import TIMES
+from tui.widgets.cells import count_rows, row_breaks
 from tui.widgets.glyphs import ASCII, UNICODE
 from tui.widgets.json_lines import expand
 from tui.widgets.search_query import QueryError, parse_query
@@ -54,6 +57,14 @@ def test_the_buffer_keeps_the_newest_lines_with_their_numbers() -> None:
     assert (buffer.first, buffer.end) == (0, 0)
 
 
+def test_the_buffer_also_limits_the_length_of_its_lines() -> None:
+    buffer = LogBuffer(100, 10)
+    assert buffer.extend(lines("a" * 4, "b" * 4)) == 0
+    assert buffer.extend(lines("c" * 4)) == 1
+    assert buffer.extend(lines("d" * 40)) == 2
+    assert buffer.texts == ["d" * 40]
+
+
 # Queries
 
 
@@ -64,16 +75,16 @@ def test_the_buffer_keeps_the_newest_lines_with_their_numbers() -> None:
         ("Timeout", [1]),
         ("!timeout", [2, 3, 4]),
         ("/t[io]me/", [0, 1]),
+        ("/.*again/", [1]),
         ("!/^a/", [1, 2, 3, 4]),
         (".level=ERROR", [2]),
         (".status>=500", [2]),
         (".status<500", [3]),
         (".user.id~^a", [3]),
         (".level!=error", [3]),
-        ("status=503", [2]),
+        ('"status": 503', [2]),
         ("user=eve", [4]),
         (".user=eve", [4]),
-        ("ERROR", [2]),
         ("!.status>=500", [0, 1, 3, 4]),
     ],
 )
@@ -118,7 +129,7 @@ def test_filters_combine_and_limit_the_search() -> None:
         search.search_for(parse_query(text))
         search.narrow()
     assert search.line_filter is not None
-    assert search.line_filter(buffer.texts, 0) == [1, 3]
+    assert search.line_filter(0) == [1, 3]
     search.search_for(parse_query("c"))
     assert search.matches == [3]
     buffer.extend(lines("timeout probe c", "timeout cc"))
@@ -133,9 +144,9 @@ def test_filters_combine_and_limit_the_search() -> None:
 # Rows
 
 
-def rows(buffer: LogBuffer, width: int = 0) -> LogRows:
+def rows(buffer: LogBuffer, width: int = 0, find_lines: LineFinder | None = None) -> LogRows:
     made = LogRows(buffer)
-    made.wrap((lambda text: count_rows(text, width)) if width else None)
+    made.arrange(find_lines, (lambda text: count_rows(text, width)) if width else None)
     return made
 
 
@@ -155,16 +166,17 @@ def test_a_row_is_a_line_or_a_part_of_a_wrapped_line() -> None:
 )
 def test_updated_rows_equal_newly_built_ones(batches: list[list[int]], width: int, narrowed: bool) -> None:
     buffer = LogBuffer(12)
-    grown = rows(buffer, width)
-    even = (lambda texts, first: [n for n, text in enumerate(texts, first) if len(text) % 2 == 0]) if narrowed else None
-    grown.narrow(even)
+
+    def even(first: int) -> list[int]:
+        return [number for number in range(first, buffer.end) if len(buffer[number].text) % 2 == 0]
+
+    grown = rows(buffer, width, even if narrowed else None)
     for batch in batches:
         before = grown.count
         dropped = buffer.extend(lines(*("x" * length for length in batch)))
         came, gone = grown.appended(len(batch), dropped)
         assert grown.count == before + came - gone
-    fresh = rows(buffer, width)
-    fresh.narrow(even)
+    fresh = rows(buffer, width, even if narrowed else None)
     assert [grown.at(row) for row in range(grown.count)] == [fresh.at(row) for row in range(fresh.count)]
 
 
@@ -183,10 +195,32 @@ def test_severity_sets_the_tone_of_text_json_and_klog_lines() -> None:
     assert tones == ["bad", "warn", "text", "bad", "dim", "bad", "text"]
 
 
-def test_escape_sequences_and_control_characters_are_removed() -> None:
-    text = display_text("\x1b[31mred\x1b[0m\tand\x07\x1b]0;title\x07bell", LineStyle(), UNICODE)
-    assert text == "red and bell"
-    assert display_text("naïve → 3", LineStyle(), ASCII) == "na?ve -> 3"
+def logged(text: str) -> Entry:
+    """A line as it is kept after a program has written this text."""
+    return RecordFormatter().entries([record(X2, 1, text)])[0]
+
+
+@pytest.mark.parametrize(
+    ("written", "text"),
+    [
+        ("\x1b[31mred\x1b[0m\tand\x07\x1b]0;title\x07bell", "red and bell"),
+        ("progress 10%\rprogress 100%\r", "progress 100%"),
+        ("downloading\r\x1b[2Kdone", "done"),
+        ("100 of 100\r 99", " 99 of 100"),
+        ("cafe\u0301", "café"),
+    ],
+)
+def test_a_line_is_kept_as_a_terminal_shows_it(written: str, text: str) -> None:
+    assert logged(written).text == text
+
+
+def test_an_ascii_terminal_shows_and_highlights_replacements() -> None:
+    query = parse_query("3")
+    assert query is not None
+    assert query.places is not None
+    line = log_row(Entry("a", 0, "naïve → 3"), LineStyle(times="none", highlights=[(query.places, "match")]), ASCII,
+                   part=0, marked=False, width=80, now=0)  # fmt: skip
+    assert [(span.text, span.tone) for span in line[1:]] == [("na?ve -> ", "text"), ("3", "match")]
 
 
 def test_short_names_of_sources_keep_the_distinguishing_parts() -> None:
@@ -209,9 +243,9 @@ def test_short_names_of_sources_keep_the_distinguishing_parts() -> None:
 @given(st.text("aé漢 x", max_size=60), st.integers(60, 90))
 def test_the_rows_of_a_wrapped_line_add_up_to_the_line(text: str, width: int) -> None:
     style = LineStyle(wrap=True)
-    clean = display_text(text, style, UNICODE)
-    room = style.text_width(width)
-    parts = [shown(Entry("a", NOON, text), style, width, part) for part in range(count_rows(clean, room))]
+    entry = logged(text)
+    clean, room = entry.text, style.text_width(width)
+    parts = [shown(entry, style, width, part) for part in range(count_rows(clean, room))]
     assert "".join(plain(part)[style.head_width :] for part in parts) == clean
     assert max(width_of(part) for part in parts) <= width
 
@@ -232,9 +266,9 @@ def test_search_matches_take_priority_over_other_highlights() -> None:
     query, term = parse_query("timeout"), parse_query("/time|order/")
     assert query is not None
     assert term is not None
-    assert query.pattern is not None
-    assert term.pattern is not None
-    style.patterns = [(query.pattern, "match"), (term.pattern, "term-a")]
+    assert query.places is not None
+    assert term.places is not None
+    style.highlights = [(query.places, "match"), (term.places, "term-a")]
     line = shown(Entry("a", NOON, "WARN timeout order=1"), style)
     assert [(span.text, span.tone) for span in line if span.tone in ("match", "term-a")] == [
         ("timeout", "match"),
@@ -251,9 +285,20 @@ def test_all_time_formats() -> None:
     assert plain(shown(Entry("a", 0, "x"), LineStyle(times="age"))) == "       x"
 
 
+@pytest.mark.parametrize("text", ["word " * 30, json.dumps({"msg": "word " * 30}), "\x1b[31m" + "字" * 90])
+def test_a_wrapped_line_shows_its_time_once_in_every_format(text: str) -> None:
+    for times in TIMES:
+        style = LineStyle(times=times, wrap=True)
+        first, second = (plain(shown(logged(text), style, 80, part)) for part in (0, 1))
+        time = time_text(NOON + 1, times, NOON + 90)
+        assert first.startswith(f"  {time} ".rstrip())
+        assert not second[: style.head_width].strip()
+
+
 def test_json_is_summarized_and_expanded_also_after_other_text() -> None:
     text = '{"time":"now","severity":"warn","message":"two words","a":{"b":1},"c":""}'
-    assert display_text(text, LineStyle(json=True), UNICODE) == 'WARN two words a={"b":1} c=""'
+    assert shown_text(logged(text), LineStyle()) == 'WARN two words a={"b":1} c=""'
+    assert shown_text(logged(text), LineStyle(json=False)) == text
     assert expand('req {"a": 1}') == ["req", "{", '  "a": 1', "}"]
     assert expand("{broken") == ["{broken"]
 
@@ -267,7 +312,7 @@ def test_records_become_lines_and_events_become_separators() -> None:
     assert entries[0] == Entry("web-6c9f7d4b5-x2kqp/site", NOON + 1, "INFO  GET /cart 200 12ms")
     assert entries[3] == Entry("web-6c9f7d4b5-k8wzn/site", NOON + 4, "restarted (exit 137, OOMKilled)", rule=True)
     assert entries[-1].text == "lost: no such container"
-    assert (names.containers, len(names.pods)) == (["site"], 2)
+    assert len(names.pods) == 2
     assert K8 != X2
 
 

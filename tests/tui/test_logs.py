@@ -213,7 +213,7 @@ async def test_several_words_are_highlighted_in_different_tones(console: Open) -
     async with console() as driven:
         await open_logs(driven, *WEB)
         await driven.press("h", *"timeout GET", "enter")
-        await driven.until(lambda: len(log_of(driven).line_style.patterns) == 2)
+        await driven.until(lambda: len(log_of(driven).line_style.highlights) == 2)
         tones = {span.text: span.tone for number in range(5) for span in log_of(driven).line_at(number)}
         assert (tones["timeout"], tones["GET"]) == ("term-a", "term-b")
 
@@ -240,18 +240,29 @@ async def test_digits_switch_tabs_also_in_a_log(console: Open) -> None:
 
 
 async def test_a_cycles_through_all_containers(console: Open, fake: FakeBackend) -> None:
-    fake.live.records = [
-        record(replace(X2, container=name), number, "GET /cart") for number, name in enumerate(("aaa", "bbb", "ccc"))
-    ]
+    fake.live.log_container_list = ["prepare", "site", "debug"]
     async with console() as driven:
         await open_logs(driven, *WEB)
-        for name in ("aaa", "bbb", "ccc"):
+        for name in ("prepare", "site", "debug"):
             fake.live.records = [record(replace(X2, container=name), 1, "alone")]
             await driven.press("a")
             await driven.until(lambda name=name: f"container {name}" in driven.content)  # type: ignore[misc]
             assert query_of(fake).container == name
-        await driven.press("a")
-        await driven.until(lambda: "all containers" in driven.content)
+        await driven.press("a", "a", "a")
+        await driven.until(lambda: "container site" in driven.content)
+
+
+async def test_pods_are_selected_by_a_part_of_their_names(console: Open, fake: FakeBackend) -> None:
+    async with console() as driven:
+        for command in ("default pod/web", "default/web"):
+            await driven.press("colon", *f"logs {command}", "enter")
+            await driven.until(lambda: isinstance(driven.app.screen, LogScreen) and bool(fake.live.called("logs")))
+            assert (query_of(fake).namespaces, query_of(fake).name) == (("default",), "web")
+            fake.live.calls.clear()
+            await driven.press("escape")
+            await driven.until(lambda: isinstance(driven.app.screen, MainScreen))
+        await driven.press("colon", *"pods default/web", "enter")
+        await driven.until(lambda: "use `:pods default /web`" in driven.notice)
 
 
 async def test_logs_can_be_selected_by_labels_in_several_clusters(console: Open, fake: FakeBackend) -> None:

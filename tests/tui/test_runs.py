@@ -9,7 +9,7 @@ import pytest
 
 from core.api.runs import Preview
 from core.api.status import ReportLine
-from core.engine.events import EventsMissed, RunCancelled, StepRetried
+from core.engine.events import EventsMissed, RunCancelled, RunPaused, RunResumed, StepRetried
 from core.support.errors import Refusal, Unreachable
 from tests.tui.conftest import Open
 from tests.tui.data import EVENTS, NOON, PREVIEW, RECORD, RUN, finished, lab, told
@@ -359,6 +359,10 @@ def test_a_run_counts_finished_steps_and_estimates_the_remaining_time() -> None:
     assert (run.done, len(run.steps), run.targets[:3], run.phases[0]) == (17, 39, ["alpha", "kube-1", "kube-5"], "pki")
     assert run.remaining(NOON - 8) == 8.0 - 4 + 3 * 8.0
     run.take([StepRetried(time=NOON, step="alpha/kube-5/etcd", attempt=1, wait=2, error="busy")])
+    run.take([RunPaused(time=NOON, reason="asked")])
+    assert "paused" in plain(run_heading("lab", run, 120, NOON, UNICODE)[0])
+    run.take([RunResumed(time=NOON, reason="asked")])
+    assert "running" in plain(run_heading("lab", run, 120, NOON, UNICODE)[0])
     run.take([RunCancelled(time=NOON, reason="asked", grace=30)])
     words = step_text(run.steps["alpha/kube-5/etcd"], run.lines)
     assert "attempt 1 failed: busy" in words
@@ -470,6 +474,8 @@ async def test_the_runs_of_all_environments_are_listed_cancelled_and_opened(cons
         await driven.until(lambda: fake.called("cancel") == [("cancel", "lab")])
         fake.runs.coming.put_nowait(RunCancelled(time=NOON, reason="cancelled by ada", grace=10))
         await driven.until(lambda: "cancelling" in text_of(screen.query_one("TableLines", LineView)))
+        await driven.press("H")
+        await driven.until(lambda: fake.called("pause") == [("pause", "lab")])
         driven.app.shared.permissions = replace(driven.app.shared.permissions, read_only=frozenset({"lab"}))
         await driven.press("K")
         await driven.until(lambda: "is read-only" in text_of(screen.query_one("NoticeLine", LineView)))

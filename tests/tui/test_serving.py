@@ -41,7 +41,9 @@ async def test_the_printed_address_opens_the_console_and_the_cookie_keeps_it_ope
         async with client.get(address(port, TOKEN)) as answer:
             assert answer.status == 200
             assert "token" not in str(answer.url)
-            assert "Gondolier" in await answer.text()
+            page = await answer.text()
+            assert "Gondolier" in page
+            assert '.xterm-helper-textarea").focus()' in page
             # All resources, including fonts, come from this server.
             assert answer.headers["Content-Security-Policy"].startswith("default-src 'self'; ")
         async with client.get(f"http://{HOST}:{port}/") as answer:

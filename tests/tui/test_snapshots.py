@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from core.api.changes import Timeline
 from core.api.operations import JournalEntry
 from core.api.views import Usage, UsagePoint
 from tests.tui.data import NOON, landscape
@@ -17,6 +18,7 @@ from tests.tui.fake_backend import FakeBackend
 from tests.tui.live_data import listings
 from tests.tui.picture import main_scene
 from tests.tui.snapshots import difference, screen_styles, screen_text
+from tests.tui.test_changes import DONE, RESTART, ROLLOUT
 from tui.app import GondolierApp
 from tui.main.main_screen import MainScreen
 from tui.state.context import Context
@@ -50,6 +52,7 @@ def scenery() -> FakeBackend:
     held = JournalEntry(2, NOON, NOON + 9, "ada", "drain", "lab", "alpha", "Node kube-2", "failed", "", "held", "k")
     done = replace(held, id=1, action="scale", subject="Deployment web", result="succeeded", text="3", error="")
     fake.live.entries = [held, done]
+    fake.changes.found = Timeline((RESTART, ROLLOUT), DONE)
     return fake
 
 
@@ -114,6 +117,7 @@ SCENES: dict[str, Scene] = {
     "plan": opened("P", "etcd on kube-5"),
     "form": form,
     "journal": opened("J", "drain"),
+    "changes": opened("f4", "web:1 → 2", *ALPHA_LINE),
     "pulse": opened("f6", "BackOff, restarting"),
     "help": opened("question_mark", "On lab, environment"),
 }

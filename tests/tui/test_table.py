@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+import pytest
+
 from tui.widgets.glyphs import UNICODE, State
 from tui.widgets.table import Column, Table, natural_key
 from tui.widgets.table_columns import details, fit_columns, head_line, row_line, short_age, table_text
@@ -57,6 +59,19 @@ def test_added_removed_and_moved_rows_change_all_lines() -> None:
     assert shown.apply({"c": None}) is None
     assert keys(shown) == ["a", "b"]
     assert shown.apply({"never": None}) == []
+
+
+@pytest.mark.parametrize("descending", [False, True])
+@pytest.mark.parametrize("column", [1, 2, 3, 4])
+def test_equal_rows_are_sorted_by_name_in_both_directions(column: int, descending: bool) -> None:
+    names = [f"web-{number}" for number in (10, 2, 1, 33)]
+    shown = table(*map(Thing, names))
+    shown.sort_by(column, descending)
+    assert keys(shown) == ["web-1", "web-2", "web-10", "web-33"]
+    shown.apply({"web-5": Thing("web-5")})
+    assert keys(shown) == ["web-1", "web-2", "web-5", "web-10", "web-33"]
+    shown.apply({"web-2": Thing("web-2", 9, 1.0, "working", "x")})
+    assert [key for key in keys(shown) if key != "web-2"] == ["web-1", "web-5", "web-10", "web-33"]
 
 
 def test_ages_sort_the_youngest_first() -> None:

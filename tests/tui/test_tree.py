@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus, NodeStatus
+from core.api.objects import ClusterRef
+from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus, NodeStatus, PoolStatus
 from tests.tui.data import NOON, alpha, jobs, lab, shop, web
 from tui.logs.feed import feed_of
 from tui.main.environment_tree import EnvironmentTree
 from tui.main.overview import overview_lines
+from tui.objects.object_view import default_view
 from tui.state.board import Board, Branch
 from tui.state.live_targets import clusters_of, target_of
 from tui.state.tree import PAGE, TreeLine, tree_lines, tree_row
@@ -42,6 +44,17 @@ def test_an_environment_contains_clusters_groups_machines_pods_and_replicas_in_o
         (2, "queue 0/1"),
         (3, "queue-7d9c5b-m4rtl"),
     ]
+
+
+def test_a_pool_is_a_group_of_its_own_and_its_actions_name_it() -> None:
+    nodes = tuple(replace(node, pool="gpu") if node.name == "kube-4" else node for node in alpha().nodes)
+    cluster = replace(alpha(workers=2), nodes=nodes, pools=(PoolStatus("gpu", 1, 2), PoolStatus("empty", 0, 2)))
+    lines = lines_of(replace(lab(), components=(cluster,)))
+    groups = [line.name for line in lines.values() if line.depth == 2]
+    assert groups == ["control plane 1/1", "workers 2/2", "gpu 1/1", "empty 0/0", "gateways 1/1"]
+    assert lines["pool gpu"].selection("pool").place == "alpha/gpu"
+    machine = lines["kube-4"]
+    assert [machine.selection(subject).place for subject in machine.subjects] == ["alpha/kube-4", "alpha/gpu", ""]
 
 
 def test_a_ready_environment_with_a_failed_component_is_degraded() -> None:
@@ -113,9 +126,9 @@ def test_every_line_has_the_subject_of_its_actions() -> None:
     lines = lines_of(lab())
     assert lines["lab"].subjects == ("environment",)
     assert lines["alpha"].subjects == ("cluster", "environment")
-    assert lines["kube-3"].subjects == ("workers", "environment")
-    assert lines["gateway-1"].subjects == ("gateways", "environment")
-    assert lines["kube-1"].subjects == ("environment",)
+    assert lines["kube-3"].subjects == ("machine", "workers", "environment")
+    assert lines["gateway-1"].subjects == ("machine", "gateways", "environment")
+    assert lines["kube-1"].subjects == ("machine", "environment")
     assert lines["web-6c9f7d4b5-x2kqp"].subjects == ("pod", "environment")
     assert lines["kube-3"].selection("workers").component == alpha()
     assert lines["kube-3"].selection("environment").component is None
@@ -266,7 +279,7 @@ def test_more_than_a_thousand_lines_are_shown_page_by_page() -> None:
     workers = ("lab", "alpha", "workers")
 
     def shown(pages: dict[tuple[str, ...], int]) -> list[TreeLine]:
-        return [line for line in tree_lines([branch], NOTHING, "", NOON, pages) if line.key[:3] == workers]
+        return [line for line in tree_lines([branch], NOTHING, "", NOON, pages=pages) if line.key[:3] == workers]
 
     lines = shown({})
     assert len(lines) == 1 + PAGE + 1
@@ -274,3 +287,11 @@ def test_more_than_a_thousand_lines_are_shown_page_by_page() -> None:
     assert len(shown({workers: 2})) == 1 + 2 * PAGE + 1
     assert [line.kind for line in shown({workers: 3})].count("more") == 0
     assert any(line.name.startswith("web") for line in tree_lines([branch], NOTHING, "", NOON))
+
+
+def test_an_environment_on_a_cluster_that_exists_shows_its_own_namespace() -> None:
+    pod = replace(web(), cluster="", namespace="payments")
+    status = EnvironmentStatus("shop", "ready", "kubeconfig", False, (pod,), deployed=True, taken=NOON)
+    lines = {line.key[-1]: line for line in tree_lines([Branch(status, live=True)], NOTHING, "", NOON)}
+    queries = [view.query for name in ("shop", "web") if (view := default_view(lines[name]))]
+    assert [(query.clusters, query.namespaces) for query in queries] == [((ClusterRef("shop", ""),), ("payments",))] * 2

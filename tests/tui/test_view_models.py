@@ -48,9 +48,9 @@ def test_the_left_side_is_shortened_before_the_right_one() -> None:
 
 
 def test_texts_wrap_between_words_with_an_indent() -> None:
-    rows = [plain(row) for row in reader_lines("  Told: one two three", "describe", None, 14, UNICODE)]
+    rows = [plain(row) for row in reader_lines("  Told: one two three", "describe", 14, UNICODE)]
     assert rows == ["  Told: one ", "    two three"]
-    assert [plain(row) for row in reader_lines("x" * 20, "plain", None, 12, UNICODE)] == ["x" * 12, "  " + "x" * 8]
+    assert [plain(row) for row in reader_lines("x" * 20, "plain", 12, UNICODE)] == ["x" * 12, "  " + "x" * 8]
 
 
 def test_wrapped_text_is_aligned_below_its_start() -> None:
@@ -95,7 +95,7 @@ def test_every_state_has_a_distinct_symbol_of_one_cell() -> None:
 
 def test_text_is_folded_to_ascii_without_control_characters() -> None:
     assert ASCII.fold("3 → 3 – “done” ß") == '3 -> 3 - "done" ?'
-    assert UNICODE.fold("a\x1b[31mb") == "a [31mb"
+    assert UNICODE.fold("a\x1b[31mb\x07c") == "ab c"
 
 
 @pytest.mark.parametrize(("seconds", "words"), [(-3, "0 s"), (59, "59 s"), (190, "3 min"), (7300, "2 h"), (2e5, "2 d")])
@@ -201,7 +201,7 @@ def test_unchecked_parts_are_not_reported_as_missing() -> None:
 
 def test_describe_subjects_lists_the_lines_for_an_action() -> None:
     assert describe_subjects([action for action in KEYED_ACTIONS if action.key == "+"]) == (
-        "select a cluster, its workers, its gateways, a pod or an object with replicas"
+        "select a cluster, its workers, one of its pools, its gateways, a pod or an object with replicas"
     )
 
 

@@ -22,14 +22,17 @@ from core.api.status import (
     UsageStatus,
 )
 from core.cli.main import main
-from core.model.cluster import ControlPlane, Etcd, Gateways, KubernetesCluster, Workers
+from core.model.api_server import Api, Oidc
+from core.model.cluster import Etcd, KubernetesCluster
 from core.model.container import Application, ApplicationPort
+from core.model.daemons import Daemons
 from core.model.declaration import Declaration
 from core.model.document import parse
 from core.model.host import DockerStandaloneHost
 from core.model.manifest import KubernetesManifest
+from core.model.node_groups import ControlPlane, Gateways, NodeGroup, Pool, Workers
 from core.model.pod import KubernetesPod
-from core.model.providers import InventoryMachine, Nspawn, OpenStack
+from core.model.providers import InventoryMachine, Kubeconfig, Nspawn, OpenStack
 from core.model.registry import Registry
 from core.simulator.faults import KINDS
 from tests.kubernetes.lab import document
@@ -47,10 +50,13 @@ _FIELDS: tuple[tuple[str, str, type[BaseModel]], ...] = (
     ("Environment", "", Declaration),
     ("KubernetesCluster", "", KubernetesCluster),
     ("KubernetesCluster", "workers.", Workers),
+    ("KubernetesCluster", "pools[].", Pool),
     ("KubernetesCluster", "gateways.", Gateways),
     ("KubernetesCluster", "control_plane.", ControlPlane),
     ("KubernetesCluster", "registry.", Registry),
     ("KubernetesCluster", "etcd.", Etcd),
+    ("KubernetesCluster", "api.", Api),
+    ("KubernetesCluster", "api.oidc.", Oidc),
     ("KubernetesPod", "", KubernetesPod),
     ("KubernetesManifest", "", KubernetesManifest),
     ("Application", "", Application),
@@ -58,6 +64,7 @@ _FIELDS: tuple[tuple[str, str, type[BaseModel]], ...] = (
     ("nspawn", "", Nspawn),
     ("inventory", "", InventoryMachine),
     ("openstack", "", OpenStack),
+    ("kubeconfig", "", Kubeconfig),
 )
 """The section with a model's table, what its rows begin with, and the model."""
 
@@ -114,7 +121,17 @@ def test_the_first_document_is_the_one_that_the_real_tests_deploy() -> None:
 @pytest.mark.parametrize(("title", "prefix", "model"), _FIELDS, ids=lambda each: getattr(each, "__name__", each))
 def test_every_field_of_the_document_has_its_row(title: str, prefix: str, model: type[BaseModel]) -> None:
     said = {re.split(r"[.\[]", row.removeprefix(prefix))[0] for row in rows(title) if row.startswith(prefix)}
-    assert said == model.model_fields.keys()
+    common = NodeGroup.model_fields.keys() if issubclass(model, NodeGroup) else set()
+    assert said == model.model_fields.keys() - common
+
+
+def test_every_field_of_all_node_groups_is_named() -> None:
+    assert NodeGroup.model_fields.keys() <= set(re.findall(r"`(\w+)`", section("Node groups")))
+
+
+def test_every_daemon_has_its_example() -> None:
+    page = (ROOT / "docs/api.md").read_text(encoding="utf-8")
+    assert [name for name in Daemons.model_fields if f"      {name}: {{" not in page] == []
 
 
 def test_every_field_of_a_docker_host_is_named() -> None:

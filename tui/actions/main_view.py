@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from textual.app import App
 
 from core.api.objects import Target
+from core.api.status import EnvironmentStatus
 from tui.state.context import Context
 from tui.state.tree import TreeLine
 from tui.widgets.messages import Notice
@@ -37,8 +38,17 @@ class MainView(Protocol):
         ...
 
     @property
+    def view(self) -> ObjectView | None:
+        """The table of live objects that has the focus, None if it is something else."""
+        ...
+
+    @property
     def operations(self) -> Operations:
         """The operations on live objects."""
+        ...
+
+    def status_of(self, environment: str) -> EnvironmentStatus | None:
+        """The status of an environment, or what stands for one with a context; None if it is unknown."""
         ...
 
     def show_notice(self, message: Notice) -> None:

@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import asyncio
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from core.api.objects import Target
 from core.api.operations import EditConflict
+from core.support.errors import Trouble
 from tui.actions.container import choose_container
 from tui.actions.environments import ENVIRONMENT_ACTIONS
+from tui.actions.releases import find_caution
 from tui.actions.show import VIEW_ACTIONS
 from tui.dialogs.ask import AskScreen
 from tui.dialogs.confirm import ConfirmScreen
 from tui.dialogs.form import Field, Value
-from tui.dialogs.questions import UNCONFIRMED, live_fields, live_question, port_field, question
+from tui.dialogs.questions import UNCONFIRMED, guardrail_field, live_fields, live_question, port_field, question
 from tui.documents.conflict_screen import Conflict, ConflictScreen, Resolution
 from tui.state.console_actions import Offer
 from tui.state.context import describe_error
@@ -34,6 +38,10 @@ async def perform(screen: MainView, chosen: Offer) -> None:
     if offer is None:
         return
     name = offer.action.id
+    if offer.action.shows and not offer.action.asks:
+        offer = await _pass_guardrail(screen, offer)
+        if offer is None:
+            return
     if name in ENVIRONMENT_ACTIONS:
         await ENVIRONMENT_ACTIONS[name](screen, offer)
     elif name in VIEW_ACTIONS:
@@ -43,10 +51,20 @@ async def perform(screen: MainView, chosen: Offer) -> None:
     elif name == "forward":
         await _forward(screen, offer)
     elif offer.is_live:
-        await _operate(screen, offer)
-    elif await screen.app.push_screen_wait(ConfirmScreen(screen.shared, question(offer))):
+        await operate(screen, offer)
+    elif name == "pause" or await screen.app.push_screen_wait(ConfirmScreen(screen.shared, question(offer))):
+        # A pause needs no question: the same key ends it.
         await _run(screen, offer)
         await screen.show_run(offer.selection.environment.environment)
+
+
+async def _pass_guardrail(screen: MainView, offer: Offer) -> Offer | None:
+    """Let the user type what a guardrail asks for before a view without a dialog; None if the user cancels."""
+    if not offer.text_to_type:
+        return offer
+    confirmation = live_question(offer, screen.shared.ask().live.command(offer.action.id, offer.selection.objects))
+    values = await screen.app.push_screen_wait(AskScreen(screen.shared, confirmation, [guardrail_field(offer)]))
+    return None if values is None else offer.confirmed
 
 
 async def _run(screen: MainView, offer: Offer) -> None:
@@ -56,33 +74,41 @@ async def _run(screen: MainView, offer: Offer) -> None:
         await api.runs.deploy(environment)
     elif offer.action.id == "cancel":
         await api.runs.cancel(environment)
+    elif offer.action.id == "pause":
+        await (api.runs.resume if offer.selection.environment.paused else api.runs.pause)(environment)
     else:
         place = offer.selection.place
         assert place, "all other actions are only offered for components"
         await api.runs.act(environment, place, offer.action.id)
 
 
-async def _operate(screen: MainView, offer: Offer) -> None:
-    """Run an operation on live objects after asking for its arguments."""
-    arguments = await _arguments(screen, offer)
+async def operate(screen: MainView, offer: Offer, given: Mapping[str, str] | None = None) -> None:
+    """Run an operation on live objects after asking for its arguments; `given` fills in some of them."""
+    arguments = await _arguments(screen, offer, given or {})
     if arguments is None:
         return
-    live, objects = screen.shared.ask().live, offer.selection.objects
+    live, objects = screen.shared.ask().live, offer.confirmed.selection.objects
     title = f"{offer.action.title}: {offer.target}"
     if offer.action.id == "drain":
         screen.show_operations()
-    await screen.operations.perform(live, title, offer.action.id, objects, arguments)
+    operation = await screen.operations.perform(live, title, offer.action.id, objects, arguments)
+    if offer.action.id in UNCONFIRMED and (caution := await _caution_text(screen, offer)):
+        # There was no question with this warning.
+        screen.show_notice(Notice(". ".join([operation.notice, *caution]), "degraded"))
 
 
-async def _arguments(screen: MainView, offer: Offer) -> dict[str, str | int | bool | None] | None:
+async def _arguments(
+    screen: MainView, offer: Offer, given: Mapping[str, str]
+) -> dict[str, str | int | bool | None] | None:
     """Ask for the arguments of an action, if it has any; returns None if the user cancels."""
-    if offer.action.id in UNCONFIRMED:
+    if offer.action.id in UNCONFIRMED and not offer.text_to_type:
         return {}
-    command = screen.shared.ask().live.command(offer.action.id, offer.selection.objects, None)
-    confirmation, fields = live_question(offer, command), live_fields(offer)
+    command = screen.shared.ask().live.command(offer.action.id, offer.selection.objects, given or None)
+    confirmation, caution = live_question(offer, command), partial(find_caution, screen, offer)
+    fields = [replace(field, text=given.get(field.name, field.text)) for field in live_fields(offer)]
     if not fields:
-        return {} if await screen.app.push_screen_wait(ConfirmScreen(screen.shared, confirmation)) else None
-    values = await screen.app.push_screen_wait(AskScreen(screen.shared, confirmation, fields))
+        return {} if await screen.app.push_screen_wait(ConfirmScreen(screen.shared, confirmation, caution)) else None
+    values = await screen.app.push_screen_wait(AskScreen(screen.shared, confirmation, fields, find_caution=caution))
     if values is None:
         return None
     names = {ask.name for ask in offer.action.asks}
@@ -110,6 +136,7 @@ async def _forward(screen: MainView, offer: Offer) -> None:
     values = await screen.app.push_screen_wait(AskScreen(screen.shared, confirmation, fields, ports))
     if values is None:
         return
+    target = offer.confirmed.selection.objects[0]
     forward = await live.forward(target, int(values["remote"] or 0), int(values["local"] or 0))
     text = f"forwarding {forward.url} to {target.name}:{forward.remote}; :forwards lists and stops port-forwards"
     screen.show_notice(Notice(text, "ready"))
@@ -120,8 +147,8 @@ async def _edit(screen: MainView, offer: Offer) -> None:
     from tui.terminal.editor import edit_text
 
     live, target = screen.shared.ask().live, offer.selection.objects[0]
-    base = await live.yaml(target)
-    unchanged, notes = base, [f"{target} of {target.cluster}: close the file unchanged to cancel"]
+    base, caution = await asyncio.gather(live.yaml(target), _caution_text(screen, offer))
+    unchanged, notes = base, [f"{target} of {target.cluster}: close the file unchanged to cancel", *caution]
     text = base
     while (text := await edit_text(screen.app, text, f"{target.name}.yaml", notes)) not in (unchanged, ""):
         try:
@@ -139,6 +166,15 @@ async def _edit(screen: MainView, offer: Offer) -> None:
         screen.show_notice(Notice(f"{target} updated", "ready"))
         return
     screen.show_notice(Notice(f"{target} not changed", "unknown"))
+
+
+async def _caution_text(screen: MainView, offer: Offer) -> Sequence[str]:
+    """A note if something would revert an edit; without it if that cannot be found out."""
+    try:
+        caution = await find_caution(screen, offer)
+    except Trouble:
+        return ()
+    return caution.sentences if caution is not None else ()
 
 
 async def _resolve(screen: MainView, target: Target, conflict: EditConflict) -> Resolution | None:

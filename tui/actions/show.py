@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from core.api.logs import LogQuery
 from core.api.objects import ClusterRef, Target
+from tui.actions.changes import timeline
+from tui.actions.comparing import compare
+from tui.actions.debugging import debug, shell
+from tui.actions.incident import save_incident
 from tui.actions.inside import etcd_text, gateway_text
+from tui.actions.releases import release, release_objects
+from tui.actions.secret_values import reveal
+from tui.actions.why import why
 from tui.dialogs.choose import Choice, ChooseScreen
 from tui.dialogs.text import TextScreen
 from tui.logs.feed import TAIL, UNITS, LogFeed
 from tui.logs.logs_screen import LogScreen
-from tui.objects.object_view import view_of_object
+from tui.objects.object_view import tree_view, view_of_object
 from tui.state.console_actions import Offer
 from tui.state.live_targets import NODE, clusters_of
 from tui.terminal.handover import run_program, run_session
@@ -68,15 +74,6 @@ async def service_logs(screen: MainView, offer: Offer) -> None:
     screen.app.push_screen(LogScreen(screen.shared, feed))
 
 
-async def shell(screen: MainView, offer: Offer) -> None:
-    """Open a shell in the container."""
-    target = offer.selection.objects[0]
-    place = f"{target.container} of {target.name}"
-    status = await run_session(screen.app, _live(screen).shell(target), f"shell in {place}")
-    result = "was closed" if status is None else f"ended with exit code {status}"
-    screen.show_notice(Notice(f"the shell in {place} {result}", "ready" if status == 0 else "unknown"))
-
-
 async def attach(screen: MainView, offer: Offer) -> None:
     """Attach to the main process of the container."""
     target = offer.selection.objects[0]
@@ -121,6 +118,14 @@ async def used_by(screen: MainView, offer: Offer) -> None:
     )
 
 
+async def tree(screen: MainView, offer: Offer) -> None:
+    """Show the tree that the object belongs to, with the cursor on the object."""
+    target = offer.selection.objects[0]
+    found = await _live(screen).owners(target) if getattr(target.row, "metadata", None) else ()
+    root = next((owner for owner in reversed(found) if owner.kind.kind != "Node"), target)
+    await screen.open_objects(tree_view(root, target.name))
+
+
 async def history(screen: MainView, offer: Offer) -> None:
     """Show the status and the revisions of a rollout."""
     target = offer.selection.objects[0]
@@ -129,17 +134,6 @@ async def history(screen: MainView, offer: Offer) -> None:
         return "\n".join(await _live(screen).rollout(target))
 
     screen.app.push_screen(TextScreen(screen.shared, f"rollout of {target.name}", read))
-
-
-async def reveal(screen: MainView, offer: Offer) -> None:
-    """Show the decoded values of a Secret."""
-    target = offer.selection.objects[0]
-
-    async def read() -> str:
-        values = await _live(screen).secret(target)
-        return "\n".join(f"{name}: {json.dumps(value, ensure_ascii=False)}" for name, value in sorted(values.items()))
-
-    screen.app.push_screen(TextScreen(screen.shared, f"values of {target.name}", read, "yaml"))
 
 
 async def inside(screen: MainView, offer: Offer) -> None:
@@ -192,17 +186,26 @@ def _live(screen: MainView) -> LiveApi:
 VIEW_ACTIONS: Mapping[str, ViewAction] = {
     "describe": describe,
     "yaml": yaml,
+    "why": why,
     "instance-logs": logs,
     "previous-logs": previous_logs,
     "service-logs": service_logs,
     "shell": shell,
     "attach": attach,
+    "incident": save_incident,
+    "debug": debug,
+    "debug-node": debug,
     "ssh": ssh,
     "show-node": show_node,
     "show-owner": show_owner,
     "used-by": used_by,
+    "compare": compare,
+    "tree": tree,
     "history": history,
+    "timeline": timeline,
     "reveal": reveal,
     "inside": inside,
+    "release": release,
+    "release-objects": release_objects,
 }
 """The functions of these actions, by id."""

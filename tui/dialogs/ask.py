@@ -11,9 +11,10 @@ from textual.binding import Binding, BindingType
 from textual.events import Key
 
 from tui.dialogs.answer import Answer
+from tui.dialogs.caution import FindCaution
 from tui.dialogs.field_line import FieldLine
 from tui.dialogs.form import Field, LoadSuggestions, Value, values
-from tui.dialogs.question import Question, QuestionScreen
+from tui.dialogs.question import SUSPEND, Question, QuestionScreen
 from tui.state.context import Context
 from tui.widgets.background_work import start_worker
 from tui.widgets.containers import Scroll, SideBySide
@@ -36,6 +37,7 @@ class AskScreen(QuestionScreen[dict[str, Value] | None], inherit_bindings=False)
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("ctrl+s", "suspend", SUSPEND, id="ask.suspend"),
         Binding("escape", "drop", "Cancel", id="ask.drop"),
         Binding("tab", "app.focus_next", "Next field", id="ask.next"),
         Binding("shift+tab", "app.focus_previous", "Previous field", id="ask.before"),
@@ -47,8 +49,9 @@ class AskScreen(QuestionScreen[dict[str, Value] | None], inherit_bindings=False)
         question: Question,
         fields: Sequence[Field],
         load_suggestions: LoadSuggestions | None = None,
+        find_caution: FindCaution | None = None,
     ) -> None:
-        super().__init__(context, question)
+        super().__init__(context, question, find_caution)
         self._fields = fields
         self._load_suggestions = load_suggestions
 

@@ -8,7 +8,7 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
 from tui.dialogs.answer import Answer
-from tui.dialogs.question import QuestionScreen
+from tui.dialogs.question import SUSPEND, QuestionScreen
 from tui.widgets.containers import SideBySide
 
 
@@ -18,6 +18,7 @@ class ConfirmScreen(QuestionScreen[bool], inherit_bindings=False):
     DEFAULT_CSS = "ConfirmScreen #dialog { width: 64; }"
 
     BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("ctrl+s", "suspend", SUSPEND, id="dialog.suspend"),
         Binding("y", "answer(True)", "Yes", id="dialog.yes"),
         Binding("n,escape", "answer(False)", "No", id="dialog.no"),
         Binding("tab,right", "app.focus_next", "Next answer", id="dialog.next"),

@@ -20,7 +20,7 @@ class FieldLine(SideBySide):
     DEFAULT_CSS = """
     FieldLine {
         height: 1;
-        & > StripLine { width: 36; height: 1; background: $surface; }
+        & > StripLine { width: 40; height: 1; background: $surface; }
         & > FieldInput { width: 1fr; height: 1; border: none; padding: 0 1; background: $cursor-resting; }
         & > FieldInput:focus { border: none; background: $cursor-background; }
     }
@@ -104,6 +104,6 @@ class FieldLine(SideBySide):
         mark = self._glyphs.mark("failed") if problem else Span(" ")
         title: Line = (
             mark,
-            Span(f" {cell(self.field.title, 33, self._glyphs.ellipsis)} ", "bad" if problem else "text"),
+            Span(f" {cell(self.field.title, 37, self._glyphs.ellipsis)} ", "bad" if problem else "text"),
         )
         self.query_one(StripLine).show_lines([title])

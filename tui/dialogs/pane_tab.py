@@ -39,6 +39,16 @@ class PaneTab(Stack):
         """The clusters whose objects the tab shows."""
         return ()
 
+    @property
+    def filled(self) -> bool:
+        """Whether everything has arrived that the tab shows at first."""
+        return True
+
+    @property
+    def filling(self) -> bool:
+        """Whether a part of it has arrived, and more is coming."""
+        return False
+
     def usage_changed(self) -> None:
         """Handle new resource usage of a cluster."""
 

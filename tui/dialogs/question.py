@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import ClassVar
 
 from textual.app import ComposeResult
 from textual.screen import ScreenResultType
 
 from tui.dialogs.answer import Answer
-from tui.state.context import Context
+from tui.dialogs.caution import Caution, FindCaution
+from tui.state.context import Context, describe_error
+from tui.widgets.background_work import start_worker
 from tui.widgets.containers import Scroll
 from tui.widgets.dialog import Dialog
 from tui.widgets.strip_line import StripLine
-from tui.widgets.text import Line, Span, Tone, wrap_text
+from tui.widgets.text import EMPTY, Line, Span, Tone, wrap_text
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,6 +29,10 @@ class Question:
     yes: str
     no: str = "Cancel"
     defaults_to_no: bool = False
+
+
+SUSPEND = "First suspend what would revert the change"
+"""The description of the key for `action_suspend`."""
 
 
 class QuestionScreen(Dialog[ScreenResultType], inherit_bindings=False):
@@ -47,10 +54,12 @@ class QuestionScreen(Dialog[ScreenResultType], inherit_bindings=False):
 
     AUTO_FOCUS: ClassVar[str | None] = ""
 
-    def __init__(self, context: Context, question: Question) -> None:
+    def __init__(self, context: Context, question: Question, find_caution: FindCaution | None = None) -> None:
         super().__init__()
         self.shared = context
         self.question = question
+        self._find_caution = find_caution
+        self._caution: Caution | None = None
 
     def compose(self) -> ComposeResult:
         with Scroll(id="dialog", can_focus=False) as dialog:
@@ -70,9 +79,47 @@ class QuestionScreen(Dialog[ScreenResultType], inherit_bindings=False):
     def on_mount(self) -> None:
         self.set_class(self.shared.glyphs.ascii, "-ascii")
         self.query_one("#question", StripLine).show(self._build_lines)
+        if self._find_caution is not None:
+            start_worker(self, partial(self._warn, self._find_caution), "caution")
+
+    async def _warn(self, find_caution: FindCaution) -> None:
+        """Add the warning, if there is one; a question is also answered where it cannot be found out."""
+        try:
+            self._show_caution(await find_caution())
+        except Exception as error:
+            self._show_caution(Caution([f"what manages this is unknown: {describe_error(error)}"]))
+
+    def _show_caution(self, caution: Caution | None) -> None:
+        self._caution = caution
+        self.query_one("#question", StripLine).show(self._build_lines)
+
+    def action_suspend(self) -> None:
+        if self._caution is not None and self._caution.suspend is not None:
+            start_worker(self, partial(self._suspend, self._caution.suspend), "caution")
+
+    async def _suspend(self, suspend: Callable[[], Awaitable[str]]) -> None:
+        try:
+            self._show_caution(Caution([await suspend()]))
+        except Exception as error:
+            self._show_caution(Caution([describe_error(error)]))
 
     def _build_lines(self, width: int) -> list[Line]:
-        fold = self.shared.glyphs.fold
-        return [
-            row for text, tone in self.question.sentences for row in wrap_text((Span(""),), fold(text), width, tone)
+        glyphs = self.shared.glyphs
+        lines = [
+            row
+            for text, tone in self.question.sentences
+            for row in wrap_text((Span(""),), glyphs.fold(text), width, tone)
         ]
+        return [*lines, *self._caution_lines(width)]
+
+    def _caution_lines(self, width: int) -> list[Line]:
+        """The warning, below an empty line."""
+        if self._caution is None:
+            return []
+        glyphs, lines = self.shared.glyphs, [EMPTY]
+        for sentence in self._caution.sentences:
+            lines += wrap_text((glyphs.mark("degraded"), Span(" ")), glyphs.fold(sentence), width, "warn")
+        if self._caution.suspend is not None:
+            key = f"ctrl+s: first suspend {self._caution.suspended}"
+            lines += wrap_text((Span("  "),), glyphs.fold(key), width, "text")
+        return lines

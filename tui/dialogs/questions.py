@@ -36,7 +36,7 @@ def question(offer: Offer) -> Question:
     """The confirmation of an action on a declared component; it defaults to "no" if something is destroyed."""
     name = offer.selection.environment.environment
     component = offer.selection.component
-    target = name if component is None else f"{name}/{component.name}"
+    target = f"{name}/{offer.selection.place}" if component else name
     if offer.action.id == "cancel":
         text = "The run finishes or aborts its current steps, then reports what is incomplete."
         return Question(
@@ -51,14 +51,24 @@ def question(offer: Offer) -> Question:
     if destroys:
         sentences.insert(0, ("This destroys something that is running.", "warn"))
     if component is not None and offer.action.id in _SCALE_CHANGES:
-        sentences.insert(0, _describe_scaling(component, *_SCALE_CHANGES[offer.action.id]))
+        sentences.insert(0, _describe_scaling(component, *_SCALE_CHANGES[offer.action.id], offer.selection.part))
+    if offer.action.id == "replace-node":
+        sentences.insert(0, (_REPLACEMENTS[offer.selection.environment.provider == "inventory"], "text"))
     return Question(f"{offer.action.title}: {target}", sentences, offer.action.title, defaults_to_no=destroys)
 
 
-def _describe_scaling(component: ComponentStatus, what: str, by: int) -> tuple[str, Tone]:
-    """The old and new declared number, with the running number if it differs."""
-    declared: int = getattr(component, what)
-    machines = [node for node in component.nodes if f"{node.role}s" == what]
+_REPLACEMENTS = {
+    False: "Its pods move to other nodes, then its machine is deleted and created again.",
+    True: "Its pods move to other nodes, then a free machine of the inventory takes its place.",
+}
+
+
+def _describe_scaling(component: ComponentStatus, what: str, by: int, name: str = "") -> tuple[str, Tone]:
+    """The old and new declared number, of a pool if it has a name, with the running number if it differs."""
+    pool = next((pool for pool in component.pools if pool.name == name), None)
+    declared: int = pool.count if pool else getattr(component, what)
+    machines = [node for node in component.nodes if f"{node.role}s" == what and node.pool == (name if pool else "")]
+    what = pool.name if pool else what
     running = len(component.instances if what == "replicas" else machines)
     if running in (0, declared):
         return f"{what}: {declared} now, then {declared + by}", "strong"
@@ -79,14 +89,25 @@ def live_question(offer: Offer, command: str) -> Question:
 
 
 def live_fields(offer: Offer) -> list[Field]:
-    """The fields for an action on live objects; to destroy several, the user has to type their number."""
+    """The fields for an action on live objects.
+
+    To destroy several, the user has to type their number; a guardrail can ask for this, or for the name, before others.
+    """
     objects = offer.selection.objects
     fields = [field_of(ask, _default_text(ask, objects[0])) for ask in offer.action.asks]
     if offer.action.danger == "destroys" and len(objects) > 1:
         count = str(len(objects))
         consequence = f"this deletes {count} objects at once"
         fields.insert(0, confirmation_field(f"Type {count} to continue", count, consequence))
+    elif offer.text_to_type:
+        fields.insert(0, guardrail_field(offer))
     return fields
+
+
+def guardrail_field(offer: Offer) -> Field:
+    """The field for what a guardrail asks the user to type."""
+    text = offer.text_to_type
+    return confirmation_field(f"Type {text} to continue", text, "a guardrail of your settings asks for this")
 
 
 def port_field(field: Field, ports: Sequence[int]) -> Field:
@@ -102,7 +123,7 @@ def destroy_question(environment: str, removed: Sequence[str]) -> Question:
     sentences: list[tuple[str, Tone]] = [(sentence, "text") for sentence in removed]
     sentences += [
         (
-            "Deletes the machines, then everything else at the provider, the keys and the record. This is permanent.",
+            "Deletes its machines or objects, the rest at the provider, the keys and the record. This is permanent.",
             "warn",
         ),
         ("", "text"),
@@ -137,11 +158,11 @@ def _default_text(ask: Ask, target: Target) -> str:
     if ask.name == "replicas":
         found = _get(row, "spec.replicas")
         return "" if found is None else str(found)
-    containers = _get(row, "spec.containers") or _get(row, "spec.template.spec.containers") or ()
-    if ask.name == "container" and containers:
-        return str(containers[0].name)
-    if ask.name == "image" and containers:
-        return str(containers[0].image)
+    spec = "spec" if _get(row, "spec.containers") else "spec.template.spec"
+    containers = (*(_get(row, f"{spec}.containers") or ()), *(_get(row, f"{spec}.init_containers") or ()))
+    if ask.name in ("container", "image") and containers and not ask.optional:
+        chosen = next((one for one in containers if one.name == target.container), containers[0])
+        return str(chosen.name if ask.name == "container" else chosen.image)
     ports = _get(row, "spec.ports") or ()
     return str(ports[0].port) if ask.name == "remote" and ask.kind == "number" and ports else ""
 

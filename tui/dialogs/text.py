@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable
 from functools import partial
 from typing import ClassVar
 
@@ -13,11 +13,12 @@ from tui.dialogs.page import Page
 from tui.state.context import Context, describe_error
 from tui.terminal.saving import save
 from tui.widgets.background_work import repeat, start_worker
-from tui.widgets.highlighting import KEYS, Syntax, reader_heading, reader_lines
+from tui.widgets.highlighting import KEYS, Syntax, found_lines, reader_heading
 from tui.widgets.line_list import LineList
 from tui.widgets.prompt_line import Prompt, show_prompt
 from tui.widgets.search_query import QueryError, SearchQuery, parse_query
-from tui.widgets.text import EMPTY, Line, Span, format_count, plain
+from tui.widgets.terminal_text import without_escapes
+from tui.widgets.text import Line, Span, format_count
 
 Read = Callable[[], Awaitable[str]]
 
@@ -51,6 +52,7 @@ class TextScreen(Page[None], inherit_bindings=False):
         self._trouble = ""
         self._query: SearchQuery | None = None
         self._wrap = True
+        self._found: list[int] = []
 
     def body(self) -> Iterable[Widget]:
         yield LineList(self.shared.glyphs, id="text").add_class("page-body")
@@ -98,7 +100,7 @@ class TextScreen(Page[None], inherit_bindings=False):
         await show_prompt(self, prompt, before="#text-keys")
 
     def action_match(self, step: int) -> None:
-        matches = self._matches()
+        matches = self._found
         later = [number for number in matches if (number - self.view.cursor) * step > 0]
         if matches:
             ends = matches[0] if step > 0 else matches[-1]
@@ -106,7 +108,7 @@ class TextScreen(Page[None], inherit_bindings=False):
 
     async def _load(self) -> None:
         try:
-            self._text, self._trouble = await self._read(), ""
+            self._text, self._trouble = without_escapes(await self._read()), ""
         except Exception as error:
             self._trouble = describe_error(error)
         self._show()
@@ -117,8 +119,7 @@ class TextScreen(Page[None], inherit_bindings=False):
         except QueryError:
             return
         self._show()
-        matches = self._matches()
-        if matches and self.view.cursor not in matches:
+        if self._found and self.view.cursor not in self._found:
             self.action_match(1)
 
     def _end_search(self, text: str) -> None:
@@ -129,16 +130,9 @@ class TextScreen(Page[None], inherit_bindings=False):
             self.show_notice(str(error))
         self._show()
 
-    def _matches(self) -> Sequence[int]:
-        query = self._query
-        if query is None:
-            return ()
-        lines = range(self.view.line_count)
-        return [number for number in lines if query.matches(plain(self.view.line_at(number)))]
-
     def _show(self) -> None:
         self.view.show(self._build_lines)
-        self.show_heading(reader_heading(self.heading, self._query, len(self._matches())))
+        self.show_heading(reader_heading(self.heading, self._query, len(self._found)))
 
     def _build_lines(self, width: int) -> list[Line]:
         glyphs = self.shared.glyphs
@@ -146,5 +140,6 @@ class TextScreen(Page[None], inherit_bindings=False):
             return [(glyphs.mark("failed"), Span(f" {glyphs.fold(self._trouble)}", "bad"))]
         if self._text is None:
             return [(Span("loading", "dim"),)]
-        pattern = self._query.pattern if self._query is not None else None
-        return reader_lines(self._text, self._toned, pattern, width if self._wrap else 0, glyphs) or [EMPTY]
+        rows = width if self._wrap else 0
+        lines, self._found = found_lines(self._text, self._toned, self._query, rows, glyphs)
+        return lines

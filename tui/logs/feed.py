@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from core.api.logs import LogQuery, LogRecord
 from core.api.objects import ClusterRef, Target
 from tui.logs.records import RecordFormatter
-from tui.state.live_targets import NAMESPACE, POD, cluster_of, pod_labels
+from tui.state.live_targets import POD, cluster_of, pod_labels
 from tui.state.tree import TreeLine
 
 if TYPE_CHECKING:
@@ -73,7 +73,7 @@ def _default_query() -> LogQuery:
 class LogFeed:
     """The logs of pods (`query`), a machine's service (`unit`) or a Docker host (`host`); `title` names the source.
 
-    `application` is one on the host, "" for all of them. `query` holds the start for all three.
+    `application` is one of the `applications` on the host, "" for all of them. `query` holds the start for all three.
     """
 
     title: str
@@ -84,6 +84,7 @@ class LogFeed:
     environment: str = ""
     host: str = ""
     application: str = ""
+    applications: tuple[str, ...] = ()
 
     def open(self, api: BackendApi) -> AsyncIterator[Sequence[LogRecord]]:
         """Read the records in batches."""
@@ -106,11 +107,13 @@ class LogFeed:
         """The selected service, application or container, "" for all."""
         return self.unit or (self.application if self.host else self.query.container)
 
-    def parts(self, records: RecordFormatter) -> Sequence[str]:
-        """The parts to choose from, as far as their records have arrived."""
+    async def parts(self, api: BackendApi, records: RecordFormatter) -> Sequence[str]:
+        """The parts to choose from, also silent ones."""
         if self.unit:
             return UNITS
-        return ("", *(records.pods if self.host else records.containers))
+        if self.host:
+            return ("", *sorted({*self.applications, *records.pods}))
+        return ("", *await api.live.log_containers(self.query))
 
     def with_part(self, part: str) -> LogFeed:
         """The same logs, limited to this part; "" for all."""
@@ -158,19 +161,27 @@ def feed_of(line: TreeLine | None) -> LogFeed | None:
     """The logs for a line of the tree: of a replica, all replicas of a pod, a machine's services or a Docker host."""
     if line is not None and line.component is not None and line.kind in ("host", "container"):
         title = line.instance or line.component.name
-        environment = line.environment.environment
-        return LogFeed(title, environment=environment, host=line.component.name, application=line.instance)
+        known = tuple(application.name for application in line.component.instances)
+        return LogFeed(
+            title,
+            environment=line.environment.environment,
+            host=line.component.name,
+            application=line.instance,
+            applications=known,
+        )
     cluster = cluster_of(line)
+    if line is not None and line.cluster is not None and line.kind == "namespace":
+        return LogFeed(line.name, LogQuery(clusters=(line.cluster,), namespaces=line.namespaces, tail=TAIL))
     if line is None or cluster is None or line.component is None:
         return None
     if line.node is not None:
         return LogFeed(line.node.name, cluster=cluster, machine=line.node.name, unit=UNITS[0])
     if line.instance:
-        target = Target(cluster, POD, line.instance, NAMESPACE)
+        target = Target(cluster, POD, line.instance, line.component.namespace)
         query = LogQuery(targets=(target,), container=line.container, tail=TAIL)
         return LogFeed(line.container or line.instance, query)
     if line.component.kind != "KubernetesPod":
         return None
     labels = pod_labels(line.component.name)
-    query = LogQuery(clusters=(cluster,), namespaces=(NAMESPACE,), labels=labels, tail=TAIL)
+    query = LogQuery(clusters=(cluster,), namespaces=(line.component.namespace,), labels=labels, tail=TAIL)
     return LogFeed(line.component.name, query)

@@ -9,7 +9,7 @@ from tui.logs.feed import LogFeed
 from tui.logs.line_style import LineStyle
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.search_query import SearchQuery
-from tui.widgets.text import EMPTY, Line, Span, fit, spread, wrap_text
+from tui.widgets.text import EMPTY, Line, Span, fit, format_count, spread, wrap_text
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,18 +46,22 @@ def no_heading(width: int) -> list[Line]:
 
 
 def log_heading(feed: LogFeed, status: LogStatus, style: LineStyle, width: int, glyphs: Glyphs) -> list[Line]:
-    """The source and the state of the log, followed by a line about the search, if there is one."""
+    """The source and the state of the log, followed by its error and by a line about the search, if there are any."""
     pods = f" ({status.pods} pods)" if status.pods > 1 and not feed.host and width >= _WIDE else ""
     words = Span(f"{pods}   {feed.words}   ", "dim")
     left = (Span(f"Logs of {feed.title}", "strong"), words, *_state(feed, status, glyphs))
     first = spread(left, (Span(_counts(status), "dim"),), width, glyphs.ellipsis)
+    # An error is a sentence, which may be longer than the rest of a line.
+    trouble = status.trouble and wrap_text(
+        (glyphs.mark("failed"), Span(" ")), glyphs.fold(status.trouble), width, "bad"
+    )
     second = _search(status, style)
-    return [first, fit(second, width, glyphs.ellipsis)] if second else [first]
+    return [first, *(trouble or ()), *([fit(second, width, glyphs.ellipsis)] if second else ())]
 
 
 def _state(feed: LogFeed, status: LogStatus, glyphs: Glyphs) -> Line:
     if status.trouble:
-        return (glyphs.mark("failed"), Span(f" {glyphs.fold(status.trouble)}", "bad"))
+        return EMPTY
     if status.lost_source:
         return (glyphs.mark("stale"), Span(f" {status.lost_source} lost, reconnecting", "stale"))
     if status.unseen is not None:
@@ -70,7 +74,7 @@ def _state(feed: LogFeed, status: LogStatus, glyphs: Glyphs) -> Line:
 
 
 def _counts(status: LogStatus) -> str:
-    lines = f"{status.lines:,} lines"
+    lines = format_count(status.lines, "line")
     if status.shown != status.lines:
         lines = f"{status.shown:,} of {lines}"
     return lines + (f", {status.dropped:,} older dropped" if status.dropped else "")
@@ -94,6 +98,10 @@ def _search(status: LogStatus, style: LineStyle) -> Line:
     only = _only(status)
     spans = [*spans, *only] if status.only == (status.query,) else [*only, *spans]
     modes = [style.times if style.times not in ("time", "none") else "", "" if style.json else "raw JSON"]
-    modes += ["wrapped" if style.wrap else "", f"{status.marks} marked" if status.marks else ""]
+    modes += [
+        "wrapped" if style.wrap else "",
+        "" if style.colours else "no colours",
+        f"{status.marks} marked" if status.marks else "",
+    ]
     words = "   ".join(mode for mode in modes if mode)
     return (*spans, Span(words, "dim")) if spans or words else EMPTY

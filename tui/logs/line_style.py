@@ -1,33 +1,35 @@
-"""Formats log lines: times, names, severity, highlighting, JSON summaries and wrapping."""
+"""Formats log lines: times, names, severity, highlighting and wrapping; only their visible parts."""
 
 from __future__ import annotations
 
 import re
+from bisect import bisect_right
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
+from functools import lru_cache
+from itertools import accumulate, groupby
+from operator import itemgetter
 from zlib import crc32
 
-from rich.cells import cell_len, chop_cells
+from rich.style import Style
 
 from core.kube.log_fields import Severity, severity
 from tui.logs.buffer import Entry
 from tui.state.log_settings import LogSettings, Names, Times
-from tui.widgets.glyphs import Glyphs
-from tui.widgets.json_lines import parse_object, summarize
-from tui.widgets.search_query import match_spans
+from tui.widgets.cells import cells, piece_end, row_breaks
+from tui.widgets.glyphs import ASCII, Glyphs
+from tui.widgets.search_query import Places
 from tui.widgets.table_columns import short_age
-from tui.widgets.text import EMPTY, Line, Span, Tone, plain, shorten
+from tui.widgets.terminal_text import Colours, colour_runs
+from tui.widgets.text import EMPTY, Coloured, Line, Span, Tone, shorten
 
 _TIME_WIDTH: Mapping[Times, int] = {"time": 12, "date": 19, "utc": 24, "age": 4, "none": 0}
 _SHORT_NAME = 16
 _MIN_TEXT = 20
 _STROKES = 6
 """Cells of a separator in addition to its text, at least."""
-
-_ESCAPES = re.compile(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)|[@-Z\\-_])")
-"""Escape sequences that programs write for terminals (ECMA-48, 5.4 and 5.6)."""
 
 _TONE_OF: Mapping[Severity, Tone] = {
     "fatal": "bad",
@@ -46,28 +48,29 @@ TERM_TONES: tuple[Tone, ...] = ("term-a", "term-b", "term-c")
 
 @dataclass(slots=True)
 class LineStyle:
-    """Display options of log lines; `patterns` are highlighted, each in its own tone.
+    """Display options of log lines; the places that `highlights` find have tones of their own, the first one wins.
 
-    `json` means that JSON lines are summarized.
+    `json` means that JSON lines are summarized, `colours` that the colours of programs are shown.
     """
 
     times: Times = "time"
     names: Names = "short"
     json: bool = True
     wrap: bool = False
+    colours: bool = True
     left: int = 0
-    patterns: Sequence[tuple[re.Pattern[str], Tone]] = ()
+    highlights: Sequence[tuple[Places, Tone]] = ()
     shown_names: Mapping[str, str] = field(default_factory=dict)
     name_width: int = 0
 
     @property
     def log_settings(self) -> LogSettings:
         """The options that apply to other logs too."""
-        return LogSettings(self.times, self.names, self.json, self.wrap)
+        return LogSettings(self.times, self.names, self.json, self.wrap, self.colours)
 
     @log_settings.setter
     def log_settings(self, log_settings: LogSettings) -> None:
-        self.times, self.names, self.json, self.wrap = log_settings
+        self.times, self.names, self.json, self.wrap, self.colours = log_settings
 
     def choose_names(self, sources: Sequence[str], width: int = 160) -> None:
         """Choose names for the sources, which take up to a quarter of this width."""
@@ -85,49 +88,27 @@ class LineStyle:
         return max(width - self.head_width, _MIN_TEXT)
 
 
-def display_text(text: str, style: LineStyle, glyphs: Glyphs) -> str:
-    """Format a line's text: without escape sequences and control characters, with JSON summarized if enabled."""
-    if "\x1b" in text:
-        text = _ESCAPES.sub("", text)
-    if style.json and text.startswith("{") and (document := parse_object(text)) is not None:
-        text = summarize(document)
-    return glyphs.fold(text.expandtabs(4) if "\t" in text else text)
-
-
-def row_breaks(text: str, width: int) -> list[int]:
-    """The positions at which to wrap a text: after a space, if there is one in the second half of the row."""
-    breaks: list[int] = []
-    at, size = 0, len(text)
-    # Non-ASCII characters may take two cells.
-    ascii = text.isascii()
-    while size - at > width if ascii else cell_len(text[at:]) > width:
-        end = at + (width if ascii else len(chop_cells(text[at:], width)[0]))
-        at = text.rfind(" ", (at + end) // 2, end) + 1 or end
-        breaks.append(at)
-    return breaks
-
-
-def count_rows(text: str, width: int) -> int:
-    """The number of rows that a text takes."""
-    return len(row_breaks(text, width)) + 1
+def shown_text(entry: Entry, style: LineStyle) -> str:
+    """A line's text as it is shown and searched: JSON is summarized if enabled."""
+    return (style.json and entry.summary) or entry.text
 
 
 def log_row(entry: Entry, style: LineStyle, glyphs: Glyphs, *, part: int, marked: bool, width: int, now: float) -> Line:
     """Format row `part` of a line, counted from 0; only the first row shows the source and the time."""
     if entry.rule:
         event = _event(entry, style, glyphs, now)
-        if style.wrap:
-            event = plain(_wrapped_row((Span(event),), event, part, width - _STROKES))
-        return _rule(event, width, glyphs) if event else EMPTY
-    text = display_text(entry.text, style, glyphs)
-    raw = entry.text if entry.text.startswith("{") else text
-    line = _highlight(text, _TONE_OF.get(severity(raw), "text"), style)
+        start, end = _row_ends(event, width - _STROKES, part) if style.wrap else (0, len(event))
+        return _rule(event[start:end], width, glyphs) if end > start else EMPTY
+    # Kept texts are printable: only ASCII terminals need other characters.
+    text = glyphs.fold(shown_text(entry, style)) if glyphs.ascii else shown_text(entry, style)
     head = _head(entry, marked, style, now, glyphs) if part == 0 else (Span(" " * style.head_width),)
+    room = style.text_width(width)
     if style.wrap:
-        return (*head, *_wrapped_row(line, text, part, style.text_width(width)))
-    if style.left:
-        return (*head, Span(glyphs.ellipsis, "dim"), *slice_line(line, style.left + len(glyphs.ellipsis), len(text)))
-    return (*head, *line)
+        return (*head, *_text_spans(entry, text, style, *_row_ends(text, room, part)))
+    start = style.left + len(glyphs.ellipsis) if style.left else 0
+    left = (Span(glyphs.ellipsis, "dim"),) if style.left else EMPTY
+    # One character more than fits, so that the row ends in an ellipsis.
+    return (*head, *left, *_text_spans(entry, text, style, start, piece_end(text, start, room) + 1))
 
 
 def time_text(time: float, times: Times, now: float) -> str:
@@ -146,18 +127,6 @@ def time_text(time: float, times: Times, now: float) -> str:
 def name_tone(source: str) -> Tone:
     """The tone of a source, which is always the same."""
     return _NAME_TONES[crc32(source.encode()) % len(_NAME_TONES)]
-
-
-def slice_line(line: Line, start: int, end: int) -> Line:
-    """The characters of a line from `start` up to, but not including, `end`."""
-    spans: list[Span] = []
-    at = 0
-    for span in line:
-        piece = span.text[max(start - at, 0) : max(end - at, 0)]
-        if piece:
-            spans.append(Span(piece, span.tone))
-        at += len(span.text)
-    return tuple(spans)
 
 
 def _head(entry: Entry, marked: bool, style: LineStyle, now: float, glyphs: Glyphs) -> Line:
@@ -180,33 +149,80 @@ def _event(entry: Entry, style: LineStyle, glyphs: Glyphs, now: float) -> str:
 
 def _rule(text: str, width: int, glyphs: Glyphs) -> Line:
     """A text between two strokes; the second one fills the rest of the row."""
-    rest = max(width - cell_len(text) - _STROKES + 1, 0)
+    rest = max(width - cells(text) - _STROKES + 1, 0)
     return (Span(glyphs.rule * 3, "dim"), Span(f" {text} ", "warn"), Span(glyphs.rule * rest, "dim"))
 
 
-def _highlight(text: str, tone: Tone, style: LineStyle) -> Line:
-    line: Line = (Span(text, tone),)
-    for pattern, mark in style.patterns:
-        line = tuple(piece for span in line for piece in _highlight_span(span, tone, pattern, mark))
-    return line
+def _text_spans(entry: Entry, text: str, style: LineStyle, start: int, end: int) -> Line:
+    """The text from `start` to `end`: in the tone of its severity, below the program's colours, below the matches."""
+    end = min(end, len(text))
+    tone, source = _severity_tone(entry.text), shown_text(entry, style)
+    # An ASCII terminal may show other characters, which may be more.
+    colours = entry.colours if style.colours and text == source and (style.json or not entry.summary) else ""
+    if not colours and not style.highlights:
+        return (Span(text[start:end], tone),)
+    looks: list[tuple[Tone, Style | None]] = [(tone, None)] * (end - start)
+    for first, last, own in _coloured(colours, start, end):
+        looks[first:last] = [("text", own)] * (last - first)
+    for places, mark in reversed(style.highlights):
+        for first, last in _between(_all_places(places, source, text != source), start, end):
+            looks[first:last] = [(mark, None)] * (last - first)
+    spans: list[Span] = []
+    at = start
+    for (tone, own_style), run in groupby(looks):
+        piece = text[at : at + len(list(run))]
+        spans.append(Span(piece, tone) if own_style is None else Coloured(piece, tone, own_style))
+        at += len(piece)
+    return tuple(spans)
 
 
-def _highlight_span(span: Span, plain: Tone, pattern: re.Pattern[str], tone: Tone) -> list[Span]:
-    """Highlight a pattern's matches in a span, unless an earlier pattern already matched it."""
-    if span.tone != plain:
-        return [span]
-    pieces: list[Span] = []
-    at = 0
-    for start, end in match_spans(pattern, span.text):
-        pieces += [Span(span.text[at:start], plain), Span(span.text[start:end], tone)]
-        at = end
-    return [*pieces, Span(span.text[at:], plain)]
+@lru_cache(maxsize=16)
+def _severity_tone(text: str) -> Tone:
+    """The tone of a line, found once for all its rows."""
+    return _TONE_OF.get(severity(text), "text")
 
 
-def _wrapped_row(line: Line, text: str, part: int, room: int) -> Line:
-    """One row of a wrapped line, empty after the last one."""
-    ends = [0, *row_breaks(text, room), len(text)]
-    return slice_line(line, *ends[part : part + 2]) if part + 1 < len(ends) else EMPTY
+@lru_cache(maxsize=16)
+def _all_places(places: Places, text: str, folded: bool) -> Sequence[tuple[int, int]]:
+    """The matches in a text, found once for all its rows; `folded` means that it is shown in ASCII."""
+    if not folded:
+        return list(places(text))
+    shown_at = [0, *accumulate(len(ASCII.fold(character)) for character in text)]
+    return [(shown_at[start], shown_at[end]) for start, end in places(text)]
+
+
+def _between(found: Sequence[tuple[int, int]], start: int, end: int) -> list[tuple[int, int]]:
+    """The parts of these places that are between `start` and `end`, counted from `start`."""
+    first = bisect_right(found, start, key=itemgetter(1))
+    last = bisect_right(found, end, key=itemgetter(0))
+    return [(max(begin - start, 0), min(stop, end) - start) for begin, stop in found[first:last]]
+
+
+def _coloured(colours: Colours, start: int, end: int) -> list[tuple[int, int, Style]]:
+    """The parts between `start` and `end` that have colours of their own, counted from `start`."""
+    runs = colour_runs(colours)
+    first = max(bisect_right(runs, start, key=itemgetter(0)) - 1, 0)
+    found: list[tuple[int, int, Style]] = []
+    for number in range(first, len(runs)):
+        begin, own = runs[number]
+        if begin >= end:
+            break
+        stop = runs[number + 1][0] if number + 1 < len(runs) else end
+        if own:
+            found.append((max(begin - start, 0), min(stop, end) - start, own))
+    return found
+
+
+@lru_cache(maxsize=16)
+def _row_starts(text: str, width: int) -> Sequence[int]:
+    """The positions at which the rows of a text start, and its end; found once for all rows."""
+    return [0, *row_breaks(text, width), len(text)]
+
+
+def _row_ends(text: str, width: int, part: int) -> tuple[int, int]:
+    """The positions at which a row of a wrapped text starts and ends; the same ones behind the last row."""
+    starts = _row_starts(text, width)
+    return (starts[part], starts[part + 1]) if part + 1 < len(starts) else (len(text), len(text))
 
 
 def _names(sources: Sequence[str], names: Names, longest: int) -> dict[str, str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
+from functools import partial
 from typing import ClassVar
 
 from rich.style import Style
@@ -11,12 +12,13 @@ from textual.events import Click, Resize
 from textual.message import Message
 
 from tui.logs.buffer import LIMIT, Entry, LogBuffer
-from tui.logs.line_style import TERM_TONES, LineStyle, count_rows, display_text, log_row
-from tui.logs.rows import LogRows
+from tui.logs.line_style import TERM_TONES, LineStyle, log_row, shown_text
+from tui.logs.rows import LogRows, RowCounter
 from tui.logs.search import LogSearch
-from tui.state.log_settings import NAMES, TIMES
+from tui.state.log_settings import NAMES, TIMES, LogSettings
+from tui.widgets.cells import cells, count_rows
 from tui.widgets.glyphs import Glyphs
-from tui.widgets.search_query import SearchQuery, match_spans
+from tui.widgets.search_query import SearchQuery
 from tui.widgets.tail_view import TailView
 from tui.widgets.text import Line, Tone
 from tui.widgets.tones import cursor_style
@@ -46,6 +48,7 @@ class LogLines(TailView):
         Binding("t", "times", "Times: time of day, date, UTC, age, none", id="log.times"),
         Binding("I", "names", "Names: short, full, none", id="log.names"),
         Binding("f", "json", "Raw or summarized JSON", id="log.json"),
+        Binding("C", "colours", "Colours of programs on or off", id="log.colours"),
         Binding("m", "mark", "Mark the line", id="log.mark"),
         Binding("apostrophe", "next_mark", "Next mark", id="log.next-mark"),
         Binding("enter", "zoom", "Open the line in full", id="log.zoom"),
@@ -111,8 +114,8 @@ class LogLines(TailView):
         return [self.current] if self.current is not None else []
 
     def entries(self) -> Iterable[Entry]:
-        """All displayed lines, the oldest first."""
-        return (self.buffer[self._rows.number(line)] for line in range(self._rows.line_count))
+        """All displayed lines, the oldest first; those that are dropped before their turn are left out."""
+        return (self.buffer[number] for number in self._rows.numbers if number >= self.buffer.first)
 
     @property
     def can_follow(self) -> bool:
@@ -123,6 +126,15 @@ class LogLines(TailView):
 
     def cursor_line_style(self) -> Style:
         return super().cursor_line_style() + cursor_style(self.app, focused=self.has_focus)
+
+    def use_settings(self, settings: LogSettings) -> None:
+        """Begin with the display settings of the last log."""
+        self.line_style.log_settings = settings
+        self.buffer.summarized = settings.json
+
+    def text_of(self, entry: Entry) -> str:
+        """A line's text as it is shown."""
+        return shown_text(entry, self.line_style)
 
     # New lines
 
@@ -206,8 +218,13 @@ class LogLines(TailView):
         self._keep_place(self._restyle)
 
     def action_json(self) -> None:
-        self.line_style.json = not self.line_style.json
+        self.line_style.json = self.buffer.summarized = not self.line_style.json
+        self.search.refresh()
         self._keep_place(self._rearrange)
+
+    def action_colours(self) -> None:
+        self.line_style.colours = not self.line_style.colours
+        self._keep_place(self.lines_changed)
 
     def action_shift(self, steps: int) -> None:
         self.line_style.left = 0 if self.line_style.wrap else max(self.line_style.left + steps * _STEP, 0)
@@ -298,15 +315,14 @@ class LogLines(TailView):
         """Move the cursor to a match and scroll sideways until the match is visible."""
         self._move_cursor(number, centred=True)
         query, line_style = self.search.query, self.line_style
-        if query is None or query.pattern is None or line_style.wrap:
+        if query is None or query.places is None or line_style.wrap:
             return
-        start, end = next(
-            match_spans(query.pattern, display_text(self.buffer[number].text, line_style, self.glyphs)), (0, 0)
-        )
+        text = self.text_of(self.buffer[number])
+        start, end = next(iter(query.places(text)), (0, 0))
         room = line_style.text_width(self._width)
         # In a scrolled line, the first cell is an ellipsis.
-        if start <= line_style.left > 0 or end >= line_style.left + room:
-            line_style.left = 0 if end < room else start - room // 2
+        if start <= line_style.left > 0 or cells(text[line_style.left : end]) >= room:
+            line_style.left = 0 if cells(text[:end]) < room else max(start - room // 2, 0)
             self.lines_changed()
 
     def _leave_cursor(self) -> None:
@@ -316,10 +332,9 @@ class LogLines(TailView):
     def _repaint_cursor(self) -> None:
         if self.cursor_line is None:
             return
-        row = self._rows.row_of(self.cursor_line)
-        while row < self.line_count and self._rows.at(row)[0] == self.cursor_line:
+        first, last = self._rows.row_of(self.cursor_line), self._rows.row_of(self.cursor_line + 1)
+        for row in [row for row in self._painted if first <= row < last]:
             self.repaint_line(row)
-            row += 1
 
     def _show_cursor(self, centred: bool = False) -> None:
         """Scroll just enough to show the cursor's line; reaching the end this way does not resume following."""
@@ -347,17 +362,20 @@ class LogLines(TailView):
         self._rearrange()
 
     def _rearrange(self) -> None:
-        self._rows.narrow(self.search.line_filter)
-        room = self.line_style.text_width(self._width)
-        line_style, glyphs = self.line_style, self.glyphs
-        self._rows.wrap(
-            (lambda text: count_rows(display_text(text, line_style, glyphs), room)) if line_style.wrap else None
-        )
+        self._rows.arrange(self.search.line_filter, self._row_counter)
         self.lines_changed()
+
+    @property
+    def _row_counter(self) -> RowCounter | None:
+        """Counts the rows of a line in the present width, which is read once for all lines."""
+        if not self.line_style.wrap:
+            return None
+        room, fold = self.line_style.text_width(self._width), self.glyphs.fold
+        return (lambda text: count_rows(fold(text), room)) if self.glyphs.ascii else partial(count_rows, width=room)
 
     def _highlight(self) -> None:
         query = self.search.query
         highlights: list[tuple[SearchQuery, Tone]] = [(query, "match")] if query is not None else []
         highlights += [(term, TERM_TONES[number % len(TERM_TONES)]) for number, term in enumerate(self.search.terms)]
-        self.line_style.patterns = [(query.pattern, tone) for query, tone in highlights if query.pattern is not None]
+        self.line_style.highlights = [(query.places, tone) for query, tone in highlights if query.places is not None]
         self.lines_changed()

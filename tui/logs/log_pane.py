@@ -16,7 +16,7 @@ from tui.logs.feed import SINCE, LogFeed
 from tui.logs.heading import LogStatus, log_heading, no_heading
 from tui.logs.line_style import time_text
 from tui.logs.log_lines import LogLines
-from tui.logs.records import RecordFormatter
+from tui.logs.records import RecordFormatter, portions
 from tui.state.context import Context, describe_error
 from tui.terminal.saving import save
 from tui.widgets.background_work import start_worker
@@ -31,6 +31,9 @@ from tui.widgets.tail_view import TailView
 from tui.widgets.text import Line, format_count
 
 _HINT = "text   /pattern/   .field=value   !without"
+
+_SAVED_AT_ONCE = 500
+"""Lines that are formatted for a file before keys are answered again."""
 
 
 class LogPane(Stack):
@@ -56,11 +59,13 @@ class LogPane(Stack):
         self._formatter = RecordFormatter()
         self._ended = False
         self._trouble = ""
+        self._steps = 0
         self._history: list[str] = []
         # Stored, because records may still arrive after the pane has lost its children.
         self._heading = StripLine(context.glyphs)
         self.lines = LogLines(context.glyphs, context.clock)
-        self.lines.line_style.log_settings = context.log_settings or self.lines.line_style.log_settings
+        if context.log_settings is not None:
+            self.lines.use_settings(context.log_settings)
 
     def compose(self) -> ComposeResult:
         yield self._heading
@@ -104,8 +109,10 @@ class LogPane(Stack):
     async def _read(self, feed: LogFeed) -> None:
         try:
             async for records in merge_batches(feed.open(self.shared.ask())):
-                self.lines.add(self._formatter.entries(records))
-                self.show_heading()
+                for portion in portions(records):
+                    self.lines.add(self._formatter.entries(portion))
+                    self.show_heading()
+                    await asyncio.sleep(0)
         except asyncio.CancelledError:
             raise
         except Exception as error:
@@ -244,30 +251,53 @@ class LogPane(Stack):
     def action_part(self) -> None:
         if self.feed is None:
             return
-        parts = self.feed.parts(self._formatter)
-        at = parts.index(self.feed.part) if self.feed.part in parts else -1
-        self._restart(self.feed.with_part(parts[(at + 1) % len(parts)]))
+        self._steps += 1
+        start_worker(self, self._next_part, "part")
+
+    async def _next_part(self) -> None:
+        """Go on by as many parts as the key was pressed while the parts were read."""
+        feed = self.feed
+        assert feed is not None
+        try:
+            parts = await feed.parts(self.shared.ask(), self._formatter)
+        except Exception as error:
+            self._steps = 0
+            self.post_message(Notice(describe_error(error)))
+            return
+        steps, self._steps = self._steps, 0
+        if self.feed is not feed:
+            return
+        at = parts.index(feed.part) if feed.part in parts else -1
+        self._restart(feed.with_part(parts[(at + steps) % len(parts)]))
 
     # Copy and save
 
     def action_copy(self) -> None:
         entries = self.lines.selected_entries
         if entries:
-            self.app.copy_to_clipboard("\n".join(entry.text for entry in entries))
+            self.app.copy_to_clipboard("\n".join(map(self.lines.text_of, entries)))
             self.post_message(Notice(f"copied: {format_count(len(entries), 'line')}", "ready"))
 
     def action_save(self) -> None:
-        if self.feed is None:
-            return
-        lines = (_format_entry(entry) for entry in self.lines.entries())
+        if self.feed is not None:
+            start_worker(self, partial(self._save, self.feed), "save")
+
+    async def _save(self, feed: LogFeed) -> None:
+        lines: list[str] = []
+        for entry in self.lines.entries():
+            lines.append(_format_entry(entry, self.lines.text_of(entry)))
+            if len(lines) % _SAVED_AT_ONCE == 0:
+                await asyncio.sleep(0)
+                if self.feed is not feed:
+                    return
         try:
-            path = save(f"log-{self.feed.title}", "log", self.shared.clock(), lines)
+            path = await asyncio.to_thread(save, f"log-{feed.title}", "log", self.shared.clock(), lines)
         except Exception as error:
             self.post_message(Notice(describe_error(error)))
             return
         self.post_message(Notice(f"saved: {path}", "ready"))
 
 
-def _format_entry(entry: Entry) -> str:
+def _format_entry(entry: Entry, text: str) -> str:
     """Format a line with its time and source; separators start with three dashes."""
-    return " ".join((*(("---",) if entry.rule else ()), time_text(entry.time, "utc", 0), entry.source, entry.text))
+    return " ".join((*(("---",) if entry.rule else ()), time_text(entry.time, "utc", 0), entry.source, text))

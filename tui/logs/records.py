@@ -2,17 +2,35 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 
 from core.api.logs import LogRecord, LogSource, RecordKind
 from tui.logs.buffer import Entry
+from tui.widgets.json_lines import summarize
+from tui.widgets.terminal_text import clean
 
 _EVENTS: Mapping[RecordKind, Callable[[str], str]] = {
     "restarted": lambda text: f"restarted ({text})" if text else "restarted",
     "lost": lambda text: f"lost: {text}" if text else "lost",
     "back": lambda text: f"is back {text}".rstrip(),
+    "deleted": lambda text: "deleted",
 }
 """Formats events, to follow the name of their source."""
+
+_PORTION = 50_000
+"""Characters that are formatted at once, which takes a few milliseconds."""
+
+
+def portions(records: Sequence[LogRecord]) -> Iterator[Sequence[LogRecord]]:
+    """Split a batch whose lines are long, so that it does not hold up the keys."""
+    start = size = 0
+    for at, record in enumerate(records):
+        size += len(record.text)
+        if size > _PORTION:
+            yield records[start : at + 1]
+            start, size = at + 1, 0
+    if start < len(records):
+        yield records[start:]
 
 
 class RecordFormatter:
@@ -23,11 +41,6 @@ class RecordFormatter:
         # Keyed by identity for speed; the stored sources keep their identities from being reused.
         self._names: dict[int, tuple[LogSource, str]] = {}
         self._lost: dict[LogSource, str] = {}
-
-    @property
-    def containers(self) -> list[str]:
-        """The containers that have written records."""
-        return sorted({source.container for source, _ in self._names.values() if source.container})
 
     @property
     def pods(self) -> list[str]:
@@ -46,7 +59,7 @@ class RecordFormatter:
     def entries(self, records: Iterable[LogRecord]) -> list[Entry]:
         """Format records as lines; events become separators."""
         return [
-            Entry(self._name(record.source), record.time / 1e9, record.text)
+            _line(self._name(record.source), record.time / 1e9, record.text)
             if record.kind == "line"
             else self._rule(record)
             for record in records
@@ -66,4 +79,12 @@ class RecordFormatter:
             self._lost.pop(record.source, None)
             if record.kind == "lost":
                 self._lost[record.source] = name
-        return Entry(name, record.time / 1e9, _EVENTS[record.kind](record.text), rule=True)
+        return Entry(name, record.time / 1e9, clean(_EVENTS[record.kind](record.text))[0], rule=True)
+
+
+def _line(source: str, time: float, raw: str) -> Entry:
+    """A line, cleaned once: this text is shown, searched, copied and saved."""
+    text, colours = clean(raw)
+    if text.startswith("{") and (summary := summarize(text)):
+        return Entry(source, time, text, False, *clean(summary))
+    return Entry(source, time, text, False, "", colours)

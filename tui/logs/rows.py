@@ -8,6 +8,9 @@ from itertools import accumulate
 
 from tui.logs.buffer import LogBuffer
 
+LineFinder = Callable[[int], list[int]]
+"""Returns the numbers of the lines to show, from this number on."""
+
 RowCounter = Callable[[str], int]
 """Returns the number of rows that a text takes."""
 
@@ -20,7 +23,7 @@ class LogRows:
 
     def __init__(self, buffer: LogBuffer) -> None:
         self._buffer = buffer
-        self._find_lines: Callable[[Sequence[str], int], list[int]] | None = None
+        self._find_lines: LineFinder | None = None
         self._row_counter: RowCounter | None = None
         self._numbers: list[int] | None = None
         self._tops: list[int] = []
@@ -37,6 +40,11 @@ class LogRows:
     def line_count(self) -> int:
         """The number of displayed lines."""
         return len(self._buffer) if self._numbers is None else len(self._numbers)
+
+    @property
+    def numbers(self) -> Sequence[int]:
+        """The buffer's numbers of the displayed lines at this moment."""
+        return range(self._buffer.first, self._buffer.end) if self._numbers is None else tuple(self._numbers)
 
     def number(self, line: int) -> int:
         """The buffer's number of a displayed line, which is counted from 0."""
@@ -64,16 +72,15 @@ class LogRows:
 
     # Changes
 
-    def narrow(self, find_lines: Callable[[Sequence[str], int], list[int]] | None) -> None:
-        """Show only the lines that `find_lines` finds; it gets texts and the number of the first one."""
-        self._find_lines = find_lines
-        self._numbers = None if find_lines is None else find_lines(self._buffer.texts, self._buffer.first)
-        self._measure()
+    def arrange(self, find_lines: LineFinder | None, row_counter: RowCounter | None) -> None:
+        """Show only the lines that `find_lines` finds, wrapped into as many rows as `row_counter` returns.
 
-    def wrap(self, row_counter: RowCounter | None) -> None:
-        """Wrap lines into as many rows as `row_counter` returns; None disables wrapping."""
-        self._row_counter = row_counter
-        self._measure()
+        None shows all lines, or each in one row.
+        """
+        self._find_lines, self._row_counter = find_lines, row_counter
+        self._numbers = None if find_lines is None else find_lines(self._buffer.first)
+        self._removed_rows = 0
+        self._tops = [] if row_counter is None else list(accumulate(map(row_counter, self._shown_texts())))
 
     def appended(self, added: int, dropped: int) -> tuple[int, int]:
         """Adapt to lines added to and dropped from the buffer; returns the numbers of added and removed rows."""
@@ -96,7 +103,7 @@ class LogRows:
         texts: Sequence[str] = self._buffer.texts[len(self._buffer) - added :] if added else []
         if self._numbers is not None and self._find_lines is not None:
             first = self._buffer.end - len(texts)
-            numbers = self._find_lines(texts, first)
+            numbers = self._find_lines(first)
             self._numbers += numbers
             texts = [texts[number - first] for number in numbers]
         if self._row_counter is None:
@@ -104,12 +111,6 @@ class LogRows:
         start = self._tops[-1] if self._tops else self._removed_rows
         self._tops += [start + rows for rows in accumulate(map(self._row_counter, texts))]
         return (self._tops[-1] if self._tops else start) - start
-
-    def _measure(self) -> None:
-        self._removed_rows = 0
-        self._tops = []
-        if self._row_counter is not None:
-            self._tops = list(accumulate(map(self._row_counter, self._shown_texts())))
 
     def _shown_texts(self) -> Sequence[str]:
         if self._numbers is None:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
 from tui.logs.buffer import LogBuffer
+from tui.logs.rows import LineFinder
 from tui.widgets.search_query import SearchQuery
 
 
@@ -31,7 +32,7 @@ class LogSearch:
         return self._matches
 
     @property
-    def line_filter(self) -> Callable[[Sequence[str], int], list[int]] | None:
+    def line_filter(self) -> LineFinder | None:
         """Returns the displayed lines; None if there is no filter."""
         return self._filter_lines if self.filters else None
 
@@ -48,14 +49,13 @@ class LogSearch:
 
     def refresh(self) -> None:
         """Search the whole buffer again."""
-        self._matches = self._find(self._buffer.texts, self._buffer.first)
+        self._matches = self._find(self._buffer.first)
 
     def appended(self, count: int) -> None:
         """Search new lines at the end."""
         if self.query is None or not count:
             return
-        texts = self._buffer.texts[max(len(self._buffer) - count, 0) :]
-        self._matches += self._find(texts, self._buffer.end - len(texts))
+        self._matches += self._find(max(self._buffer.end - count, self._buffer.first))
 
     def nearest(self, here: int) -> int:
         """The last match at or before this line, or the first one after it; at least one match is required."""
@@ -77,16 +77,21 @@ class LogSearch:
         found = here is not None and at < len(matches) and matches[at] == here
         return (at + 1 if found else 0, len(matches))
 
-    def _filter_lines(self, texts: Sequence[str], first: int) -> list[int]:
-        return _find_matching(self.filters, texts, first)
+    def _filter_lines(self, first: int) -> list[int]:
+        return self._find_matching(self.filters, first)
 
-    def _find(self, texts: Sequence[str], first: int) -> list[int]:
-        return [] if self.query is None else _find_matching((*self.filters, self.query), texts, first)
+    def _find(self, first: int) -> list[int]:
+        return [] if self.query is None else self._find_matching((*self.filters, self.query), first)
 
+    def _find_matching(self, queries: Sequence[SearchQuery], first: int) -> list[int]:
+        """The numbers of the lines from `first` on that match all queries."""
+        oldest = self._buffer.first
+        numbers = queries[0].matching_lines(self._texts(queries[0])[first - oldest :], first)
+        for query in queries[1:]:
+            texts = self._texts(query)
+            numbers = [number for number in numbers if query.matches(texts[number - oldest])]
+        return numbers
 
-def _find_matching(queries: Sequence[SearchQuery], texts: Sequence[str], first: int) -> list[int]:
-    """The numbers of the lines that match all queries."""
-    numbers = queries[0].matching_lines(texts, first)
-    for query in queries[1:]:
-        numbers = [number for number in numbers if query.matches(texts[number - first])]
-    return numbers
+    def _texts(self, query: SearchQuery) -> Sequence[str]:
+        """What the query searches: the lines as they are shown, or all of their fields."""
+        return self._buffer.full_texts if query.reads_fields else self._buffer.texts

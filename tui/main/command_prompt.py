@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from textual.widget import Widget
 
 from tui.state.context import describe_error
-from tui.widgets.background_work import start_worker
+from tui.widgets.background_work import start_opening, start_worker
 from tui.widgets.messages import Notice, ThemeChosen
 from tui.widgets.notice_line import NoticeLine
 
@@ -54,26 +54,35 @@ class CommandPrompt:
         # An earlier notice would look like the result of this command.
         self._screen.query_one(NoticeLine).dismiss()
         self._focus_again()
-        start_worker(self._screen, partial(self.commands.run, text), "command", exclusive=False)
+        start_opening(self._screen, partial(self.commands.run, text), "command", exclusive=False)
 
     def _focus_again(self) -> None:
         (self._previous_focus or self._screen.environments).focus()
 
     def choose_bookmark(self) -> None:
         """Let the user choose a bookmark."""
-        start_worker(self._screen, self._choose_bookmark, "bookmarks")
+        start_opening(self._screen, self._choose_bookmark, "bookmarks")
 
     async def _choose_bookmark(self) -> None:
         from tui.dialogs.choose import Choice, ChooseScreen
 
-        bookmarks = self.commands.bookmarks.lines
-        if not bookmarks:
+        bookmarks, workspaces = self.commands.bookmarks.lines, self.commands.workspaces.all
+        if not bookmarks and not workspaces:
             self._screen.show_notice(Notice("no bookmarks yet: press B in a table to add one", "unknown"))
             return
-        choices = [Choice(text, f":{text}") for text in bookmarks]
-        chosen = await self._screen.app.push_screen_wait(ChooseScreen(self._screen.shared, "Bookmarks", choices))
+        choices = [
+            Choice(f"workspace {name}", name, f"workspace, {len(views)} views") for name, views in workspaces.items()
+        ]
+        choices += [Choice(text, f":{text}") for text in bookmarks]
+        chosen = await self._screen.app.push_screen_wait(
+            ChooseScreen(self._screen.shared, "Bookmarks and workspaces", choices)
+        )
         if chosen:
             await self.commands.run(chosen[0])
+
+    def show_next_view(self) -> None:
+        """Open the next view of the workspace."""
+        start_opening(self._screen, self.commands.workspaces.show_next, "command", exclusive=False)
 
     def keep_view(self, command: str) -> None:
         """Save a view as a bookmark."""

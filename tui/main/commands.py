@@ -3,23 +3,30 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from core.api.changes import ChangesQuery
+from core.api.comparison import Place
 from core.api.logs import LogQuery
 from core.api.objects import ClusterRef
 from core.api.tables import TableQuery
+from core.support.periods import parse_period
 from tui.logs.feed import TAIL, LogFeed
-from tui.objects.object_view import ObjectView
+from tui.main.workspaces import Workspaces
+from tui.objects.object_view import view_of_command, view_of_object
 from tui.state.command_line import (
     Command,
     CommandError,
     CompletionWords,
     completion,
     find_clusters,
+    name_of,
     parse_command,
 )
 from tui.state.context import describe_error
 from tui.state.live_targets import clusters_of
+from tui.state.saved_forwards import SavedForwards
 from tui.state.saved_lines import SavedLines
 from tui.widgets.messages import Notice
 
@@ -36,6 +43,8 @@ class Commands:
         self._screen = screen
         self.typed = SavedLines("commands")
         self.bookmarks = SavedLines("bookmarks")
+        self.saved_forwards = SavedForwards()
+        self.workspaces = Workspaces(screen, self)
         self._namespaces: dict[ClusterRef, Sequence[str]] = {}
         self._verbs: Mapping[str, Run] = {
             "ctx": self._ctx,
@@ -44,13 +53,20 @@ class Commands:
             "new": self._new,
             "import": self._import,
             "catalogue": self._catalogue,
+            "can-i": self._can_i,
             "logs": self._logs,
+            "releases": self._show,
+            "tree": self._show,
+            "changes": self._changes,
+            "find": self._find,
+            "compare": self._compare,
             "runs": self._runs,
             "pulse": self._pulse,
             "journal": self._journal,
             "forwards": self._forwards,
             "operations": self._operations,
             "bookmarks": self._bookmarks,
+            "workspace": self._workspace,
             "theme": self._theme,
             "help": self._help,
             "retry": self._retry,
@@ -61,11 +77,11 @@ class Commands:
         """The completed command line, None if there is no completion."""
         shared = self._screen.shared
         kinds = [kind for cluster_kinds in shared.kinds.values() for kind in cluster_kinds]
-        names = {name for kind in kinds for name in (kind.resource, *kind.short)}
+        names = {name for kind in kinds for name in (kind.resource, *kind.short)} | set(shared.aliases)
         known = CompletionWords(
             sorted(names) or ["pods", "nodes", "deployments", "services", "events"],
             sorted({name for namespaces in self._namespaces.values() for name in namespaces}),
-            shared.clusters,
+            [*map(name_of, shared.all_clusters), *shared.groups],
             [branch.status.environment for branch in self._screen.board],
             list(self._screen.app.available_themes),
         )
@@ -76,7 +92,7 @@ class Commands:
         for cluster in self._shown_clusters():
             try:
                 await self._screen.actions.knowledge.kinds(cluster)
-                self._namespaces[cluster] = await self._screen.shared.ask().live.namespaces(cluster)
+                self._namespaces[cluster] = await self._screen.shared.ask().tables.namespaces(cluster)
             except Exception:
                 # Completion is optional: the command itself reports the error.
                 continue
@@ -86,7 +102,9 @@ class Commands:
         if not text.strip():
             return
         try:
-            command = parse_command(text, self._screen.shared.clusters)
+            first, space, rest = text.strip().removeprefix(":").partition(" ")
+            text = self._screen.shared.aliases.get(first, first) + space + rest
+            command = parse_command(text, self._screen.shared.all_clusters, self._screen.shared.groups)
             await (self._verbs[command.verb](command) if command.is_verb else self._show(command))
             self.typed.add(text.strip())
         except CommandError as error:
@@ -96,9 +114,9 @@ class Commands:
 
     async def _show(self, command: Command) -> None:
         clusters = self._target_clusters(command)
-        query = TableQuery(clusters, command.verb, command.namespaces or (), command.labels, command.fields)
-        await self._screen.open_objects(ObjectView(query, filter=command.filter))
-        if problem := self._namespace_problem(query):
+        view = view_of_command(command, clusters)
+        await self._screen.open_objects(view)
+        if problem := self._namespace_problem(view.query):
             self._screen.show_notice(Notice(problem, "degraded"))
 
     async def _logs(self, command: Command) -> None:
@@ -108,12 +126,40 @@ class Commands:
             await self._screen.show_tab("logs")
             return
         if command.fields:
-            raise CommandError("logs can only be selected by namespace and label, for example `:logs shop app=web`")
-        query = LogQuery((), self._target_clusters(command), command.namespaces or (), command.labels, tail=TAIL)
+            raise CommandError("logs are selected by namespace, pod or label, for example `:logs shop pod/web app=web`")
+        clusters, namespaces = self._target_clusters(command), command.namespaces or ()
+        query = LogQuery((), clusters, namespaces, command.labels, tail=TAIL, name=command.pod)
         if problem := self._namespace_problem(query):
-            raise CommandError(f"{problem}. To select pods, use labels, for example `:logs app=web`")
-        feed = LogFeed(command.labels or ", ".join(query.namespaces) or "all pods", query)
+            raise CommandError(f"{problem}. To select pods, use `:logs pod/NAME` or labels, such as `:logs app=web`")
+        feed = LogFeed(command.pod or command.labels or ", ".join(query.namespaces) or "all pods", query)
         self._screen.app.push_screen(LogScreen(self._screen.shared, feed, command.filter))
+
+    async def _find(self, command: Command) -> None:
+        from core.api.search import SearchQuery
+        from tui.objects.find_screen import FindScreen
+
+        if not command.words:
+            raise CommandError("the text is missing, for example `:find web`; `:find * NAMESPACE` finds everything")
+        screen = self._screen
+        query = SearchQuery(command.words[0], self._target_clusters(command), command.namespaces or ())
+        target = await screen.app.push_screen_wait(FindScreen(screen.shared, query))
+        if target is not None:
+            await screen.open_objects(view_of_object(target))
+
+    async def _compare(self, command: Command) -> None:
+        from tui.actions.comparing import compare_namespaces
+
+        await compare_namespaces(self._screen, *self._places(command))
+
+    def _places(self, command: Command) -> tuple[Place, Place]:
+        """The two namespaces that `:compare` names: one in two clusters, or two in one."""
+        names, clusters = command.namespaces or (), command.clusters or ()
+        if len(clusters) < 2 and len(names) < 2:
+            clusters = (*self._shown_clusters()[:1], *clusters)
+        clusters = clusters or tuple(self._shown_clusters()[:1])
+        if not names or not clusters or len(names) + len(clusters) < 3 or max(len(names), len(clusters)) > 2:
+            raise CommandError("name a namespace and two clusters, for example `:compare shop @lab/alpha @prod`")
+        return Place(clusters[0], names[0]), Place(clusters[-1], names[-1])
 
     def _target_clusters(self, command: Command) -> tuple[ClusterRef, ...]:
         """The clusters that the command names, by default the shown ones.
@@ -137,17 +183,17 @@ class Commands:
     def _shown_clusters(self) -> Sequence[ClusterRef]:
         """The clusters of the table, else those of the selected line, else the only existing one."""
         shown = self._screen.pane.clusters or clusters_of(self._screen.line)
-        known = self._screen.shared.clusters
+        known = self._screen.shared.all_clusters
         return shown or (known if len(known) == 1 else ())
 
     async def _ctx(self, command: Command) -> None:
-        known = self._screen.shared.clusters
+        known = self._screen.shared.all_clusters
         name = (
             command.words[0] if command.words else await self._choose("clusters", [str(cluster) for cluster in known])
         )
         if name:
             cluster = find_clusters(name, known)[0]
-            self._screen.environments.select((cluster.environment, cluster.cluster))
+            self._screen.environments.select(self._screen.shared.contexts.key_of(cluster))
 
     async def _env(self, command: Command) -> None:
         names = [branch.status.environment for branch in self._screen.board]
@@ -195,6 +241,23 @@ class Commands:
         line = self._screen.line
         await show_catalogue(self._screen, line.environment.environment if line else "", " ".join(command.words))
 
+    async def _changes(self, command: Command) -> None:
+        from tui.actions.changes import open_changes, selected_changes
+
+        query = selected_changes(self._screen)
+        if command.clusters is not None:
+            query = ChangesQuery(command.clusters)
+        if command.namespaces is not None:
+            query = replace(query, namespaces=command.namespaces)
+        seconds = parse_period(command.words[0]) if command.words else None
+        await open_changes(self._screen, replace(query, seconds=seconds or query.seconds), command.filter)
+
+    async def _can_i(self, command: Command) -> None:
+        from tui.main.access_view import can_i
+
+        shown = [target.namespace for target in self._screen.chosen or () if target.namespace]
+        await can_i(self._screen, self._target_clusters(command)[0], (*shown, "default")[0], command.words)
+
     async def _runs(self, command: Command) -> None:
         from tui.runs.live_runs_screen import LiveRunsScreen
 
@@ -215,13 +278,24 @@ class Commands:
     async def _forwards(self, command: Command) -> None:
         from tui.main.forwards_screen import ForwardsScreen
 
-        self._screen.app.push_screen(ForwardsScreen(self._screen.shared))
+        shared = self._screen.shared
+        if not command.words:
+            self._screen.app.push_screen(ForwardsScreen(shared, self.saved_forwards))
+            return
+        name = " ".join(command.words)
+        forward = await self.saved_forwards.start(shared.ask().live, name)
+        self._screen.show_notice(Notice(f"{name}: forwarding {forward.url}", "ready"))
 
     async def _operations(self, command: Command) -> None:
         self._screen.show_operations()
 
     async def _bookmarks(self, command: Command) -> None:
         self._screen.action_bookmarks()
+
+    async def _workspace(self, command: Command) -> None:
+        name = " ".join(command.words) or await self._choose("workspaces", list(self.workspaces.all))
+        if name:
+            await self.workspaces.open(name)
 
     async def _theme(self, command: Command) -> None:
         names = list(self._screen.app.available_themes)

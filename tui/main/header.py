@@ -12,11 +12,17 @@ _PROBLEM_STATES = ("failed", "degraded")
 
 
 def header_line(
-    board: Board, selected: TreeLine | None, width: int, glyphs: Glyphs, read_only: frozenset[str] = frozenset()
+    board: Board,
+    selected: TreeLine | None,
+    width: int,
+    glyphs: Glyphs,
+    *,
+    read_only: frozenset[str] = frozenset(),
+    contexts: int = 0,
 ) -> Line:
     """Program name and path of the selection on the left; counts and badges (simulated, read-only) on the right."""
     left: Line = (Span(" Gondolier ", "title"), Span("  "), *_path(selected, glyphs))
-    right = (*_counts(board, glyphs, short=width < 100), *_badges(selected, read_only))
+    right = (*_counts(board, glyphs, contexts, short=width < 100), *_badges(selected, read_only))
     return spread(left, (*right, Span(" ")), width, glyphs.ellipsis)
 
 
@@ -30,7 +36,9 @@ def _path(selected: TreeLine | None, glyphs: Glyphs) -> Line:
     return tuple(spans)
 
 
-def _counts(board: Board, glyphs: Glyphs, short: bool) -> Line:
+def _counts(board: Board, glyphs: Glyphs, contexts: int, short: bool) -> Line:
+    if contexts and not len(board):
+        return (Span(format_count(contexts, "context"), "dim"),)
     if not board.loaded:
         return (Span("loading environments", "dim"),)
     clusters = sum(component.kind == "KubernetesCluster" for branch in board for component in branch.status.components)

@@ -36,7 +36,9 @@ class HelpScreen(Overlay, inherit_bindings=False):
         self._sections = sections
 
     def build_lines(self, width: int) -> list[Line]:
-        return help_lines(self._offers, self._selected, self._sections, width, self.shared.glyphs)
+        return help_lines(
+            self._offers, self._selected, self._sections, width, self.shared.glyphs, keys=self.shared.keys
+        )
 
 
 def sections_of(screen: Screen[Any]) -> list[tuple[str, Rows]]:

@@ -13,25 +13,30 @@ from textual.app import ComposeResult
 from textual.binding import BindingType
 from textual.screen import Screen
 
-from core.api.objects import Target
+from core.api.objects import ClusterRef, Target
 from core.api.status import EnvironmentStatus
 from tui.main.bindings import MAIN_BINDINGS
 from tui.main.command_prompt import CommandPrompt
+from tui.main.contexts import KubeContexts
+from tui.main.environment_changes import EnvironmentChanges
 from tui.main.environment_tree import EnvironmentTree
+from tui.main.first_use import FirstUse
 from tui.main.header import header_line
 from tui.main.header_line import HeaderLine
 from tui.main.key_line import KeyLine
 from tui.main.leaving import leave
 from tui.main.pane import Pane
 from tui.main.pane_layout import PaneLayout
+from tui.main.read_only import toggle_read_only
 from tui.main.selection_actions import SelectionActions
 from tui.main.tree_contents import TreeContents
 from tui.main.usages import ClusterUsages
 from tui.state.board import Board
-from tui.state.context import Context, describe_error
+from tui.state.context import Context
 from tui.state.feeds import Connect, Feeds
 from tui.state.key_line import key_hints
-from tui.state.pane_tabs import TABS, Tab
+from tui.state.opening import Opening
+from tui.state.pane_tabs import INSTEAD, TABS, Tab
 from tui.state.tree import Key, TreeLine
 from tui.widgets.background_work import repeat, run_later, start_worker
 from tui.widgets.containers import SideBySide, Stack, UniformContainer
@@ -44,6 +49,14 @@ if TYPE_CHECKING:
 
 _WIDTHS: list[tuple[int, str]] | None = [(0, "-narrow"), (100, "-wide")]
 """Tree and pane are side by side from this number of columns."""
+
+_OPENED_BY = {
+    "Pod": "instance-logs",
+    "Release": "release",
+    "PersistentVolumeClaim": "used-by",
+    "PersistentVolume": "used-by",
+}
+"""The actions that open objects; all others are described."""
 
 _REFRESH_INTERVAL = 0.1
 """Minimum number of seconds between two repaints of the board; changes in between are combined."""
@@ -77,10 +90,11 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
 
     BINDINGS: ClassVar[list[BindingType]] = MAIN_BINDINGS
 
-    def __init__(self, context: Context, connect: Connect, first: Key = ()) -> None:
-        """`first` is the line of the tree that is selected at the start."""
+    def __init__(self, context: Context, connect: Connect, first: Key = (), opening: Opening | None = None) -> None:
+        """`first` is the line of the tree that is selected at the start, `opening` the view."""
         super().__init__()
         self._first = first
+        self.opening = opening or Opening()
         self.actions = SelectionActions(self)
         self.panes = PaneLayout(self)
         self.prompt = CommandPrompt(self)
@@ -88,9 +102,12 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
         self.tree_contents = TreeContents(self)
         self.shared = context
         self.board = Board()
-        self.feeds = Feeds(connect, context, self.board, self.board_changed, self._report_error)
-        self._deployed: frozenset[tuple[str, bool]] = frozenset()
-        self._being_destroyed: set[str] = set()
+        self.contexts = KubeContexts(self)
+        self.first_use = FirstUse(self)
+        self.feeds = Feeds(
+            connect, context, self.board, self.board_changed, self._report_error, first=self.contexts.read
+        )
+        self.changes = EnvironmentChanges(self)
         self.refreshing = False
         self._refreshed = 0.0
 
@@ -116,6 +133,11 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
         start_worker(self, self.feeds.run, "feeds")
 
     @property
+    def begins_elsewhere(self) -> bool:
+        """Whether the console was started for a certain line of the tree."""
+        return bool(self._first)
+
+    @property
     def is_current(self) -> bool:
         """Whether this screen is visible: it is behind a dialog, but not behind a full screen such as the pulse.
 
@@ -131,8 +153,13 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
     def chosen(self) -> Sequence[Target] | None:
         return self.pane.chosen if self.pane.has_focus_within else None
 
+    @property
+    def view(self) -> ObjectView | None:
+        return self.pane.view if self.pane.has_focus_within else None
+
     def status_of(self, environment: str) -> EnvironmentStatus | None:
-        branch = self.board.get(environment)
+        context = self.shared.contexts.get(ClusterRef(environment, ""))
+        branch = context.branch if context is not None else self.board.get(environment)
         return branch.status if branch is not None else None
 
     @property
@@ -171,31 +198,10 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
         """Show the board as it is now."""
         self.refreshing = False
         self._refreshed = monotonic()
-        self._announce_destroyed()
-        self._update_clusters()
+        self.changes.follow()
         self.environments.show_tree(self.tree_contents.lines(), self.tree_contents.placeholder)
         self._show_selection()
-
-    def _announce_destroyed(self) -> None:
-        """Announce each environment that was destroyed, because its report disappears with it."""
-        statuses = {branch.status.environment: branch.status.status for branch in self.board}
-        for name in sorted(self._being_destroyed - statuses.keys()):
-            self.show_notice(Notice(f"{name} was destroyed; press J for the journal", "ready"))
-        self._being_destroyed = {name for name, status in statuses.items() if status == "deleting"}
-
-    def _update_clusters(self) -> None:
-        """Read the list of running clusters when an environment was added, removed or deployed."""
-        deployed = frozenset((branch.status.environment, branch.status.deployed) for branch in self.board)
-        if deployed != self._deployed and self.shared.api is not None:
-            self._deployed = deployed
-            start_worker(self, self._read_clusters, "clusters")
-
-    async def _read_clusters(self) -> None:
-        try:
-            await self.actions.knowledge.refresh([branch.status.environment for branch in self.board])
-        except Exception as error:
-            self.show_notice(Notice(f"cannot list the clusters: {describe_error(error)}"))
-        self.offers_changed()
+        self.first_use.offer()
 
     def _show_selection(self, again: bool = False) -> None:
         line = self.line
@@ -205,11 +211,10 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
     def offers_changed(self) -> None:
         """Update the header and the key line."""
         line, shared = self.line, self.shared
-        read_only = shared.permissions.read_only
-        header = self.query_one(HeaderLine)
-        header.show(lambda width: [header_line(self.board, line, width, shared.glyphs, read_only)])
+        about = partial(header_line, read_only=shared.permissions.read_only, contexts=len(self.shared.contexts))
+        self.query_one(HeaderLine).show(lambda width: [about(self.board, line, width, shared.glyphs)])
         pane_keys = self.pane.keys if self.pane.has_focus_within else ()
-        self.query_one(KeyLine).show_hints(key_hints(self.actions.offers, pane_keys))
+        self.query_one(KeyLine).show_hints(key_hints(self.actions.offers, pane_keys, shared.keys))
 
     def on_screen_resume(self) -> None:
         self._tick()
@@ -217,7 +222,9 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
     def _tick(self) -> None:
         # The garbage collector starts when allocations exceed deallocations. Rows that replace others do not count,
         # so it would run late, over a hundred thousand young objects at once, and delay key presses.
-        gc.collect(1)
+        # Until the first view is there, nearly all of them are modules, which are exempted afterwards.
+        if self.contexts.settled:
+            gc.collect(1)
         if not self.is_current:
             return
         if self.board.has_ages:
@@ -236,6 +243,8 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
 
     @on(EnvironmentTree.LineHighlighted)
     def _on_highlighted(self) -> None:
+        if self.line is not None and not self.line.has_document:
+            self.contexts.select(self.line.cluster)
         self._show_selection()
         self.actions.review()
 
@@ -249,7 +258,7 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
     @on(ObjectOpened)
     def _on_object_opened(self, event: ObjectOpened) -> None:
         event.stop()
-        self.actions.act("instance-logs" if event.row.kind.kind == "Pod" else "describe")
+        self.actions.act(_OPENED_BY.get(event.row.kind.kind, "describe"))
 
     @on(BookmarkRequested)
     def _on_bookmark_requested(self, event: BookmarkRequested) -> None:
@@ -279,6 +288,9 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
     def action_act(self, name: str) -> None:
         self.actions.act(name)
 
+    def action_user_command(self, title: str) -> None:
+        self.actions.run_command(title)
+
     async def action_command(self, text: str = "") -> None:
         await self.prompt.ask(text)
 
@@ -290,11 +302,19 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
     def action_pulse(self) -> None:
         self.prompt.run("pulse")
 
+    def action_changes(self) -> None:
+        from tui.actions.changes import open_changes, selected_changes
+
+        start_worker(self, partial(open_changes, self, selected_changes(self)), "changes")
+
     def action_operations(self) -> None:
         self.show_operations()
 
     def action_bookmarks(self) -> None:
         self.prompt.choose_bookmark()
+
+    def action_next_view(self) -> None:
+        self.prompt.show_next_view()
 
     def action_themes(self) -> None:
         self.prompt.choose_from_themes()
@@ -309,6 +329,9 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
         self.panes.resize(by)
 
     async def action_tab(self, tab: Tab) -> None:
+        if self.line is not None and not self.line.has_document and tab in INSTEAD:
+            self.prompt.run(INSTEAD[tab])
+            return
         await self.pane.open_tab(tab)
         if not self.environments.has_focus or self.has_class("-narrow"):
             self.panes.open_pane()
@@ -362,19 +385,8 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
 
     def action_read_only(self) -> None:
         if self.line is not None:
-            start_worker(
-                self, partial(self._toggle_read_only, self.line.environment.environment), "read-only", exclusive=False
-            )
-
-    async def _toggle_read_only(self, environment: str) -> None:
-        try:
-            read_only = await self.actions.knowledge.toggle_read_only(environment)
-        except Exception as error:
-            self.show_notice(Notice(describe_error(error)))
-            return
-        text = "is now read-only: changes are refused" if read_only else "is no longer read-only"
-        self.show_notice(Notice(f"{environment} {text}", "ready"))
-        self.offers_changed()
+            environment = self.line.environment.environment
+            start_worker(self, partial(toggle_read_only, self, environment), "read-only", exclusive=False)
 
     def action_retry(self) -> None:
         self.feeds.retry()

@@ -9,7 +9,14 @@ from core.api.status import ComponentStatus, EndpointStatus, EtcdStatus
 from tui.objects.endpoints import endpoint_lines
 from tui.state.tree import TreeLine
 from tui.widgets.glyphs import TONE_OF, Glyphs
-from tui.widgets.health import age, component_state, condition_state, environment_label, environment_state
+from tui.widgets.health import (
+    age,
+    component_state,
+    condition_state,
+    environment_label,
+    environment_state,
+    restarts_text,
+)
 from tui.widgets.text import EMPTY, Line, Span, cell, width_of, wrap_text
 
 _KEY_WIDTH = 12
@@ -22,7 +29,7 @@ def overview_lines(
     """Problems, conditions, facts and endpoints of the selected line, wrapped to the width."""
     lines = [EMPTY, *_trouble_lines(line, width, now, glyphs)]
     lines += _condition_lines(line, width, glyphs)
-    lines += _fact_lines(_facts(line), width, glyphs)
+    lines += fact_lines(_facts(line), width, glyphs)
     if line.node is None and (line.component is None or line.kind in ("cluster", "pod", "host", "other")):
         lines += [EMPTY, _rule(f"Endpoints of {line.key[-1]}", width, glyphs), EMPTY]
         lines += endpoint_lines(line, endpoints, width, glyphs)
@@ -31,6 +38,8 @@ def overview_lines(
 
 def title_of(line: TreeLine) -> str:
     """The pane's title: name, kind and version of the selection."""
+    if not line.has_document:
+        return f"{line.name}   {line.kind}" + (f" of {line.cluster}" if line.kind == "namespace" else "")
     if line.node is not None:
         return f"{line.node.name}   {line.node.role}"
     if line.container:
@@ -163,6 +172,7 @@ def _cluster_facts(cluster: ComponentStatus) -> Facts:
         ("API", f"https://{api}:6443" if api else ""),
         ("machines", _machines([cluster])),
         ("workers", f"{cluster.workers} (maximum {cluster.workers_max})"),
+        *((f"pool {pool.name}", f"{pool.count} (maximum {pool.max})") for pool in cluster.pools),
         ("gateways", f"{cluster.gateways} (maximum {cluster.gateways_max})"),
         ("etcd", _etcd_summary(cluster.etcd)),
     ]
@@ -174,19 +184,18 @@ def _host_facts(host: ComponentStatus, live: bool) -> Facts:
         ("machine", ", ".join(node.name for node in host.nodes)),
         ("address", ", ".join(node.address for node in host.nodes)),
         ("containers", count if host.replicas else "none"),
-        ("restarts", str(sum(instance.restarts for instance in host.instances)) if host.instances else ""),
+        ("restarts", restarts_text(host.instances) if host.instances else ""),
     ]
 
 
 def _component_facts(component: ComponentStatus, live: bool) -> Facts:
     count = f"{component.ready_replicas} of {component.replicas} ready" if live else f"{component.replicas} declared"
     nodes = sorted({instance.node for instance in component.instances if instance.node})
-    restarts = sum(instance.restarts for instance in component.instances)
     return [
         ("cluster", component.cluster),
         ("replicas", count if component.replicas else ""),
         ("nodes", ", ".join(nodes)),
-        ("restarts", str(restarts) if component.instances else ""),
+        ("restarts", restarts_text(component.instances) if component.instances else ""),
     ]
 
 
@@ -213,7 +222,7 @@ def _replica_facts(line: TreeLine) -> Facts:
         ("status", instance.status),
         ("node", instance.node),
         ("containers", ", ".join(instance.containers)),
-        ("restarts", str(instance.restarts)),
+        ("restarts", restarts_text([instance])),
         ("age", age(instance.age_seconds)),
     ]
 
@@ -232,7 +241,7 @@ def _etcd_summary(etcd: EtcdStatus) -> str:
     return ", ".join(words)
 
 
-def _fact_lines(facts: Facts, width: int, glyphs: Glyphs) -> Iterator[Line]:
+def fact_lines(facts: Facts, width: int, glyphs: Glyphs) -> Iterator[Line]:
     """Facts in two columns if they fit."""
     known = [(name, glyphs.fold(text)) for name, text in facts if text]
     if known:

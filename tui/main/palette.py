@@ -1,4 +1,7 @@
-"""The command palette: the available actions of the selection, with or without a key, and the `:` commands."""
+"""The command palette: the available actions of the selection, with or without a key, and the `:` commands.
+
+On other pages, it lists what their keys do.
+"""
 
 from __future__ import annotations
 
@@ -7,11 +10,12 @@ from dataclasses import dataclass
 from functools import partial
 
 from textual.command import DiscoveryHit, Hit, Hits, Provider
+from textual.screen import Screen
 
 from tui.main.main_screen import MainScreen
 from tui.state.command_line import COMMANDS
 from tui.state.console_actions import Offer
-from tui.widgets.background_work import start_worker
+from tui.widgets.background_work import start_opening, start_worker
 
 _ID_MATCH_SCORE = 0.01
 """The score of a match by id or command: it is listed below matches by title."""
@@ -22,7 +26,7 @@ class _Entry:
     """An entry of the palette; `help` is the equivalent command."""
 
     text: str
-    run: Callable[[], None]
+    run: Callable[[], object]
     help: str
     id: str
 
@@ -49,6 +53,7 @@ class ActionsProvider(Provider):
     def _entries(self) -> Iterator[_Entry]:
         screen = self.screen
         if not isinstance(screen, MainScreen):
+            yield from _entries_of_keys(screen)
             return
         for offer in screen.actions.offers:
             if offer.refusal is None:
@@ -56,6 +61,17 @@ class ActionsProvider(Provider):
                 yield _Entry(f"{offer.action.title}: {offer.target}", run, _command(screen, offer), offer.action.id)
         for verb, title in COMMANDS.items():
             yield _Entry(f"{title[0].upper()}{title[1:]}", partial(_run, screen, verb), f":{verb}", verb)
+
+
+def _entries_of_keys(screen: Screen[object]) -> Iterator[_Entry]:
+    """An entry for each action that has a key on this page."""
+    found = {active.binding.action: active for active in screen.active_bindings.values() if active.enabled}
+    # What the page is for comes before the keys that move in it.
+    for action, active in sorted(found.items(), key=lambda pair: pair[1].node is not screen):
+        binding = active.binding
+        if binding.description and action != "command_palette":
+            run = partial(screen.app.run_action, action, active.node)
+            yield _Entry(binding.description, run, screen.app.get_key_display(binding), binding.id or action)
 
 
 def _command(screen: MainScreen, offer: Offer) -> str:
@@ -70,4 +86,4 @@ def _run(screen: MainScreen, verb: str) -> None:
     if verb in ("ctx", "env", "ns", "import"):
         start_worker(screen, partial(screen.action_command, f"{verb} "), "palette", exclusive=False)
     else:
-        start_worker(screen, partial(screen.prompt.commands.run, verb), "palette", exclusive=False)
+        start_opening(screen, partial(screen.prompt.commands.run, verb), "palette", exclusive=False)

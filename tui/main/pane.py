@@ -14,9 +14,12 @@ from textual.widget import Widget
 from core.api.objects import ClusterRef, Target
 from core.api.status import EndpointStatus, EnvironmentStatus
 from tui.dialogs.pane_tab import PaneTab
+from tui.main.context_overview import context_overview, group_overview
 from tui.main.overview import overview_lines, start_lines, title_of
 from tui.main.tab_line import TabLine
+from tui.objects.reason_line import ReasonLine
 from tui.state.context import Context, describe_error
+from tui.state.live_targets import ailing_target
 from tui.state.pane_tabs import TABS, Tab, title_of_tab
 from tui.state.tree import TreeLine
 from tui.widgets.background_work import start_worker
@@ -59,6 +62,7 @@ class Pane(Stack):
 
     def compose(self) -> ComposeResult:
         yield TabLine([title_of_tab(tab) for tab in TABS], self._shared.glyphs)
+        yield ReasonLine(self._shared)
         yield LineView(self._shared.glyphs, id="overview")
 
     def on_mount(self) -> None:
@@ -80,6 +84,8 @@ class Pane(Stack):
         """Show this line; `again` restarts a stream that may have ended."""
         self._line, self._loaded = line, loaded
         self._set_title(title_of(line) if line is not None else "Overview")
+        has_document = line is None or line.has_document
+        self.query_one(TabLine).rename([title_of_tab(tab, has_document=has_document) for tab in TABS])
         self._read_endpoints()
         self._fill(again)
 
@@ -108,8 +114,10 @@ class Pane(Stack):
 
     async def on_tab_line_tab_clicked(self, event: TabLine.TabClicked) -> None:
         event.stop()
-        await self.open_tab(TABS[event.number])
-        self.focus_content()
+        # Like its key, because another view may replace the tab.
+        await self.run_action(f"screen.tab('{TABS[event.number]}')")
+        if self.tab == TABS[event.number]:
+            self.focus_content()
 
     # Live objects
 
@@ -118,6 +126,23 @@ class Pane(Stack):
         """The live objects that actions in the open tab apply to; None if they apply to the selected line."""
         content = self.content
         return content.chosen if isinstance(content, PaneTab) else None
+
+    @property
+    def view(self) -> ObjectView | None:
+        """The table of live objects that is displayed."""
+        return getattr(self.content, "view", None)
+
+    @property
+    def filled(self) -> bool:
+        """Whether the open tab shows what it was asked for, as far as it is known."""
+        content = self.content
+        return not isinstance(content, PaneTab) or content.filled
+
+    @property
+    def filling(self) -> bool:
+        """Whether the open tab shows a part of it, and more is coming."""
+        content = self.content
+        return isinstance(content, PaneTab) and content.filling
 
     @property
     def clusters(self) -> Sequence[ClusterRef]:
@@ -164,6 +189,8 @@ class Pane(Stack):
 
     def _fill(self, again: bool = False) -> None:
         content = self.content
+        broken = self.tab == "overview" and self._line is not None and self._line.state in ("degraded", "failed")
+        self.query_one(ReasonLine).explain(ailing_target(self._line) if broken else None)
         if isinstance(content, LineView):
             content.show(self._overview)
         elif isinstance(content, PaneTab):
@@ -172,12 +199,22 @@ class Pane(Stack):
     def _overview(self, width: int) -> list[Line]:
         if self._line is None:
             return start_lines(self._loaded, width)
+        context = self._shared.contexts.get(self._line.cluster) if self._line.cluster is not None else None
+        if context is not None:
+            return context_overview(context, width, self._shared.glyphs)
+        if self._line.kind == "group":
+            return group_overview(self._line.name, self._shared.contexts, width, self._shared.glyphs)
         endpoints = self._endpoints.get(self._line.environment.environment)
         return overview_lines(self._line, endpoints, width, self._shared.clock(), self._shared.glyphs)
 
     def _read_endpoints(self) -> None:
         """Read the endpoints again if the selected environment or its status changed."""
-        if self._line is None or self._line.environment is self._endpoints_status or self._shared.api is None:
+        if (
+            self._line is None
+            or not self._line.has_document
+            or self._line.environment is self._endpoints_status
+            or self._shared.api is None
+        ):
             return
         self._endpoints_status = self._line.environment
         start_worker(self, partial(self._fetch_endpoints, self._endpoints_status.environment), "endpoints")

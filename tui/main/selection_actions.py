@@ -6,15 +6,16 @@ from collections.abc import Sequence
 from functools import cached_property, partial
 from typing import TYPE_CHECKING
 
-from tui.state.console_actions import KEYED_ACTIONS, Offer, describe_subjects, find_offer, offers, offers_on
+from tui.state.console_actions import KEYED_ACTIONS, Offer, describe_subjects, find_offer, key_text, offers, offers_on
 from tui.state.context import describe_error
-from tui.widgets.background_work import start_worker
+from tui.widgets.background_work import start_opening, start_worker
 from tui.widgets.messages import Notice
 
 if TYPE_CHECKING:
     from tui.main.main_screen import MainScreen
     from tui.state.knowledge import Knowledge
     from tui.state.operations import Operation, Operations
+    from tui.themes.preferences import UserCommand
 
 
 class SelectionActions:
@@ -22,6 +23,7 @@ class SelectionActions:
 
     def __init__(self, screen: MainScreen) -> None:
         self._screen = screen
+        self._commands: dict[str, UserCommand] = {}
 
     # Offers
 
@@ -49,16 +51,19 @@ class SelectionActions:
         offered = self.offers
         offer = find_offer(offered, name)
         if offer is None and self._screen.chosen is not None and not self._screen.chosen:
-            self._screen.show_notice(Notice("nothing is selected: the table is empty", "unknown"))
+            why = "the table is empty" if self._screen.pane.filled else "the table is still loading"
+            self._screen.show_notice(Notice(f"nothing is selected: {why}", "unknown"))
         elif offer is None:
             actions = [action for action in KEYED_ACTIONS if action.id in _actions_with_key_of(name)]
-            self._screen.show_notice(
-                Notice(f"{actions[0].key} is not available here: {describe_subjects(actions)}", "unknown")
-            )
+            key = key_text(next(action for action in actions if action.id == name), self._screen.shared.keys)
+            self._screen.show_notice(Notice(f"{key} is not available here: {describe_subjects(actions)}", "unknown"))
         elif offer.refusal is not None:
             self._screen.show_notice(Notice(f"{offer.action.title}: {offer.refusal}", "degraded"))
         else:
-            start_worker(self._screen, partial(self._perform, offer), "actions", exclusive=False)
+            from tui.dialogs.questions import UNCONFIRMED
+
+            start = start_worker if name in UNCONFIRMED else start_opening
+            start(self._screen, partial(self._perform, offer), "actions", exclusive=False)
 
     async def _perform(self, offer: Offer) -> None:
         from tui.actions.perform import perform
@@ -75,6 +80,27 @@ class SelectionActions:
             await perform(self._screen, offer)
         except Exception as error:
             self._screen.show_notice(Notice(f"{offer.action.title}: {describe_error(error)}"))
+
+    def bind_command(self, command: UserCommand) -> None:
+        """Run a program of the user's own with its key."""
+        self._commands[command.title] = command
+        self._screen._bindings.bind(command.key, f"user_command({command.title!r})", command.title)
+
+    def run_command(self, title: str) -> None:
+        """Run a program of the user's own on the selected object."""
+        command = self._commands[title]
+        if command.view:
+            self._screen.prompt.run(command.view)
+        else:
+            start_worker(self._screen, partial(self._run_command, command), "actions", exclusive=False)
+
+    async def _run_command(self, command: UserCommand) -> None:
+        from tui.actions.user_commands import run_user_command
+
+        try:
+            await run_user_command(self._screen, command)
+        except Exception as error:
+            self._screen.show_notice(Notice(f"{command.title}: {describe_error(error)}"))
 
     # Permissions and operations; their modules are imported on first use
 

@@ -38,6 +38,12 @@ class TabLine(StripLine):
         self._active = active
         self.show(self._build_lines)
 
+    def rename(self, titles: Sequence[str]) -> None:
+        """Replace the titles."""
+        if titles != self._titles:
+            self._titles = titles
+            self.show(self._build_lines)
+
     def _build_lines(self, width: int) -> list[Line]:
         """Two blanks separate the titles; if they do not fit, all titles except the open one are shortened."""
         longest = max(map(len, self._titles))

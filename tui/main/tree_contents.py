@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from textual.widget import Widget
 
+from tui.state.context_lines import context_lines
 from tui.state.tree import Key, TreeLine, tree_lines
 
 if TYPE_CHECKING:
@@ -32,7 +33,11 @@ class TreeContents:
         """The lines of the board as it is now."""
         self._collapse_new()
         screen = self._screen
-        return tree_lines(screen.board, self._toggled, self._filter, screen.shared.clock(), self._pages)
+        only_contexts = len(screen.shared.contexts) and not len(screen.board)
+        screen.query_one("#side", Widget).border_title = "Contexts" if only_contexts else "Environments"
+        contexts = context_lines(screen.shared.contexts)
+        now = screen.shared.clock()
+        return tree_lines(screen.board, self._toggled, self._filter, now, pages=self._pages, contexts=contexts)
 
     @property
     def placeholder(self) -> str:

@@ -32,7 +32,7 @@ class ClusterUsages:
 
     async def _measure(self, cluster: ClusterRef) -> None:
         try:
-            async for usage in self._screen.shared.ask().live.usage(cluster):
+            async for usage in self._screen.shared.ask().tables.usage(cluster):
                 self._screen.shared.usages[cluster] = usage
                 self._screen.pane.usage_changed()
         except Exception as error:

@@ -43,6 +43,9 @@ class YamlTab(PaneTab):
             return
         self._shown, self._text, self._error = key, "", ""
         target = _live_object(line)
+        if line is not None and line.kind in ("context", "group"):
+            # It has no document, and its kubeconfig contains keys.
+            line = None
         title = f"{target}" if target is not None else f"the document of {line.environment.environment}" if line else ""
         self._placeholder = f"loading {title}" if title else _NOTHING_SELECTED
         self._show()
@@ -71,7 +74,7 @@ class YamlTab(PaneTab):
             return [(glyphs.mark("failed"), Span(f" {glyphs.fold(self._error)}", "bad"))]
         if not self._text:
             return [(Span(self._placeholder, "dim"),)]
-        return reader_lines(self._text, "yaml", None, width, glyphs)
+        return reader_lines(self._text, "yaml", width, glyphs)
 
 
 def _live_object(line: TreeLine | None) -> Target | None:

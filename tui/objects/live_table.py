@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
 
-from core.api.objects import ClusterRef
+from core.api.releases import RELEASE_OBJECTS
 from core.api.tables import Column as LiveColumn
 from core.api.tables import Health, LiveRow, SourceState, TableQuery, TableShape
-from core.api.views import Usage, UsagePoint
+from tui.objects.tree_table import TreeTable
+from tui.objects.usage_columns import Usages, usage_columns
 from tui.widgets.glyphs import Glyphs, State
 from tui.widgets.health import age
 from tui.widgets.table import Column, Table, natural_key
@@ -24,13 +26,11 @@ STATE_OF: Mapping[Health, State] = {
 _STATE_COLUMNS = ("STATUS", "READY", "TYPE", "PHASE")
 _NAME = "NAME"
 _NAMESPACE = "NAMESPACE"
+_AGE = "AGE"
+_OBJECT = "OBJECT"
 _PROSE = "MESSAGE"
 _SHORT_TITLES = {"LAST SEEN": "SEEN"}
 """Short titles for columns with narrow values."""
-
-_MEASURED = {"Pod", "Node"}
-
-Usages = Mapping[ClusterRef, Usage]
 
 
 def live_table(shape: TableShape, query: TableQuery, usages: Usages, glyphs: Glyphs) -> Table[LiveRow]:
@@ -39,15 +39,24 @@ def live_table(shape: TableShape, query: TableQuery, usages: Usages, glyphs: Gly
     columns.sort(key=lambda column: column.title != _NAME)
     if any(column.prose for column in columns):
         # The last columns before the prose are the first to be omitted.
+        columns = [replace(column, stays=column.stays and column.title != _NAMESPACE) for column in columns]
         columns.sort(key=lambda column: (column.prose, column.title == _NAMESPACE))
-    if len(query.namespaces) == 1 or not shape.kind.namespaced:
+    # What a Kustomization or an Application applies is usually in other namespaces than itself.
+    one_namespace = len(query.namespaces) == 1 and shape.kind != RELEASE_OBJECTS
+    if one_namespace or not shape.kind.namespaced:
         columns = [column for column in columns if column.title != _NAMESPACE]
     if len(query.clusters) > 1:
         columns.insert(1, Column("CLUSTER", lambda row, now: str(row.cluster), lambda row: (str(row.cluster),)))
-    if shape.kind.kind in _MEASURED:
-        ages = next((number for number, column in enumerate(columns) if column.ages), len(columns))
-        columns[ages:ages] = _usage_columns(usages, shape.kind.kind, glyphs)
-    table = Table(columns, lambda row: STATE_OF[shape.health(row)])
+    if shape.reserved is not None:
+        ages = next((number for number, column in enumerate(columns, 1) if column.title == _AGE), len(columns))
+        columns[ages:ages] = usage_columns(shape, usages, glyphs)
+
+    def state(row: LiveRow) -> State:
+        return STATE_OF[shape.health(row)]
+
+    if shape.tree:
+        return TreeTable(columns, state, glyphs, whole=bool(query.fields))
+    table = Table(columns, state)
     if shape.kind.kind == "Event":
         _newest_first(table)
     return table
@@ -63,7 +72,7 @@ def search_text(row: LiveRow, table: Table[LiveRow]) -> str:
 
 
 def staleness(sources: Sequence[SourceState], now: float) -> str:
-    """Describe stale sources of a table, with their age and the next retry; empty if everything is current."""
+    """Describe lost sources of a table, with their age and the next retry; empty if everything is current."""
     lost = [source for source in sources if source.since is not None]
     if not lost:
         return ""
@@ -71,29 +80,8 @@ def staleness(sources: Sequence[SourceState], now: float) -> str:
     others = f" and {len(lost) - 1} more" if len(lost) > 1 else ""
     retry = f", retrying in {max(int(source.retry - now), 0)} s" if source.retry is not None else ""
     since = source.since if source.since is not None else now
-    return f"{source.cluster}{others} stale {age(now - since)}{retry}: {source.trouble}"
-
-
-def sparkline(values: Sequence[float], glyphs: Glyphs, width: int = 8) -> str:
-    """Draw the latest values as bars of one cell each, scaled to the largest."""
-    newest = values[-width:]
-    most = max(newest, default=0) or 1
-    steps = len(glyphs.sparks) - 1
-    return "".join(glyphs.sparks[round(max(value, 0) / most * steps)] for value in newest).rjust(width)
-
-
-def cpu_text(cores: float) -> str:
-    """Format CPU usage like Kubernetes: "250m", "1.5"."""
-    return f"{cores * 1000:.0f}m" if cores < 1 else f"{cores:.1f}"
-
-
-def memory_text(size: float) -> str:
-    """Format bytes in the largest suitable unit."""
-    for unit in ("", "Ki", "Mi", "Gi"):
-        if size < 1024:
-            return f"{size:.0f}{unit}"
-        size /= 1024
-    return f"{size:.1f}Ti"
+    state = f"stale {age(now - since)}" if source.synced else "cannot be read"
+    return f"{source.cluster}{others} {state}{retry}: {source.trouble.removeprefix(f'{source.cluster}: ')}"
 
 
 def _column(column: LiveColumn) -> Column[LiveRow]:
@@ -109,6 +97,10 @@ def _column(column: LiveColumn) -> Column[LiveRow]:
         ages=column.ages,
         shows_state=column.title in _STATE_COLUMNS,
         prose=column.title == _PROSE,
+        names=column.title == _OBJECT,
+        stays=column.title in (_NAMESPACE, *_STATE_COLUMNS, _AGE, _OBJECT),
+        amount=column.amount,
+        seconds=column.seconds,
     )
 
 
@@ -120,38 +112,3 @@ def _newest_first(table: Table[LiveRow]) -> None:
     ages = next((number for number, column in enumerate(table.columns) if column.ages), None)
     if ages is not None:
         table.sort_by(ages)
-
-
-def _usage_columns(usages: Usages, kind: str, glyphs: Glyphs) -> list[Column[LiveRow]]:
-    def points(row: LiveRow) -> Sequence[UsagePoint]:
-        usage = usages.get(row.cluster)
-        if usage is None or not usage.available:
-            return ()
-        return usage.nodes.get(row.name, ()) if kind == "Node" else usage.pods.get(f"{row.namespace}/{row.name}", ())
-
-    def usage_text(
-        value: Callable[[UsagePoint], float], text: Callable[[float], str]
-    ) -> Callable[[LiveRow, float], str]:
-        def formatted(row: LiveRow, now: float) -> str:
-            found = points(row)
-            if not found:
-                return ""
-            return f"{sparkline([value(point) for point in found], glyphs)} {text(value(found[-1])):>5}"
-
-        return formatted
-
-    def newest(value: Callable[[UsagePoint], float]) -> Callable[[LiveRow], tuple[float]]:
-        return lambda row: (-value(points(row)[-1]) if points(row) else 1.0,)
-
-    return [
-        Column("CPU", usage_text(_cpu, cpu_text), newest(_cpu), right=True),
-        Column("MEMORY", usage_text(_memory, memory_text), newest(_memory), right=True),
-    ]
-
-
-def _cpu(point: UsagePoint) -> float:
-    return point.cpu
-
-
-def _memory(point: UsagePoint) -> float:
-    return point.memory

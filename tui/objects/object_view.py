@@ -7,9 +7,11 @@ from dataclasses import dataclass
 from typing import Any
 
 from core.api.objects import ClusterRef, Target
+from core.api.releases import RELEASE_OBJECTS
 from core.api.tables import LiveRow, TableQuery
-from tui.state.command_line import FIELDS
-from tui.state.live_targets import NAMESPACE, clusters_of, pod_labels
+from core.api.trees import TREE, TreeRow
+from tui.state.command_line import FIELDS, Command
+from tui.state.live_targets import clusters_of, namespaces_of, pod_labels
 from tui.state.tree import TreeLine
 
 
@@ -39,14 +41,16 @@ def default_view(line: TreeLine | None) -> ObjectView | None:
     clusters = clusters_of(line)
     if line is None or not clusters:
         return None
+    if line.cluster is not None:
+        return ObjectView(TableQuery(clusters, "pods", line.namespaces), f"pods of {line.name}")
     if line.node is not None:
         return pods_of_node(clusters[0], line.node.name)
-    if line.kind in ("control-plane", "workers", "gateways"):
+    if line.kind in ("control-plane", "workers", "pool", "gateways"):
         return ObjectView(TableQuery(clusters, "nodes"), f"nodes of {clusters[0]}")
     if line.component is not None and line.component.kind == "KubernetesPod":
-        query = TableQuery(clusters, "pods", (NAMESPACE,), pod_labels(line.component.name))
+        query = TableQuery(clusters, "pods", (line.component.namespace,), pod_labels(line.component.name))
         return ObjectView(query, f"pods of {line.component.name}", name=line.instance)
-    return ObjectView(TableQuery(clusters, "pods"), f"pods of {line.key[-1]}")
+    return ObjectView(TableQuery(clusters, "pods", namespaces_of(line)), f"pods of {line.key[-1]}")
 
 
 def events_view(line: TreeLine | None) -> ObjectView | None:
@@ -54,9 +58,31 @@ def events_view(line: TreeLine | None) -> ObjectView | None:
     clusters = clusters_of(line)
     if line is None or not clusters:
         return None
+    if line.cluster is not None:
+        return ObjectView(TableQuery(clusters, "events", line.namespaces), f"events of {line.name}")
     name = line.node.name if line.node is not None else line.instance
     fields = f"involvedObject.name={name}" if name else ""
-    return ObjectView(TableQuery(clusters, "events", fields=fields), f"events of {name or line.key[-1]}")
+    return ObjectView(
+        TableQuery(clusters, "events", namespaces_of(line), fields=fields), f"events of {name or line.key[-1]}"
+    )
+
+
+def view_of_command(command: Command, clusters: tuple[ClusterRef, ...]) -> ObjectView:
+    """The table that a command names, in these clusters."""
+    resource = " ".join((command.verb, *command.words))
+    query = TableQuery(clusters, resource, command.namespaces or (), command.labels, command.fields)
+    title = f"tree of {' '.join(command.words) or 'workloads'}" if command.verb == TREE else ""
+    return ObjectView(query, title, command.filter)
+
+
+def tree_view(target: Target, name: str = "") -> ObjectView:
+    """The tree of an object or a namespace, with the cursor on the line with this name."""
+    if target.kind.kind == "Namespace":
+        return ObjectView(TableQuery((target.cluster,), TREE, (target.name,)), f"tree of {target}")
+    query = TableQuery(
+        (target.cluster,), f"{TREE} {target.kind.id}", (target.namespace,), fields=f"metadata.name={target.name}"
+    )
+    return ObjectView(query, f"tree of {target}", name=name)
 
 
 def pods_of_node(cluster: ClusterRef, node: str) -> ObjectView:
@@ -70,9 +96,21 @@ def view_of_object(target: Target) -> ObjectView:
     return ObjectView(TableQuery((target.cluster,), target.kind.id, namespaces), f"{target}", name=target.name)
 
 
+_APPLYING = frozenset({"kustomizations.kustomize.toolkit.fluxcd.io", "applications.argoproj.io"})
+"""Kinds whose objects list what they have applied."""
+
+
 def contents_view(row: LiveRow) -> ObjectView | None:
-    """The contents of an object: the pods of a node, workload, service or namespace, or the jobs of a CronJob."""
+    """What an object contains or leads to: pods of a workload, services of an ingress, objects of a custom kind."""
     kind = row.kind.kind
+    if isinstance(row, TreeRow):
+        return None if row.container else view_of_object(row.target)
+    if kind == "CustomResourceDefinition":
+        # Its name is that of the kind, with the group.
+        return ObjectView(TableQuery((row.cluster,), row.name), row.name)
+    if kind == "Ingress" and (names := row.row.service_names):
+        query = TableQuery((row.cluster,), "services", (row.namespace,))
+        return ObjectView(query, f"services of {row.name}", filter=rf"^({'|'.join(names)})\s")
     if kind == "Node":
         return pods_of_node(row.cluster, row.name)
     if kind == "Namespace":
@@ -80,7 +118,16 @@ def contents_view(row: LiveRow) -> ObjectView | None:
     if kind == "CronJob":
         query = TableQuery((row.cluster,), "jobs", (row.namespace,))
         return ObjectView(query, f"jobs of {row.name}", filter=f"^{row.name}-")
+    if row.kind.id in _APPLYING:
+        query = TableQuery(
+            (row.cluster,), RELEASE_OBJECTS.resource, (row.namespace,), fields=f"{row.kind.id}={row.name}"
+        )
+        return ObjectView(query, f"objects of {row.name}")
     labels = selected_labels(row.row)
+    if not labels and kind == "Service":
+        # Somebody else maintains the endpoints of a service without a selector.
+        query = TableQuery((row.cluster,), "endpointslices", (row.namespace,), f"kubernetes.io/service-name={row.name}")
+        return ObjectView(query, f"endpoints of {row.name}")
     if not labels:
         return None
     selector = ",".join(f"{key}={value}" for key, value in labels.items())

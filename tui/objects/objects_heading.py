@@ -38,7 +38,7 @@ def objects_heading(status: TableStatus, width: int, now: float, glyphs: Glyphs)
         return [(Span("objects: select a part of a deployed cluster", "dim"),)]
     left = [
         Span(view.title or _resource_name(view, status.kind), "strong"),
-        Span(f"   {_scope(view, status.kind)}", "dim"),
+        Span(f"   {_scope(view, status.kind, status.sources)}", "dim"),
     ]
     if view.filter:
         left += [Span("   filter: ", "dim"), Span(view.filter, "match")]
@@ -58,7 +58,9 @@ def placeholder(status: TableStatus) -> str:
     view = status.view
     if view is None or status.trouble:
         return ""
-    if not status.sources or not all(source.synced for source in status.sources):
+    if status.sources and all(_is_unreadable(source) for source in status.sources):
+        return ""
+    if _is_loading(status):
         return f"loading {_resource_name(view, status.kind)}"
     if status.total:
         return "no matches for the filter" if view.filter else "no faults"
@@ -70,16 +72,29 @@ def _resource_name(view: ObjectView, kind: Kind | None) -> str:
     return kind.resource if kind is not None else view.query.resource
 
 
-def _scope(view: ObjectView, kind: Kind | None) -> str:
+def _scope(view: ObjectView, kind: Kind | None, sources: Sequence[SourceState]) -> str:
     query = view.query
     clusters = str(query.clusters[0]) if len(query.clusters) == 1 else f"{len(query.clusters)} clusters"
     everywhere = "all namespaces" if kind is not None and kind.namespaced else ""
+    # A user without rights in the whole cluster sees fewer namespaces than those that were asked for.
+    only = dict.fromkeys(source.namespace for source in sources)
+    everywhere = everywhere if "" in only or not only else f"only {', '.join(only)}"
     namespaces = ", ".join(query.namespaces) or everywhere
+    without = sum(bool(source.trouble) and source.since is None for source in sources)
+    clusters += f", {without} without {_resource_name(view, kind)}" if without else ""
     parts = [clusters, namespaces, query.labels, query.fields if not view.title else ""]
     return "   ".join(part for part in parts if part)
 
 
 def _counts(status: TableStatus) -> str:
-    reading = status.sources and not all(source.synced for source in status.sources)
     count = f"{status.rows:,}" if status.rows == status.total else f"{status.rows:,} of {status.total:,}"
-    return f"loading {count}" if reading else count
+    return f"loading {count}" if status.sources and _is_loading(status) else count
+
+
+def _is_loading(status: TableStatus) -> bool:
+    """Whether rows are still to come: not from clusters that cannot be read."""
+    return not status.sources or not all(source.synced or _is_unreadable(source) for source in status.sources)
+
+
+def _is_unreadable(source: SourceState) -> bool:
+    return not source.synced and source.since is not None

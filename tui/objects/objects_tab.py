@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, ClassVar
+from typing import ClassVar
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
@@ -17,14 +17,17 @@ from core.api.objects import ClusterRef, Kind, Target
 from core.api.tables import LiveRow, SourceState, TableChanged
 from core.support.errors import Refusal
 from tui.dialogs.pane_tab import PaneTab
-from tui.objects.live_table import live_table, search_text
+from tui.objects.live_table import live_table
 from tui.objects.object_view import ObjectView, contents_view
 from tui.objects.objects_heading import TableStatus, objects_heading, placeholder
+from tui.objects.reason_line import ReasonLine
+from tui.objects.table_filter import CHUNK, TableFilter
+from tui.objects.usage_columns import USAGE_TITLES
 from tui.state.context import Context, describe_error
 from tui.state.tree import Key, TreeLine
 from tui.terminal.saving import save
-from tui.widgets.background_work import start_worker
-from tui.widgets.messages import BookmarkRequested, Notice, ObjectOpened, SelectionChanged
+from tui.widgets.background_work import start_opening, start_worker
+from tui.widgets.messages import BookmarkRequested, Notice, ObjectOpened, Opening, SelectionChanged
 from tui.widgets.prompt_line import Prompt, PromptLine, show_prompt
 from tui.widgets.strip_line import StripLine
 from tui.widgets.table import Column, Table
@@ -32,12 +35,6 @@ from tui.widgets.table_columns import table_text
 from tui.widgets.table_lines import TableLines
 from tui.widgets.table_view import TableView
 from tui.widgets.text import Line
-
-if TYPE_CHECKING:
-    from core.kube.filters import Filter
-
-_CHUNK = 500
-"""Rows that are processed before other tasks may run."""
 
 _NO_COLUMN: Column[LiveRow] = Column("", lambda row, now: "", lambda row: ())
 """The only column of a table whose columns are unknown."""
@@ -52,7 +49,9 @@ class ObjectsTab(PaneTab):
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("slash", "filter", "Filter: text, pattern, !without, -l labels, -f letters", id="objects.filter"),
+        Binding(
+            "slash", "filter", "Filter: text, pattern, !without, -l labels, -f letters, cpu>500m", id="objects.filter"
+        ),
         Binding(
             "escape", "back", "Back: clear marks or the filter, or return to the previous table", id="objects.back"
         ),
@@ -67,16 +66,17 @@ class ObjectsTab(PaneTab):
         super().__init__(context, id=id)
         self._default_view = first
         self._line: Key | None = None
+        self._first: ObjectView | None = None
         self._views: list[ObjectView] = []
         self._listing: Listing | None = None
         self._trouble = ""
         self._hidden: dict[str, frozenset[str]] = {}
-        self._search_texts: dict[str, tuple[object, str]] = {}
-        self._filter: Filter | None = None
+        self._filter = TableFilter(context.clock)
 
     def compose(self) -> ComposeResult:
         yield StripLine(self.shared.glyphs)
         yield TableView(self.shared.glyphs, self.shared.clock)
+        yield ReasonLine(self.shared)
 
     def on_mount(self) -> None:
         self.query_one(StripLine).show(self._build_lines)
@@ -98,28 +98,40 @@ class ObjectsTab(PaneTab):
         return self._views[-1] if self._views else None
 
     @property
+    def filled(self) -> bool:
+        if self._trouble or self._listing is None:
+            return bool(self._trouble)
+        answered = any(source.synced or source.trouble for source in self._listing.sources)
+        return answered and self.lines.table.total >= len(self._listing.rows)
+
+    @property
+    def filling(self) -> bool:
+        return bool(self.lines.table.total) and not self.filled
+
+    @property
     def chosen(self) -> Sequence[Target] | None:
         if self.view is None:
             return None
         return [row.target for row in self.lines.chosen if isinstance(row, LiveRow)]
 
     def show_line(self, line: TreeLine | None, again: bool = False) -> None:
-        key = line.key if line is not None else None
-        if key == self._line and not again:
-            return
-        if again and self._listing is not None and key == self._line:
+        key, first = line.key if line is not None else None, self._default_view(line)
+        same = key == self._line and (first == self._first or self._views != [self._first])
+        if same and again and self._listing is not None:
             self._listing.retry()
+        if same and not (again and self._listing is None):
             return
-        self._line = key
-        first = self._default_view(line)
+        self._line, self._first = key, first
         self._views = [first] if first is not None else []
         self._read()
 
     def open(self, view: ObjectView) -> None:
-        """Show a view on top of the current one."""
+        """Show a view on top of the current one, or return to it if it is below."""
         if view != self.view:
-            self._views.append(view)
+            below = self._views.index(view) if view in self._views else len(self._views)
+            self._views[below:] = [view]
             self._read()
+            self.post_message(Opening(self._loads))
 
     def tick(self) -> None:
         self.lines.tick()
@@ -129,7 +141,7 @@ class ObjectsTab(PaneTab):
     def usage_changed(self) -> None:
         """Update the resource usage of nodes and pods."""
         table = self.lines.table
-        if table.columns[table.sort].title in ("CPU", "MEMORY"):
+        if table.columns[table.sort].title in USAGE_TITLES or self._filter.compares:
             table.sort_by(table.sort, table.descending)
             self.lines.rearrange()
         else:
@@ -139,7 +151,7 @@ class ObjectsTab(PaneTab):
 
     def _read(self) -> None:
         self._listing, self._trouble = None, ""
-        self._search_texts.clear()
+        self._filter.clear()
         self.lines.table.clear()
         self.lines.rearrange()
         self._show_heading()
@@ -150,7 +162,7 @@ class ObjectsTab(PaneTab):
 
     async def _follow(self, view: ObjectView) -> None:
         try:
-            async with self.shared.ask().live.listing(view.query) as listing:
+            async with self.shared.ask().tables.listing(view.query) as listing:
                 self._listing = listing
                 self._reshape(view)
                 async for change in listing.changes():
@@ -159,6 +171,11 @@ class ObjectsTab(PaneTab):
             raise
         except Exception as error:
             self._handle_failure(describe_error(error), lasting=isinstance(error, Refusal))
+
+    def _loads(self) -> bool:
+        """Whether the table has no rows yet, but a cluster may still return some."""
+        waiting = any(not source.synced and source.since is None for source in self.sources)
+        return not self._trouble and not self.lines.table.total and (self._listing is None or waiting)
 
     def _handle_failure(self, trouble: str, lasting: bool) -> None:
         """Show an error; after a lasting one, such as an unknown kind, return to the previous table if there is one."""
@@ -178,7 +195,7 @@ class ObjectsTab(PaneTab):
         table.hidden = self._hidden.get(shape.kind.id, frozenset())
         table.wide = old.wide
         self.lines.show_table(table)
-        self._filter = None
+        self._filter.reset()
         self._narrow(view.filter)
 
     async def _apply_change(self, change: TableChanged, view: ObjectView) -> None:
@@ -188,8 +205,8 @@ class ObjectsTab(PaneTab):
             change = TableChanged(tuple(self._listing.rows.values()), (), False, True)
         empty, chosen = not self.lines.table.total, self.lines.chosen
         for key in change.gone:
-            self._search_texts.pop(key, None)
-        self.lines.update_rows(dict.fromkeys(change.gone) | {row.key: row for row in change.rows[:_CHUNK]})
+            self._filter.forget(key)
+        self.lines.update_rows(dict.fromkeys(change.gone) | {row.key: row for row in change.rows[:CHUNK]})
         await self._add_remaining(change.rows)
         if empty and view.name:
             self._go_to(view.name)
@@ -206,11 +223,11 @@ class ObjectsTab(PaneTab):
 
     async def _add_remaining(self, rows: Sequence[LiveRow]) -> None:
         """Add the remaining rows in chunks and show them together at the end."""
-        if len(rows) <= _CHUNK:
+        if len(rows) <= CHUNK:
             return
-        for start in range(_CHUNK, len(rows), _CHUNK):
+        for start in range(CHUNK, len(rows), CHUNK):
             await asyncio.sleep(0)
-            self.lines.table.put(rows[start : start + _CHUNK])
+            self.lines.table.put(rows[start : start + CHUNK])
         await asyncio.sleep(0)
         self.lines.table.arrange()
         self.lines.rearrange()
@@ -229,55 +246,25 @@ class ObjectsTab(PaneTab):
         prompt = Prompt(
             "filter",
             view.filter,
-            "text   ^pattern$   !without   -l app=web   -f letters",
+            "text   !without   -l app=web   cpu>500m   restarts>=5   age<2h   node=kube-2",
             on_change=self._narrow,
             on_submit=self._keep_filter,
             on_cancel=partial(self._keep_filter, ""),
         )
-        start_worker(self, self._prepare_filter, "haystacks")
+        start_worker(self, partial(self._filter.prepare, self.lines.table), "haystacks")
         await self.query(PromptLine).remove()
         await show_prompt(self, prompt)
 
     def _narrow(self, text: str) -> None:
-        from core.kube.filters import parse_filter
-
-        new_filter, before = parse_filter(text), self._filter
         if self._views:
             self._views[-1] = replace(self._views[-1], filter=text.strip())
-        table = self.lines.table
-        table.narrow(
-            self._test(new_filter), table.only_faults, further=before is not None and new_filter.narrows(before)
-        )
-        self._filter = new_filter
+        self._filter.narrow(self.lines.table, text)
         self.lines.rearrange()
         self._show_heading()
-
-    def _test(self, new_filter: Filter) -> Callable[[LiveRow], bool] | None:
-        """Return the test for the filter, None if it is empty."""
-        if new_filter.empty:
-            return None
-        found, passes = self._search_text, new_filter.passes
-        if not new_filter.labels:
-            return lambda row: passes(found(row))
-        return lambda row: new_filter.matches(found(row), row.labels)
 
     def _keep_filter(self, text: str) -> None:
         self._narrow(text)
         self.lines.focus()
-
-    async def _prepare_filter(self) -> None:
-        """Prepare the searched texts before the user types the first letter."""
-        rows = list(self.lines.table.rows)
-        for start in range(0, len(rows), _CHUNK):
-            for row in rows[start : start + _CHUNK]:
-                self._search_text(row)
-            await asyncio.sleep(0)
-
-    def _search_text(self, row: LiveRow) -> str:
-        known = self._search_texts.get(row.key)
-        if known is None or known[0] is not row.row:
-            known = self._search_texts[row.key] = (row.row, search_text(row, self.lines.table))
-        return known[1]
 
     # Navigation
 
@@ -294,6 +281,7 @@ class ObjectsTab(PaneTab):
         self.post_message(SelectionChanged())
 
     def on_line_list_cursor_moved(self) -> None:
+        self._explain()
         self.post_message(SelectionChanged())
 
     async def action_back(self) -> None:
@@ -330,13 +318,13 @@ class ObjectsTab(PaneTab):
 
     def action_namespaces(self) -> None:
         if self.view is not None:
-            start_worker(self, partial(self._choose_namespaces, self.view), "namespaces")
+            start_opening(self, partial(self._choose_namespaces, self.view), "namespaces")
 
     async def _choose_namespaces(self, view: ObjectView) -> None:
         from tui.dialogs.choose import Choice, ChooseScreen
 
         try:
-            found = [await self.shared.ask().live.namespaces(cluster) for cluster in view.query.clusters]
+            found = [await self.shared.ask().tables.namespaces(cluster) for cluster in view.query.clusters]
         except Exception as error:
             self.post_message(Notice(describe_error(error)))
             return
@@ -396,6 +384,12 @@ class ObjectsTab(PaneTab):
     def _show_heading(self) -> None:
         self.query_one(StripLine).show(self._build_lines)
         self._show_placeholder(placeholder(self._status))
+        self._explain()
+
+    def _explain(self) -> None:
+        """Say why the object under the cursor is broken while only such objects are shown."""
+        row = self.lines.selected if self.lines.table.only_faults else None
+        self.query_one(ReasonLine).explain(row.target if isinstance(row, LiveRow) else None)
 
     def _build_lines(self, width: int) -> list[Line]:
         return objects_heading(self._status, width, self.shared.clock(), self.shared.glyphs)
@@ -410,7 +404,7 @@ class ObjectsTab(PaneTab):
             table.total,
             len(table.marked),
             table.only_faults,
-            self._trouble or (self._filter.problem if self._filter is not None else ""),
+            self._trouble or self._filter.problem,
             self.sources,
             len(self._views),
         )

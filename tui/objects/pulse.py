@@ -11,8 +11,9 @@ from core.api.objects import ClusterRef
 from core.api.status import ComponentStatus
 from core.api.tables import LiveRow
 from core.api.views import Usage
-from tui.objects.live_table import cpu_text, memory_text, sparkline
+from tui.objects.usage_columns import cpu_text, memory_text, sparkline
 from tui.state.board import Branch
+from tui.state.contexts import OpenContext
 from tui.widgets.glyphs import TONE_OF, Glyphs, State
 from tui.widgets.health import component_state, condition_state, environment_label, environment_state
 from tui.widgets.text import EMPTY, Line, Span, cell, fit, shorten, spread
@@ -57,8 +58,12 @@ def pulse_lines(
     *,
     width: int,
     now: float,
+    contexts: Iterable[OpenContext] = (),
 ) -> list[Line]:
-    """A paragraph for each environment: its state, its clusters with nodes, pods and usage, and its faults."""
+    """A paragraph for each environment: its state, its clusters with nodes, pods and usage, and its faults.
+
+    The connected contexts of kubeconfigs follow.
+    """
     lines: list[Line] = []
     for branch in branches:
         lines += [_environment(branch, width, now, glyphs)]
@@ -68,7 +73,14 @@ def pulse_lines(
                 nodes = _nodes(branch, component, now, glyphs)
                 lines += _cluster(nodes, pulses.get(ref, ClusterPulse()), usages.get(ref), glyphs)
         lines += [*_failed_conditions(branch, glyphs), EMPTY]
-    return [fit(line, width, glyphs.ellipsis) for line in lines] or [(Span("no environments yet", "dim"),)]
+    for context in contexts:
+        ref = context.status.cluster
+        head: Line = (
+            glyphs.mark(context.state),
+            Span(f" {cell(context.status.name, _NAME, glyphs.ellipsis)}", "strong"),
+        )
+        lines += [*_cluster((*head, Span("  ")), pulses.get(ref, ClusterPulse()), usages.get(ref), glyphs), EMPTY]
+    return [fit(line, width, glyphs.ellipsis) for line in lines] or [(Span("no clusters yet", "dim"),)]
 
 
 def _environment(branch: Branch, width: int, now: float, glyphs: Glyphs) -> Line:

@@ -62,7 +62,7 @@ class PulseScreen(Screen[None], inherit_bindings=False):
         self.set_class(self.shared.glyphs.ascii, "-ascii")
         self.query_one("#pulse-heading", StripLine).show_lines([(Span(" Pulse", "title"), Span("   esc Back", "dim"))])
         self.query_one("#pulse", LineView).focus()
-        for cluster in self.shared.clusters:
+        for cluster in self.shared.groups["all"]:
             self._pulses[cluster] = ClusterPulse()
             start_worker(
                 self, partial(self._watch_pods, cluster, self._pulses[cluster]), f"pulse {cluster}", exclusive=False
@@ -89,21 +89,29 @@ class PulseScreen(Screen[None], inherit_bindings=False):
 
     def _build_lines(self, width: int) -> list[Line]:
         shared = self.shared
-        return pulse_lines(self._board, self._pulses, shared.usages, shared.glyphs, width=width, now=shared.clock())
+        connected = [context for context in shared.contexts if context.status.cluster in self._pulses]
+        look = partial(pulse_lines, width=width, now=shared.clock(), contexts=connected)
+        return look(self._board, self._pulses, shared.usages, shared.glyphs)
+
+    def _namespaces(self, cluster: ClusterRef) -> tuple[str, ...]:
+        """The namespaces of a cluster that the user may see; () means all."""
+        context = self.shared.contexts.get(cluster)
+        return context.namespaces if context is not None else ()
 
     async def _watch_pods(self, cluster: ClusterRef, pulse: ClusterPulse) -> None:
-        async for listing in self._listing(TableQuery((cluster,), "pods"), pulse):
+        async for listing in self._listing(TableQuery((cluster,), "pods", self._namespaces(cluster)), pulse):
             pulse.pods = Counter(STATE_OF[listing.shape.health(row)] for row in listing.rows.values())
             pulse.trouble = next((source.trouble for source in listing.sources if source.since is not None), "")
 
     async def _watch_warnings(self, cluster: ClusterRef, pulse: ClusterPulse) -> None:
-        async for listing in self._listing(TableQuery((cluster,), "events", fields="type=Warning"), pulse):
+        query = TableQuery((cluster,), "events", self._namespaces(cluster), fields="type=Warning")
+        async for listing in self._listing(query, pulse):
             pulse.warnings = newest_warnings(listing.rows.values(), self.shared.clock(), self.shared.glyphs.ellipsis)
 
     async def _listing(self, query: TableQuery, pulse: ClusterPulse) -> AsyncIterator[Listing]:
         """Yield the table after each change; errors are shown with the cluster."""
         try:
-            async with self.shared.ask().live.listing(query) as listing:
+            async with self.shared.ask().tables.listing(query) as listing:
                 async for _ in listing.changes():
                     yield listing
                     self._show_later()

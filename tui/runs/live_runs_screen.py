@@ -31,6 +31,7 @@ class LiveRunsScreen(TablePage[str | None], inherit_bindings=False):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,q", "close", "Back", id="live-runs.close"),
         Binding("K", "cancel", "Cancel the run", id="live-runs.cancel"),
+        Binding("H", "pause", "Pause or resume the run", id="live-runs.pause"),
     ]
 
     def __init__(self, context: Context, board: Board) -> None:
@@ -86,19 +87,33 @@ class LiveRunsScreen(TablePage[str | None], inherit_bindings=False):
         self.dismiss(event.row.environment)
 
     def action_cancel(self) -> None:
+        self._act("cancel")
+
+    def action_pause(self) -> None:
+        self._act("pause")
+
+    def _act(self, action: str) -> None:
         row = self.lines.selected
         branch = self._board.get(row.environment) if row is not None else None
-        if branch is None:
+        if row is None or branch is None:
             return
-        offer = offer_on(branch.status, "cancel", self.shared.permissions)
+        offer = offer_on(branch.status, action, self.shared.permissions)
         if offer.refusal is not None:
             self.show_notice(f"{offer.action.title}: {offer.refusal}")
         else:
-            start_worker(self, partial(self._cancel, offer), "cancel")
+            work = partial(self._cancel, offer) if action == "cancel" else partial(self._pause, row)
+            start_worker(self, work, action)
 
     async def _cancel(self, offer: Offer) -> None:
         try:
             if await self.app.push_screen_wait(ConfirmScreen(self.shared, question(offer))):
                 await self.shared.ask().runs.cancel(offer.selection.environment.environment)
+        except Exception as error:
+            self.show_notice(describe_error(error))
+
+    async def _pause(self, row: LiveRunRow) -> None:
+        runs = self.shared.ask().runs
+        try:
+            await (runs.resume if row.run.paused else runs.pause)(row.environment)
         except Exception as error:
             self.show_notice(describe_error(error))

@@ -9,7 +9,7 @@ from tui.runs.report import STATES
 from tui.runs.run_view import RunView
 from tui.widgets.table import Column, Table, natural_key
 
-KEYS = (("enter", "Open"), ("K", "Cancel"), ("esc", "Back"))
+KEYS = (("enter", "Open"), ("K", "Cancel"), ("H", "Pause or resume"), ("esc", "Back"))
 """The keys of the table."""
 
 
@@ -45,8 +45,7 @@ def live_runs_table() -> Table[LiveRunRow]:
 
 def _state(row: LiveRunRow) -> str:
     run = row.run
-    word = "cancelling" if run.cancelling and run.running else run.deployment.state
-    return f"{word}, {len(run.failed)} failed" if run.failed and run.running else word
+    return f"{run.state}, {len(run.failed)} failed" if run.failed and run.running else run.state
 
 
 def _steps(row: LiveRunRow) -> str:

@@ -89,7 +89,6 @@ def _linked(line: Line, addresses: Collection[str]) -> Line:
 def _first(environment: str, run: RunView, now: float, glyphs: Glyphs) -> Line:
     deployment = run.deployment
     state = STATES.get(deployment.state, "unknown")
-    word = "cancelling" if run.cancelling and run.running else deployment.state
     took = clock((deployment.ended if deployment.ended is not None else now) - deployment.started)
     left = run.remaining(now) if run.running else None
     about = f" of about {clock(now - deployment.started + left)}" if left is not None else ""
@@ -99,7 +98,7 @@ def _first(environment: str, run: RunView, now: float, glyphs: Glyphs) -> Line:
         Span(f"   {deployment.action}", "dim"),
         Span("   "),
         glyphs.mark(state),
-        Span(f" {word}", TONE_OF[state]),
+        Span(f" {run.state}", TONE_OF[state]),
         Span(f"   {took}{about}"),
         Span(f"   by {deployment.owner}" if deployment.owner else "", "dim"),
     )

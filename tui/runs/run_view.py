@@ -12,6 +12,8 @@ from core.engine.events import (
     Event,
     RunCancelled,
     RunFinished,
+    RunPaused,
+    RunResumed,
     StageStarted,
     StepFinished,
     StepInfo,
@@ -66,6 +68,7 @@ class RunView:
         self.steps: dict[str, StepView] = {}
         self.lines: list[ReportLine] = []
         self.cancelling = False
+        self.paused = False
         self.incomplete = False
         self.text = ""
 
@@ -83,6 +86,13 @@ class RunView:
     def running(self) -> bool:
         """Whether the run is still in progress."""
         return self.deployment.ended is None
+
+    @property
+    def state(self) -> str:
+        """The state in a word."""
+        if not self.running:
+            return self.deployment.state
+        return "cancelling" if self.cancelling else "paused" if self.paused else self.deployment.state
 
     @property
     def done(self) -> int:
@@ -147,6 +157,8 @@ class RunView:
                 self._finish(event)
             case RunCancelled():
                 self.cancelling = True
+            case RunPaused() | RunResumed():
+                self.paused = isinstance(event, RunPaused)
             case RunFinished():
                 self.text = event.text
             case _:

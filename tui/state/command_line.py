@@ -2,16 +2,22 @@
 
 A kind may be followed by namespaces ("a,b", "all"), labels ("app=web,tier!=db"), field selectors
 ("--field-selector=spec.nodeName=kube-2"), clusters ("@lab/alpha", "@all") and a filter, which extends to the end of the
-line ("/coredns").
+line ("/coredns"). `:logs` also takes a part of the pods' names ("pod/coredns", or with the namespace
+"kube-system/coredns").
 """
 
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from difflib import get_close_matches
+from typing import TypeVar
 
 from core.api.objects import ClusterRef
+from core.support.periods import parse_period
+
+Named = TypeVar("Named")
 
 COMMANDS: dict[str, str] = {
     "ctx": "select a cluster",
@@ -20,13 +26,20 @@ COMMANDS: dict[str, str] = {
     "new": "create an environment",
     "import": "import an environment from a file",
     "catalogue": "add applications",
-    "logs": "show logs of the selection, or of pods by label",
+    "find": "find objects of all kinds by name, label, image or address",
+    "compare": "compare a namespace with the same one in another cluster",
+    "can-i": "show what you may do in a namespace",
+    "logs": "show logs of the selection, or of pods by name or label",
+    "releases": "show Helm releases",
+    "tree": "show workloads down to their containers, with what they use",
+    "changes": "show what changed in the last 10 minutes, or in `1h`",
     "runs": "show runs in all environments",
     "pulse": "show the health of all environments",
     "journal": "show the journal",
-    "forwards": "show port-forwards",
+    "forwards": "show port-forwards, or start one that is kept",
     "operations": "show operations",
-    "bookmarks": "show bookmarked views",
+    "bookmarks": "show bookmarked views and workspaces",
+    "workspace": "open the views of a workspace",
     "theme": "choose a theme",
     "help": "show help",
     "retry": "reconnect to lost environments now",
@@ -42,9 +55,13 @@ _ALIASES = {
     "j": "journal",
     "b": "bookmarks",
     "log": "logs",
+    "helm": "releases",
+    "xray": "tree",
+    "forward": "forwards",
+    "ws": "workspace",
 }
 
-SCOPED_COMMANDS = ("logs",)
+SCOPED_COMMANDS = ("logs", "releases", "changes", "find", "compare", "tree")
 """Commands that take the same arguments as a kind: namespaces, labels, clusters and a filter."""
 
 
@@ -59,6 +76,7 @@ class Command:
     fields: str = ""
     clusters: tuple[ClusterRef, ...] | None = None
     filter: str = ""
+    pod: str = ""
 
     @property
     def is_verb(self) -> bool:
@@ -78,9 +96,21 @@ FIELDS = "--field-selector="
 
 _EVERYWHERE = ("all", "-A", "--all-namespaces")
 
+_PODS = ("pod", "pods", "po")
+"""kubectl's words for pods, as in "pod/coredns"."""
 
-def parse_command(text: str, known: Sequence[ClusterRef]) -> Command:
-    """Parse a command; `known` are the existing clusters.
+
+_FEW = 3
+"""The number of names in a message about a wrong one."""
+
+Groups = Mapping[str, Sequence[ClusterRef]]
+_NONE: Groups = {}
+
+
+def parse_command(
+    text: str, known: Sequence[ClusterRef], groups: Mapping[str, Sequence[ClusterRef]] = _NONE
+) -> Command:
+    """Parse a command; `known` are the existing clusters, `groups` those that one word means, by default "all".
 
     Raises:
         CommandError: the command is empty, or has an unknown option or cluster.
@@ -94,8 +124,21 @@ def parse_command(text: str, known: Sequence[ClusterRef]) -> Command:
         return Command(verb, _path(typed[len(words[0]) :].strip()))
     if verb in COMMANDS and verb not in SCOPED_COMMANDS:
         return Command(verb, tuple(words[1:]))
+    clusters = _Clusters(known, {"all": known, **groups})
+    if verb == "find":
+        # The text may look like a label or a path.
+        return _with_scope(Command(verb, tuple(words[1:2])), words[2:], clusters)
     body, _, filter_text = f"{typed} ".partition(" /")
-    return _with_scope(Command(verb, filter=filter_text.strip()), body.split()[1:], known)
+    command, scope = Command(verb, filter=filter_text.strip()), body.split()[1:]
+    if verb == "tree" and scope and scope[0] not in _EVERYWHERE and not _is_scope(scope[0]):
+        # Its first word is the kind that it begins with.
+        command, scope = replace(command, words=(scope[0],)), scope[1:]
+    return _with_scope(command, scope, clusters)
+
+
+def _is_scope(word: str) -> bool:
+    """Whether a word can only be a cluster, an option or labels."""
+    return word.startswith(("@", "-")) or "=" in word
 
 
 def _path(text: str) -> tuple[str, ...]:
@@ -107,20 +150,56 @@ def _path(text: str) -> tuple[str, ...]:
     return tuple(quoted if len(quoted) == 1 else [text] if text else [])
 
 
-def _with_scope(command: Command, words: Sequence[str], known: Sequence[ClusterRef]) -> Command:
+def _with_scope(command: Command, words: Sequence[str], known: _Clusters) -> Command:
     """Add the namespaces, labels, fields and clusters in these words to a command."""
     for flag, word in zip(("", *words), words, strict=False):
-        if word.startswith("@"):
-            command = replace(command, clusters=_clusters(word[1:], known))
+        if command.verb == "changes" and word not in _FLAGS and word not in _EVERYWHERE:
+            command = _with_place(command, word, known)
+        elif word.startswith("@"):
+            clusters, namespaces = known.find(word[1:])
+            command = replace(command, clusters=_joined(command.clusters, clusters))
+            command = _with_namespaces(command, namespaces) if namespaces else command
         elif word.startswith(FIELDS):
             command = replace(command, fields=word.removeprefix(FIELDS))
         elif "=" in word or flag == "-l":
             command = replace(command, labels=f"{command.labels},{word}" if command.labels else word)
+        elif "/" in word and not word.startswith("-"):
+            command = _with_pod(command, word)
         elif word in _EVERYWHERE:
             command = replace(command, namespaces=())
         elif word not in _FLAGS:
-            command = replace(command, namespaces=_namespaces(word))
+            command = _with_namespaces(command, _namespaces(word))
     return command
+
+
+def _with_namespaces(command: Command, names: tuple[str, ...]) -> Command:
+    return replace(command, namespaces=_joined(command.namespaces, names))
+
+
+def _joined(some: tuple[Named, ...] | None, others: tuple[Named, ...]) -> tuple[Named, ...]:
+    """All of both, each once."""
+    return tuple(dict.fromkeys((*(some or ()), *others)))
+
+
+def _with_pod(command: Command, word: str) -> Command:
+    """Add "pod/NAME" or "NAMESPACE/NAME" to a command."""
+    where, _, name = word.partition("/")
+    if command.verb != "logs":
+        raise CommandError(f"{word} is not a namespace; to filter by name, use `:{command.verb} {where} /{name}`")
+    return replace(command, pod=name, namespaces=command.namespaces if where in _PODS else _namespaces(where))
+
+
+def _with_place(command: Command, word: str, known: _Clusters) -> Command:
+    """Add another cluster or namespace, or set the period, for a command that accepts several of them."""
+    if word.startswith("@"):
+        clusters, inside = known.find(word[1:])
+        found = replace(command, clusters=tuple(dict.fromkeys((*(command.clusters or ()), *clusters))))
+        return replace(found, namespaces=(*(command.namespaces or ()), *inside)) if inside else found
+    if parse_period(word):
+        return replace(command, words=(word,))
+    if "=" in word:
+        raise CommandError(f"{word}: changes cannot be selected by label; filter them, for example with `/web`")
+    return replace(command, namespaces=(*(command.namespaces or ()), *_namespaces(word)))
 
 
 def _namespaces(word: str) -> tuple[str, ...]:
@@ -137,7 +216,7 @@ class CompletionWords:
 
     kinds: Sequence[str] = ()
     namespaces: Sequence[str] = ()
-    clusters: Sequence[ClusterRef] = ()
+    clusters: Sequence[str] = ()
     environments: Sequence[str] = ()
     themes: Sequence[str] = ()
 
@@ -150,7 +229,9 @@ def completion(text: str, known: CompletionWords) -> str | None:
     verb = head.split()[0].lower() if head.split() else ""
     if word.startswith("@") or verb in ("ctx", "context", "cluster"):
         mark = "@" if word.startswith("@") else ""
-        found = _first_match(word, [f"{mark}{name}" for name in (*map(str, known.clusters), "all")])
+        before, comma, last = word.removeprefix(mark).rpartition(",")
+        found = _first_match(last, known.clusters)
+        found = None if found is None else f"{mark}{before}{comma}{found}"
     elif verb == "env":
         found = _first_match(word, known.environments)
     elif verb == "theme":
@@ -162,27 +243,59 @@ def completion(text: str, known: CompletionWords) -> str | None:
     return None if found is None else f"{head} {found}"
 
 
-def _clusters(names: str, known: Sequence[ClusterRef]) -> tuple[ClusterRef, ...]:
-    if names == "all":
-        return tuple(known)
-    return tuple(cluster for name in names.split(",") for cluster in find_clusters(name, known))
+@dataclass(frozen=True, slots=True)
+class _Clusters:
+    """The clusters that a command can name, each by itself or several as a group."""
+
+    known: Sequence[ClusterRef]
+    groups: Mapping[str, Sequence[ClusterRef]]
+
+    def find(self, names: str) -> tuple[tuple[ClusterRef, ...], tuple[str, ...]]:
+        """The clusters in "all", "lab/alpha,prod" or "prod/payments", and the namespaces at the ends of places."""
+        if names in self.groups:
+            return tuple(self.groups[names]), ()
+        clusters, namespaces = list[ClusterRef](), list[str]()
+        for name in names.split(","):
+            place, _, namespace = name.rpartition("/")
+            if _matching(place, self.known) and not _matching(name, self.known):
+                clusters += _matching(place, self.known)
+                namespaces.append(namespace)
+            else:
+                clusters += find_clusters(name, self.known)
+        return tuple(clusters), tuple(namespaces)
 
 
 def find_clusters(name: str, known: Sequence[ClusterRef]) -> Sequence[ClusterRef]:
-    """Find the clusters with this name: "lab/alpha", "alpha" or the environment "lab".
+    """Find the clusters with this name: "lab/alpha", "alpha", the environment "lab" or the context "prod".
 
     Raises:
         CommandError: no cluster has this name.
     """
-    found = [cluster for cluster in known if name in (str(cluster), cluster.cluster)]
-    found = found or [cluster for cluster in known if name == cluster.environment]
+    found = _matching(name, known)
     if not found:
-        there = ", ".join(map(str, known)) or "none"
-        raise CommandError(f"unknown cluster {name}; existing clusters: {there}")
+        raise CommandError(f"unknown cluster {name}; {_alternatives(name, [name_of(cluster) for cluster in known])}")
     return found
+
+
+def name_of(cluster: ClusterRef) -> str:
+    """A cluster as one types it: "lab/alpha", or a context without its mark."""
+    return cluster.context or str(cluster)
+
+
+def _alternatives(name: str, known: Sequence[str]) -> str:
+    """The names that resemble this one, otherwise a few of those that exist."""
+    if close := get_close_matches(name, known, _FEW):
+        return f"did you mean {' or '.join(f'`{one}`' for one in close)}?"
+    more = f" and {len(known) - _FEW:,} more" if len(known) > _FEW else ""
+    return f"existing clusters: {', '.join(known[:_FEW]) or 'none'}{more}"
+
+
+def _matching(name: str, known: Sequence[ClusterRef]) -> Sequence[ClusterRef]:
+    exact = [cluster for cluster in known if name and name in (str(cluster), cluster.cluster)]
+    return exact or [cluster for cluster in known if name and name in (cluster.environment, cluster.context)]
 
 
 def _first_match(word: str, choices: Iterable[str]) -> str | None:
     if not word:
         return None
-    return next((choice for choice in choices if choice.startswith(word.lower()) and choice != word), None)
+    return next((choice for choice in choices if choice.lower().startswith(word.lower()) and choice != word), None)

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from textual.events import Key
 
 from core.actions import ACTIONS, LIVE_ACTIONS, Action, Selection, Subject, always, subjects_of
+from core.actions.guardrails import text_to_type
 from core.api.objects import Rights, Target
-from core.api.status import LIVE_RUN, EnvironmentStatus
+from core.api.status import LIVE_RUN, ComponentStatus, EnvironmentStatus
+from core.model.guardrails import Guardrails
 from tui.state.live_targets import target_of
 from tui.state.tree import TreeLine
 
@@ -51,6 +55,7 @@ CONSOLE_ACTIONS: tuple[Action, ...] = (
     Action("draft", "Changes in the draft", _ENVIRONMENT, "none", _require_draft, "x", shows=True),
     Action("component-log", "Reports of all runs", frozenset({"cluster", "pod"}), "none", always, "h", shows=True),
     Action("cancel", "Cancel the run", _ENVIRONMENT, "changes", _require_run, "K"),
+    Action("pause", "Pause or resume the run", _ENVIRONMENT, "changes", _require_run, "H"),
     Action("rename-environment", "Rename", _ENVIRONMENT, "changes", _require_undeployed),
     Action("clone-environment", "Clone under another name", _ENVIRONMENT, "none"),
     Action("export-environment", "Export the document to a file", _ENVIRONMENT, "none"),
@@ -73,11 +78,29 @@ ALL_ACTIONS: tuple[Action, ...] = (*ACTIONS, *CONSOLE_ACTIONS, *LIVE_ACTIONS)
 KEYED_ACTIONS: tuple[Action, ...] = tuple(action for action in ALL_ACTIONS if action.key is not None)
 """Every action with a default key."""
 
+_SHORT_KEYS = {"delete": "del"}
+
+
+def key_text(action: Action, keys: Mapping[str, str]) -> str:
+    """The key of an action, as it is shown: the first of the user's `keys`, or the default; "" if it has none."""
+    chosen = keys.get(f"action.{action.id}", "").partition(",")[0].strip() or action.key or ""
+    return _SHORT_KEYS.get(chosen, chosen)
+
+
+def is_key_of(action: Action, event: Key, keys: Mapping[str, str]) -> bool:
+    """Whether this is a key of an action: one of the user's `keys`, or the default."""
+    chosen = keys.get(f"action.{action.id}")
+    names = [action.key] if chosen is None else [key.strip() for key in chosen.split(",")]
+    return event.key in names or event.character in names
+
+
 SUBJECT_NAMES: dict[Subject, str] = {
     "environment": "an environment",
     "cluster": "a cluster",
     "workers": "its workers",
+    "pool": "one of its pools",
     "gateways": "its gateways",
+    "machine": "one of its machines",
     "pod": "a pod",
     "host": "a Docker host",
     "container": "an application on a Docker host",
@@ -90,6 +113,10 @@ SUBJECT_NAMES: dict[Subject, str] = {
     "cronjob": "a CronJob",
     "service": "a Service",
     "secret": "a Secret",
+    "flux": "an object of Flux",
+    "application": "an Application of Argo CD",
+    "applicationset": "an ApplicationSet",
+    "release": "a Helm release",
 }
 """The names of the lines that offer actions."""
 
@@ -98,10 +125,11 @@ _LIVE = frozenset(action.id for action in LIVE_ACTIONS)
 
 @dataclass(frozen=True, slots=True)
 class Permissions:
-    """Permissions: the results of access reviews so far, and the read-only environments."""
+    """Permissions: the results of access reviews so far, the read-only environments, and the settings' guardrails."""
 
     rights: Rights = field(default_factory=Rights)
     read_only: frozenset[str] = frozenset()
+    guardrails: Guardrails = field(default_factory=Guardrails)
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,6 +149,17 @@ class Offer:
     def is_of_environment(self) -> bool:
         """Whether the action applies to a whole environment."""
         return not self.is_live and self.selection.component is None
+
+    @property
+    def text_to_type(self) -> str:
+        """What the user has to type before the action, "" if no guardrail asks for it."""
+        return text_to_type(self.action, self.selection)
+
+    @property
+    def confirmed(self) -> Offer:
+        """The same offer after the user typed that text."""
+        objects = tuple(replace(target, confirmed=self.text_to_type) for target in self.selection.objects)
+        return replace(self, selection=replace(self.selection, objects=objects))
 
     @property
     def command(self) -> str:
@@ -147,7 +186,7 @@ def offers(line: TreeLine | None, permissions: Permissions | None = None) -> lis
     target = target_of(line)
     subjects: tuple[Subject, ...] = line.subjects
     if target is not None:
-        subjects = (*subjects_of(target.kind.kind), *subjects)
+        subjects = (*subjects_of(target.kind.kind, target.kind.group), *subjects)
     found = _offers_on(subjects, lambda action, subject: _selection(line, target, action, subject, allowed))
     return list(_unique(offer for offer in found if _is_offered_on(offer, line)))
 
@@ -156,15 +195,18 @@ def offers_on(objects: Sequence[Target], environment: EnvironmentStatus, permiss
     """The actions for several live objects of one kind."""
     if not objects:
         return []
-    selection = Selection(environment, None, tuple(objects), permissions.rights, permissions.read_only)
-    subjects = subjects_of(objects[0].kind.kind)
+    selection = _selection_of(environment, permissions, objects=tuple(objects))
+    kinds = {target.kind for target in objects}
+    # A table may hold several kinds: then only what all of them offer.
+    first, *others = [subjects_of(kind.kind, kind.group) for kind in kinds]
+    subjects = [subject for subject in first if all(subject in other for other in others)]
     return list(_unique(_offers_on(subjects, lambda action, subject: selection, LIVE_ACTIONS)))
 
 
 def offer_on(environment: EnvironmentStatus, name: str, permissions: Permissions) -> Offer:
     """An action for a whole environment, independent of the selection."""
     action = next(action for action in ALL_ACTIONS if action.id == name)
-    selection = Selection(environment, None, (), permissions.rights, permissions.read_only)
+    selection = _selection_of(environment, permissions)
     return Offer(action, selection, action.refusal(selection))
 
 
@@ -185,7 +227,18 @@ def _selection(
 ) -> Selection:
     objects = (target,) if target is not None and action.id in _LIVE else ()
     component = None if subject == "environment" else line.component
-    return Selection(line.environment, component, objects, allowed.rights, allowed.read_only, line.application(subject))
+    return _selection_of(line.environment, allowed, component=component, objects=objects, part=line.part(subject))
+
+
+def _selection_of(
+    environment: EnvironmentStatus,
+    allowed: Permissions,
+    component: ComponentStatus | None = None,
+    objects: tuple[Target, ...] = (),
+    part: str = "",
+) -> Selection:
+    """A selection with everything that is known about what the user may do."""
+    return Selection(environment, component, objects, allowed.rights, allowed.read_only, part, allowed.guardrails)
 
 
 def _offers_on(

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from tui.state.console_actions import Permissions
+from tui.state.contexts import ContextBoard
 from tui.widgets.glyphs import UNICODE, Glyphs
 
 if TYPE_CHECKING:
@@ -21,8 +22,10 @@ if TYPE_CHECKING:
 class Context:
     """`api` is None until the backend is connected; `clock` returns seconds since the epoch.
 
-    `clusters` are the running clusters, `kinds` the kinds of objects that they serve, as far as known, `usages` their
-    latest resource usage, and `log_settings` the last used display settings of logs.
+    `clusters` are the running clusters of environments, `contexts` those of kubeconfigs. `kinds` are the kinds of
+    objects that they serve, as far as known, `usages` their latest resource usage, and `log_settings` the last used
+    display settings of logs. `aliases` are the user's names for commands, `workspaces` lists of commands
+    that open views, and `keys` the user's keys by the id of their binding.
     """
 
     glyphs: Glyphs = UNICODE
@@ -30,9 +33,24 @@ class Context:
     api: BackendApi | None = None
     permissions: Permissions = field(default_factory=Permissions)
     clusters: Sequence[ClusterRef] = ()
+    contexts: ContextBoard = field(default_factory=ContextBoard)
     kinds: dict[ClusterRef, Sequence[Kind]] = field(default_factory=dict)
     usages: dict[ClusterRef, Usage] = field(default_factory=dict)
     log_settings: LogSettings | None = None
+    aliases: Mapping[str, str] = field(default_factory=dict)
+    workspaces: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    keys: Mapping[str, str] = field(default_factory=dict)
+
+    @property
+    def all_clusters(self) -> Sequence[ClusterRef]:
+        """Every cluster that a command can name."""
+        return [*self.clusters, *(context.status.cluster for context in self.contexts)]
+
+    @property
+    def groups(self) -> Mapping[str, Sequence[ClusterRef]]:
+        """The clusters that one word means in a command: "all" are the environments' and the connected contexts."""
+        connected = (context.status.cluster for context in self.contexts if context.details is not None)
+        return {**self.contexts.members, "all": [*self.clusters, *connected]}
 
     def ask(self) -> BackendApi:
         """The backend.

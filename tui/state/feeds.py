@@ -24,7 +24,8 @@ _LONGEST_DELAY = 30.0
 class Feeds:
     """Updates the board; a lost environment never delays others.
 
-    `changed` is called after each update of the board, `notify` with each message for the user.
+    `changed` is called after each update of the board, `notify` with each message for the user,
+    `first` before each reading of the database.
     """
 
     def __init__(
@@ -34,12 +35,15 @@ class Feeds:
         board: Board,
         changed: Callable[[], None],
         notify: Callable[[str], None],
+        *,
+        first: Callable[[], Awaitable[None]] | None = None,
     ) -> None:
         self._connect = connect
         self._context = context
         self._board = board
         self._changed = changed
         self._notify = notify
+        self._first = first
         self._watches: dict[str, asyncio.Task[None]] = {}
         self._wake = asyncio.Event()
         self._list_error = ""
@@ -49,6 +53,8 @@ class Feeds:
         try:
             self._context.api = await self._connect_with_retries()
             while True:
+                if self._first is not None:
+                    await self._first()
                 await self._list()
                 await self._pause(LIST_INTERVAL)
         finally:
@@ -56,7 +62,7 @@ class Feeds:
                 task.cancel()
             await asyncio.gather(*self._watches.values(), return_exceptions=True)
             if self._context.api is not None:
-                await self._context.api.live.close()
+                await self._context.api.close()
 
     def retry(self) -> None:
         """Retry all connections now, and check every environment again."""

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from types import MappingProxyType
 
-from tui.state.console_actions import Offer
+from tui.state.console_actions import Offer, key_text
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.text import Line, Span, width_of
 
@@ -25,6 +26,7 @@ class KeyHint:
 
 
 GENERAL: tuple[KeyHint, ...] = (
+    KeyHint(":", "Command", "command"),
     KeyHint("/", "Filter", "filter"),
     KeyHint("z", "Maximize", "maximize"),
     KeyHint("?", "Help", "app.help"),
@@ -36,26 +38,32 @@ GENERAL: tuple[KeyHint, ...] = (
 _RANK = {key: rank for rank, key in enumerate(("l", "s", "d", "+", "-", "=", "D", "P", "y", "e", "delete", "F", "r"))}
 """Keys by importance: the first ones are kept on a narrow screen."""
 
+_MAIN = frozenset({"release", "rollback-release", "reconcile", "sync"})
+"""Actions that matter most on their objects, though their keys are less important elsewhere."""
+
 _URGENT = "K"
 """The key that cancels a run: the first one during a run, otherwise one of the least important."""
 
-_SHORT = {"delete": "del"}
 
+def key_hints(
+    offered: Iterable[Offer], own: Iterable[tuple[str, str]] = (), keys: Mapping[str, str] = MappingProxyType({})
+) -> list[KeyHint]:
+    """All hints: urgent actions, the `own` keys of the focused widget, other actions by importance, general keys.
 
-def key_hints(offered: Iterable[Offer], own: Iterable[tuple[str, str]] = ()) -> list[KeyHint]:
-    """All hints: urgent actions, the `own` keys of the focused widget, other actions by importance, general keys."""
+    `keys` are the user's, by the id of their binding.
+    """
     keyed = [(offer.action.key, offer) for offer in offered if offer.action.key is not None]
-    keyed.sort(key=lambda pair: _RANK.get(pair[0], len(_RANK)))
-    hints = [_hint(key, offer) for key, offer in keyed]
-    urgent = [hint for hint in hints if hint.key == _URGENT and hint.often]
+    keyed.sort(key=lambda pair: -1 if pair[1].action.id in _MAIN else _RANK.get(pair[0], len(_RANK)))
+    hints = [_hint(key, offer, keys) for key, offer in keyed]
+    urgent = [hint for (key, _), hint in zip(keyed, hints, strict=True) if key == _URGENT and hint.often]
     others = [hint for hint in hints if hint not in urgent]
     return [*urgent, *(KeyHint(key, title, "") for key, title in own), *others, *GENERAL]
 
 
-def _hint(key: str, offer: Offer) -> KeyHint:
+def _hint(key: str, offer: Offer, keys: Mapping[str, str]) -> KeyHint:
     title = offer.action.title.partition(":")[0]
-    often = key in _RANK or (key == _URGENT and offer.refusal is None)
-    return KeyHint(_SHORT.get(key, key), title, f"act('{offer.action.id}')", offer.refusal, often)
+    often = key in _RANK or offer.action.id in _MAIN or (key == _URGENT and offer.refusal is None)
+    return KeyHint(key_text(offer.action, keys), title, f"act('{offer.action.id}')", offer.refusal, often)
 
 
 def key_line(hints: Sequence[KeyHint], width: int, glyphs: Glyphs) -> list[tuple[KeyHint, Line]]:

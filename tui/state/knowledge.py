@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from core.api.objects import ClusterRef, Kind, Right, Rights
+from core.api.objects import CONTEXT, ClusterRef, Kind, Right, Rights
 from tui.state.console_actions import Offer
 from tui.state.context import Context
 
@@ -21,15 +21,32 @@ class Knowledge:
         self._requested: set[tuple[ClusterRef, Right]] = set()
 
     async def refresh(self, environments: Iterable[str]) -> None:
-        """Query the running clusters, and which of these environments are read-only.
+        """Query the running clusters, which of these environments are read-only, and the settings' guardrails.
 
         Raises:
             Trouble: the backend cannot answer.
         """
         live = self._context.ask().live
-        self._context.clusters = await live.clusters()
+        self._context.clusters = [cluster for cluster in await live.clusters() if not cluster.context]
+        contexts = [name for name in self._context.permissions.read_only if name.startswith(CONTEXT)]
         read_only = [name for name in environments if await live.read_only(name)]
-        self._context.permissions = replace(self._context.permissions, read_only=frozenset(read_only))
+        await self._set_read_only(frozenset([*contexts, *read_only]))
+
+    async def connected(self, context: ClusterRef) -> None:
+        """Query whether a context is read-only, which its name decides at first.
+
+        Raises:
+            Trouble: the backend cannot answer.
+        """
+        name = str(context)
+        closed = await self._context.ask().live.read_only(name)
+        names = self._context.permissions.read_only
+        await self._set_read_only(names | {name} if closed else names - {name})
+
+    async def _set_read_only(self, names: frozenset[str]) -> None:
+        """Save the read-only environments and contexts, and read the guardrails again."""
+        rails = await self._context.ask().live.guardrails()
+        self._context.permissions = replace(self._context.permissions, read_only=names, guardrails=rails)
 
     async def toggle_read_only(self, environment: str) -> bool:
         """Switch an environment's read-only mode; returns the new value.
@@ -53,7 +70,7 @@ class Knowledge:
         if not missing:
             return False
         self._requested.update(missing)
-        found = await self._context.ask().live.rights(missing)
+        found = await self._context.ask().tables.rights(missing)
         known = self._context.permissions.rights.answers
         self._context.permissions = replace(self._context.permissions, rights=Rights({**known, **found.answers}))
         return True
@@ -73,7 +90,7 @@ class Knowledge:
             Trouble: the backend cannot answer.
         """
         if cluster not in self._context.kinds:
-            self._context.kinds[cluster] = await self._context.ask().live.kinds(cluster)
+            self._context.kinds[cluster] = await self._context.ask().tables.kinds(cluster)
         return self._context.kinds[cluster]
 
 

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
 from core.api.objects import ClusterRef, Kind, Target
 from core.api.status import ComponentStatus
 from tui.state.tree import TreeLine
+from tui.widgets.health import component_state
 
+NAMESPACES = Kind("Namespace", "namespaces", "v1", False, ("ns",))
 NODE = Kind("Node", "nodes", "v1", False, ("no",))
 POD = Kind("Pod", "pods", "v1", True, ("po",))
 WORKLOADS: Mapping[str, Kind] = {
@@ -17,17 +19,19 @@ WORKLOADS: Mapping[str, Kind] = {
 }
 """The kinds of objects that a declared pod may be, by the name in its document."""
 
-NAMESPACE = "default"
-"""The namespace of declared pods."""
-
 
 def cluster_of(line: TreeLine | None) -> ClusterRef | None:
     """The cluster that a line belongs to, or None."""
+    if line is not None and line.cluster is not None:
+        return line.cluster
     if line is None or line.component is None:
         return None
     component = line.component
-    name = component.name if component.kind == "KubernetesCluster" else component.cluster
-    return ClusterRef(line.environment.environment, name) if name else None
+    if component.kind == "KubernetesCluster":
+        return ClusterRef(line.environment.environment, component.name)
+    # The cluster of a kubeconfig has no name in the document.
+    belongs = component.cluster or component.namespace
+    return ClusterRef(line.environment.environment, component.cluster) if belongs else None
 
 
 def clusters_of(line: TreeLine | None) -> tuple[ClusterRef, ...]:
@@ -38,24 +42,71 @@ def clusters_of(line: TreeLine | None) -> tuple[ClusterRef, ...]:
     if line is None or line.component is not None:
         # A Docker host does not belong to a cluster.
         return ()
-    clusters = (part for part in line.environment.components if part.kind == "KubernetesCluster")
-    return tuple(ClusterRef(line.environment.environment, cluster.name) for cluster in clusters)
+    environment = line.environment
+    if environment.provider == "kubeconfig":
+        return (ClusterRef(environment.environment, ""),) if environment.deployed else ()
+    clusters = (part for part in environment.components if part.kind == "KubernetesCluster")
+    return tuple(ClusterRef(environment.environment, cluster.name) for cluster in clusters)
+
+
+def namespaces_of(line: TreeLine) -> tuple[str, ...]:
+    """The namespaces to which tables of a line's objects are limited; empty for all.
+
+    In a cluster that exists, an environment may have rights only in its own.
+    """
+    if line.cluster is not None or line.environment.provider != "kubeconfig":
+        return line.namespaces
+    return tuple(dict.fromkeys(part.namespace for part in line.environment.components if part.namespace))
 
 
 def target_of(line: TreeLine | None) -> Target | None:
-    """The live object of a line: a machine's node, a replica's pod, or a container's pod; otherwise None."""
+    """The live object of a line: a machine's node, a pod of a replica or container, a namespace; otherwise None."""
     cluster = cluster_of(line)
     if line is None or cluster is None:
         return None
+    if line.kind == "namespace":
+        return Target(cluster, NAMESPACES, line.name)
     if line.node is not None:
         return Target(cluster, NODE, line.node.name)
-    return Target(cluster, POD, line.instance, NAMESPACE, container=line.container) if line.instance else None
+    return _pod(cluster, line) if line.instance else None
+
+
+def _pod(cluster: ClusterRef, line: TreeLine) -> Target:
+    namespace = line.component.namespace if line.component is not None else ""
+    return Target(cluster, POD, line.instance, namespace, container=line.container)
 
 
 def workload_of(environment: str, component: ComponentStatus) -> Target | None:
     """The live object of a declared pod; None for other components."""
     kind = WORKLOADS.get(component.workload)
-    return Target(ClusterRef(environment, component.cluster), kind, component.name, NAMESPACE) if kind else None
+    return (
+        Target(ClusterRef(environment, component.cluster), kind, component.name, component.namespace) if kind else None
+    )
+
+
+def ailing_target(line: TreeLine | None) -> Target | None:
+    """The live object that explains a line: its own, otherwise the worst part of its cluster or environment."""
+    if line is None or not line.has_document:
+        return None
+    return target_of(line) or next(_ailing_parts(line), None)
+
+
+def _ailing_parts(line: TreeLine) -> Iterator[Target]:
+    """What is broken below a line: a lost node explains its pods, a cordoned one hardly anything."""
+    environment, chosen = line.environment, line.component
+    parts = [part for part in environment.components if chosen is None or chosen.name in (part.name, part.cluster)]
+    nodes = [
+        (Target(ClusterRef(environment.environment, part.name), NODE, node.name), node)
+        for part in parts
+        if part.kind == "KubernetesCluster"
+        for node in part.nodes
+    ]
+    yield from (target for target, node in nodes if not node.ready)
+    for part in parts:
+        target = workload_of(environment.environment, part)
+        if target is not None and component_state(environment, part) in ("degraded", "failed"):
+            yield target
+    yield from (target for target, node in nodes if node.ready and node.note)
 
 
 def pod_labels(name: str) -> str:

@@ -17,3 +17,4 @@ class LogSettings(NamedTuple):
     names: Names = "short"
     json: bool = True
     wrap: bool = False
+    colours: bool = True

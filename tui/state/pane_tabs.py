@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Literal
 
 Tab = Literal["overview", "endpoints", "objects", "logs", "events", "yaml", "deployment"]
@@ -9,6 +10,12 @@ Tab = Literal["overview", "endpoints", "objects", "logs", "events", "yaml", "dep
 TABS: tuple[Tab, ...] = ("overview", "endpoints", "objects", "logs", "events", "yaml", "deployment")
 
 
-def title_of_tab(tab: Tab) -> str:
-    """The title of a tab."""
+INSTEAD: Mapping[Tab, str] = {"endpoints": "services", "deployment": "changes"}
+"""The commands that replace tabs which only environments have."""
+
+
+def title_of_tab(tab: Tab, *, has_document: bool = True) -> str:
+    """The title of a tab, or of what replaces it on the line of a context."""
+    if not has_document and tab in INSTEAD:
+        return INSTEAD[tab].capitalize()
     return "YAML" if tab == "yaml" else tab.capitalize()

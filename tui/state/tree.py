@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Literal
 
 from core.actions import Selection, Subject
+from core.api.objects import ClusterRef
 from core.api.status import ComponentStatus, EnvironmentStatus, InstanceStatus, NodeStatus
 from tui.state.board import Branch
 from tui.widgets.glyphs import TONE_OF, Glyphs, State
@@ -33,6 +34,7 @@ LineKind = Literal[
     "cluster",
     "control-plane",
     "workers",
+    "pool",
     "gateways",
     "machine",
     "pod",
@@ -42,6 +44,9 @@ LineKind = Literal[
     "pod-container",
     "other",
     "more",
+    "context",
+    "namespace",
+    "group",
 ]
 Key = tuple[str, ...]
 
@@ -50,6 +55,7 @@ _SUBJECTS: Mapping[LineKind, tuple[Subject, ...]] = {
     "cluster": ("cluster", "environment"),
     "control-plane": ("environment",),
     "workers": ("workers", "environment"),
+    "pool": ("pool", "environment"),
     "gateways": ("gateways", "environment"),
     "pod": ("pod", "environment"),
     "replica": ("pod", "environment"),
@@ -58,6 +64,9 @@ _SUBJECTS: Mapping[LineKind, tuple[Subject, ...]] = {
     "pod-container": ("pod", "environment"),
     "more": ("environment",),
     "other": ("environment",),
+    "context": (),
+    "namespace": (),
+    "group": (),
 }
 _KINDS: Mapping[str, tuple[LineKind, LineKind]] = {
     "KubernetesPod": ("pod", "replica"),
@@ -74,7 +83,8 @@ _GROUP_TITLES: Mapping[LineKind, str] = {"control-plane": "control plane", "work
 class TreeLine:
     """A line of the tree: `key` identifies it for its lifetime, `note` and `tag` are its second and third column.
 
-    `node`, `instance` and `container` are set for machines, replicas and containers. A line that is not `expanded` is
+    `node`, `instance`, `container` and `pool` are set for machines, replicas, containers and pools of workers.
+    `cluster` and `namespaces` (all if empty) are set for contexts of kubeconfigs. A line that is not `expanded` is
     collapsed until the user opens it.
     """
 
@@ -90,8 +100,11 @@ class TreeLine:
     node: NodeStatus | None = None
     instance: str = ""
     container: str = ""
+    pool: str = ""
     expandable: bool = False
     expanded: bool = False
+    cluster: ClusterRef | None = None
+    namespaces: tuple[str, ...] = ()
 
     @property
     def environment(self) -> EnvironmentStatus:
@@ -99,18 +112,25 @@ class TreeLine:
         return self.branch.status
 
     @property
+    def has_document(self) -> bool:
+        """Whether the line belongs to a document, not to a kubeconfig."""
+        return self.kind not in ("context", "namespace", "group")
+
+    @property
     def subjects(self) -> tuple[Subject, ...]:
-        """The subjects of the line's actions, the nearest first; a machine stands for its group."""
-        return _SUBJECTS[_GROUP_OF[self.node.role] if self.node else self.kind]
+        """The subjects of the line's actions, the nearest first; a machine also stands for its group."""
+        return ("machine", *_SUBJECTS[_group_of(self.node)]) if self.node else _SUBJECTS[self.kind]
 
     def selection(self, subject: Subject) -> Selection:
         """The selection for an action on this subject."""
         component = None if subject == "environment" else self.component
-        return Selection(self.environment, component, application=self.application(subject))
+        return Selection(self.environment, component, part=self.part(subject))
 
-    def application(self, subject: Subject) -> str:
-        """The application for an action on this subject, "" if it applies to all of them or to something else."""
-        return self.instance if subject == "container" else ""
+    def part(self, subject: Subject) -> str:
+        """The application, pool or machine for an action on this subject, "" if it applies to the whole component."""
+        if self.node is not None:
+            return {"machine": self.node.name, "pool": self.node.pool}.get(subject, "")
+        return {"container": self.instance, "pool": self.pool}.get(subject, "")
 
 
 def tree_lines(
@@ -118,14 +138,16 @@ def tree_lines(
     toggled: frozenset[Key],
     filter_text: str,
     now: float,
+    *,
     pages: Mapping[Key, int] | None = None,
+    contexts: Iterable[TreeLine] = (),
 ) -> list[TreeLine]:
     """The visible lines in order; `toggled` ones are expanded or collapsed contrary to their default.
 
     A filter keeps lines whose name contains it, with their ancestors, and expands them. A parent with more than a page
-    of children shows `pages` pages, one by default.
+    of children shows `pages` pages, one by default. `contexts` are the lines of kubeconfigs, which come last.
     """
-    lines = [line for branch in branches for line in _branch_lines(branch, now)]
+    lines = [*(line for branch in branches for line in _branch_lines(branch, now)), *contexts]
     shown = _matching(lines, filter_text.lower()) if filter_text else list(_open_lines(lines, toggled))
     return apply_paging(shown, pages or {})
 
@@ -202,9 +224,11 @@ def _cluster_lines(branch: Branch, cluster: ComponentStatus, parent: Key, now: f
         expanded=True,
     )
     yield from _group_lines(aged, cluster, key, "control-plane", 1)
-    yield from _group_lines(aged, cluster, key, "worker", cluster.workers)
+    yield from _group_lines(aged, cluster, key, "workers", cluster.workers)
+    for pool in cluster.pools:
+        yield from _group_lines(aged, cluster, key, "pool", pool.count, pool=pool.name)
     if cluster.gateways:
-        yield from _group_lines(aged, cluster, key, "gateway", cluster.gateways)
+        yield from _group_lines(aged, cluster, key, "gateways", cluster.gateways)
     for component in branch.status.components:
         if component.cluster == cluster.name:
             yield from _pod_lines(branch, component, key, now)
@@ -215,24 +239,30 @@ def _aged_note(component: ComponentStatus, aged: Branch, now: float) -> str:
     return aged.staleness(now) if component.seen else ""
 
 
-def _group_lines(branch: Branch, cluster: ComponentStatus, parent: Key, role: str, desired: int) -> Iterator[TreeLine]:
-    kind = _GROUP_OF[role]
-    nodes = [node for node in cluster.nodes if node.role == role]
+def _group_of(node: NodeStatus) -> LineKind:
+    return "pool" if node.pool else _GROUP_OF[node.role]
+
+
+def _group_lines(
+    branch: Branch, cluster: ComponentStatus, parent: Key, kind: LineKind, desired: int, *, pool: str = ""
+) -> Iterator[TreeLine]:
+    nodes = [node for node in cluster.nodes if (_group_of(node), node.pool) == (kind, pool)]
     desired = max(desired, len(nodes))
     ready = sum(node.ready for node in nodes)
     state = _group_state(branch, [node_state(branch.status, cluster, node) for node in nodes], desired)
     seen = branch.live and cluster.seen != 0
     count = f"{ready}/{desired}" if seen else f"{desired}"
-    key = (*parent, kind)
+    key = (*parent, f"{kind} {pool}".rstrip())
     yield TreeLine(
         key,
         kind,
         2,
         state,
-        f"{_GROUP_TITLES[kind]} {count}",
+        f"{pool or _GROUP_TITLES[kind]} {count}",
         branch,
         note=_missing_note(nodes, state) if seen else "",
         component=cluster,
+        pool=pool,
         expandable=bool(nodes),
         expanded=True,
     )

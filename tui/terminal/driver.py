@@ -10,9 +10,10 @@ from selectors import EVENT_READ, SelectSelector
 from time import monotonic
 from typing import Any
 
-from textual._xterm_parser import XTermParser
 from textual.constants import ESCAPE_DELAY
 from textual.drivers.linux_driver import LinuxDriver
+
+from tui.terminal.key_parser import KeyParser
 
 _SEQUENCE_SECONDS = 1.0
 """How long after input the parser may wait for the rest of a sequence, as after an escape character."""
@@ -36,7 +37,7 @@ class BlockingDriver(LinuxDriver):
 
     def run_input_thread(self) -> None:
         """Process input until it is disabled."""
-        parser, decode = XTermParser(self._debug), getincrementaldecoder("utf-8")().decode
+        parser, decode = KeyParser(self._debug), getincrementaldecoder("utf-8")().decode
         for data in self._read_input():
             # An incomplete character decodes to an empty text, which the parser would take for the end of the input.
             text = decode(data)

@@ -9,12 +9,14 @@ import signal
 import sys
 import termios
 import tty
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, contextmanager
 from typing import TYPE_CHECKING
 from weakref import WeakSet
 
 from textual.app import App, SuspendNotSupported
+
+from tui.terminal.ordered_keys import OrderedKeysApp
 
 if TYPE_CHECKING:
     from core.api.live import Terminal
@@ -28,8 +30,10 @@ _handed_over: WeakSet[App[None]] = WeakSet()
 
 
 @contextmanager
-def hand_over_terminal(app: App[None], fix: str) -> Iterator[None]:
+def hand_over_terminal(app: App[None], fix: str) -> Iterator[str]:
     """Suspend the console for another program, one at a time: a second one would take the keys of the first one.
+
+    The value is the text that was typed for the program before it had the terminal; it must not act on the console.
 
     Raises:
         Refusal: another program is already using the terminal.
@@ -39,17 +43,28 @@ def hand_over_terminal(app: App[None], fix: str) -> Iterator[None]:
     if app in _handed_over:
         raise Refusal("another program is already using the terminal", fix="exit that program first")
     _handed_over.add(app)
+    failure: BaseException | None = None
     try:
         with app.suspend():
-            yield
+            # Textual does not resume the console after an exception, so none may leave this block.
+            try:
+                yield _take_typed(app)
+            except BaseException as error:
+                failure = error
     except SuspendNotSupported:
         raise Trouble("the console does not run in a terminal", fix=fix) from None
     finally:
         _handed_over.discard(app)
+    if failure is not None:
+        raise failure
 
 
-async def run_program(app: App[None], command: Sequence[str]) -> int:
-    """Run a program in the foreground; returns its exit status.
+def _take_typed(app: App[None]) -> str:
+    return app.take_typed() if isinstance(app, OrderedKeysApp) else ""
+
+
+async def run_program(app: App[None], command: Sequence[str], variables: Mapping[str, str] | None = None) -> int:
+    """Run a program in the foreground, with these variables in addition; returns its exit status.
 
     Raises:
         Refusal: another program has the terminal.
@@ -59,7 +74,7 @@ async def run_program(app: App[None], command: Sequence[str]) -> int:
 
     try:
         with hand_over_terminal(app, fix=f"run it yourself: {' '.join(command)}"):
-            process = await asyncio.create_subprocess_exec(*command)
+            process = await asyncio.create_subprocess_exec(*command, env={**os.environ, **(variables or {})})
             return await process.wait()
     except OSError as error:
         raise Trouble(f"{command[0]} cannot be started: {error.strerror}") from error
@@ -72,19 +87,26 @@ async def run_session(app: App[None], opening: AbstractAsyncContextManager[Termi
         Refusal: another program has the terminal.
         Trouble: the console does not run in a terminal, or the session cannot be opened.
     """
-    async with opening as terminal:
-        with hand_over_terminal(app, fix="open the console in a terminal"):
-            sys.stdout.write(f"\r\n{title} – press ctrl+] to leave\r\n")
-            sys.stdout.flush()
-            await _bridge(terminal)
-        return terminal.status
+    try:
+        async with opening as terminal:
+            with hand_over_terminal(app, fix="open the console in a terminal") as typed:
+                sys.stdout.write(f"\r\n{title} – press ctrl+] to leave\r\n")
+                sys.stdout.flush()
+                await _bridge(terminal, typed)
+            return terminal.status
+    except Exception:
+        # What was typed for a session that cannot be opened must not act on the console.
+        _take_typed(app)
+        raise
 
 
-async def _bridge(terminal: Terminal) -> None:
+async def _bridge(terminal: Terminal, typed: str) -> None:
     loop = asyncio.get_running_loop()
     descriptor = sys.stdin.fileno()
     before = termios.tcgetattr(descriptor)
     keys: asyncio.Queue[bytes] = asyncio.Queue()
+    if typed:
+        keys.put_nowait(typed.encode())
     resized = asyncio.Event()
     tty.setraw(descriptor)
     loop.add_reader(descriptor, lambda: keys.put_nowait(os.read(descriptor, 65536)))

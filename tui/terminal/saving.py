@@ -1,7 +1,8 @@
-"""Saves text from the screen to files in Gondolier's home directory."""
+"""Saves text and data from the screen to files in Gondolier's home directory."""
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterable
 from datetime import datetime
@@ -16,16 +17,33 @@ def save(name: str, suffix: str, now: float, lines: Iterable[str]) -> Path:
     Raises:
         Trouble: the file cannot be written.
     """
+    return _write(name, f".{suffix}", now, (f"{line}\n".encode() for line in lines))
+
+
+def save_bytes(name: str, now: float, data: bytes) -> Path:
+    """Write data as it is to such a file; it keeps the suffix of its name ("tls.crt").
+
+    Raises:
+        Trouble: the file cannot be written.
+    """
+    stem, dot, suffix = name.rpartition(".")
+    return _write(stem or name, f"{dot}{suffix}" if stem else "", now, [data])
+
+
+def _write(name: str, suffix: str, now: float, parts: Iterable[bytes]) -> Path:
     from core.store.home import home_directory, private_directory
     from core.support.errors import Trouble
 
     moment = datetime.fromtimestamp(now).strftime("%Y%m%d-%H%M%S")
-    path = home_directory() / "saved" / f"{_UNSAFE.sub('-', name).strip('-')}-{moment}.{suffix}"
+    path = home_directory() / "saved" / f"{_UNSAFE.sub('-', name).strip('-')}-{moment}{suffix}"
     try:
         private_directory(path.parent)
-        with path.open("w", encoding="utf-8") as file:
-            path.chmod(0o600)
-            file.writelines(f"{line}\n" for line in lines)
+        with open(path, "wb", opener=_open_private) as file:
+            file.writelines(parts)
     except OSError as error:
         raise Trouble(f"the file cannot be saved: {error.strerror}", where=str(path)) from error
     return path
+
+
+def _open_private(path: str, flags: int) -> int:
+    return os.open(path, flags, 0o600)

@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from contextlib import suppress
 
-from textual.drivers.web_driver import WebDriver
+from textual.drivers import web_driver
 from textual.messages import ExitApp
 
+from tui.terminal.key_parser import KeyParser
 
-class ServedDriver(WebDriver):
+web_driver.XTermParser = KeyParser  # type: ignore[attr-defined]
+
+
+class ServedDriver(web_driver.WebDriver):
     """Textual's web driver, which also quits the console at the end of its input, because the server is gone then.
 
     Output without a reader is discarded, so that the console can close its connections.

@@ -36,6 +36,17 @@ _POLICY = (
     "img-src 'self' data: blob:; connect-src 'self' ws://{host}; frame-ancestors 'none'"
 )
 """The library's page loads a font from another host; this policy prevents that, for privacy."""
+
+_FOCUS = """<script>
+  new MutationObserver((changes, observer) => {
+    if (document.body.classList.contains("-loaded")) {
+      observer.disconnect();
+      document.querySelector(".xterm-helper-textarea").focus();
+    }
+  }).observe(document.body, { attributes: true });
+</script>"""
+"""Gives the terminal the focus as soon as it is connected, which textual_serve's page leaves to a click."""
+
 Handler = Callable[["web.Request"], Awaitable["web.StreamResponse"]]
 
 
@@ -105,7 +116,7 @@ async def create_app(port: int, token: str) -> web.Application:
     server = Server(command, host=HOST, port=port, title="Gondolier")
     server.on_startup = _skip_greeting  # type: ignore[method-assign]
     app = await server._make_app()
-    app.middlewares.append(guard(f"{HOST}:{port}", token))
+    app.middlewares.extend([guard(f"{HOST}:{port}", token), focus_terminal()])
     app.on_response_prepare.append(set_content_policy(f"{HOST}:{port}"))
     return app
 
@@ -117,6 +128,20 @@ def set_content_policy(host: str) -> Callable[[web.Request, web.StreamResponse],
         answer.headers["Content-Security-Policy"] = _POLICY.format(host=host)
 
     return add_header
+
+
+def focus_terminal() -> Middleware:
+    """Return a middleware that adds a script to the page, so that the first key works."""
+    from aiohttp import web
+
+    @web.middleware
+    async def add_script(request: web.Request, handler: Handler) -> web.StreamResponse:
+        answer = await handler(request)
+        if isinstance(answer, web.Response) and answer.content_type == "text/html":
+            answer.text = (answer.text or "").replace("</body>", f"{_FOCUS}</body>")
+        return answer
+
+    return add_script
 
 
 def guard(host: str, token: str) -> Middleware:

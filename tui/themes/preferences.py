@@ -5,6 +5,18 @@ theme = "daylight"
 [keys]
 "app.command" = "semicolon"
 "action.delete" = "ctrl+x"
+
+[groups]
+production = ["*prod*"]
+
+[aliases]
+pp = "pods -n payments"
+
+[[commands]]
+key = "f9"
+title = "Stern"
+kinds = ["pods"]
+run = "stern -n $NAMESPACE $NAME"
 """
 
 from __future__ import annotations
@@ -22,12 +34,34 @@ VARIABLE = "GONDOLIER_CONFIG"
 
 
 @dataclass(frozen=True, slots=True)
+class UserCommand:
+    """A program of the user's own on a key, for objects of these kinds or of all, or a `:` command (`view`).
+
+    `run` is a line for the shell; with `page`, its output is shown on a page instead of in the terminal.
+    """
+
+    key: str
+    title: str
+    run: str = ""
+    view: str = ""
+    kinds: tuple[str, ...] = ()
+    page: bool = False
+
+
+@dataclass(frozen=True, slots=True)
 class Preferences:
-    """Preferences; `keys` maps binding IDs to comma-separated keys, `error` says why the file could not be used."""
+    """Preferences; `keys` maps binding IDs to comma-separated keys, `groups` names to patterns of contexts.
+
+    `error` says why the file could not be used.
+    """
 
     theme: str = ""
     keys: Mapping[str, str] = field(default_factory=dict)
     error: str = ""
+    groups: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    commands: tuple[UserCommand, ...] = ()
+    aliases: Mapping[str, str] = field(default_factory=dict)
+    workspaces: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
 
 def config_file(environ: Mapping[str, str] = os.environ) -> Path:
@@ -62,4 +96,35 @@ def read_preferences(path: Path) -> Preferences:
         return Preferences(error=f"{path}: theme must be the name of a theme")
     if not isinstance(keys, dict) or not all(isinstance(key, str) for key in keys.values()):
         return Preferences(theme, error=f'{path}: keys must map an id to keys, such as "app.command" = "semicolon"')
-    return Preferences(theme, keys)
+    groups = settings.get("groups", {})
+    if not isinstance(groups, dict) or not all(_is_list_of_text(patterns) for patterns in groups.values()):
+        return Preferences(theme, keys, f'{path}: groups must map a name to patterns of contexts, such as ["*prod*"]')
+    named = {name: tuple(patterns) for name, patterns in groups.items()}
+    spaces = settings.get("workspaces", {})
+    if not isinstance(spaces, dict) or not all(_is_list_of_text(views) and views for views in spaces.values()):
+        text = f'{path}: workspaces must map a name to commands, such as ["pods shop", "tree deployments shop"]'
+        return Preferences(theme, keys, text, named)
+    views = {name: tuple(commands) for name, commands in spaces.items()}
+    try:
+        aliases = {name: str(command) for name, command in dict(settings.get("aliases", {})).items()}
+        return Preferences(theme, keys, "", named, _commands(settings.get("commands", [])), aliases, views)
+    except (TypeError, ValueError):
+        text = (
+            f'{path}: each of commands needs key, title and run or view, all of them text, such as run = "stern $NAME"'
+        )
+        return Preferences(theme, keys, text, named)
+
+
+def _commands(found: object) -> tuple[UserCommand, ...]:
+    if not isinstance(found, list):
+        raise ValueError("not a list")
+    commands = tuple(UserCommand(**{**entry, "kinds": tuple(entry.get("kinds", ()))}) for entry in found)
+    texts = [text for command in commands for text in (command.key, command.title, *command.kinds)]
+    texts += [command.run or command.view for command in commands]
+    if not all(isinstance(text, str) and text for text in texts):
+        raise ValueError("not text")
+    return commands
+
+
+def _is_list_of_text(found: object) -> bool:
+    return isinstance(found, list) and all(isinstance(entry, str) for entry in found)

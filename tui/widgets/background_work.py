@@ -8,11 +8,14 @@ from typing import Any, cast
 
 from textual.css.query import NoMatches
 from textual.dom import DOMNode
+from textual.worker import Worker
+
+from tui.widgets.messages import Opening
 
 
 def start_worker(
     node: DOMNode, work: Callable[[], Coroutine[Any, Any, None]], group: str, *, exclusive: bool = True
-) -> None:
+) -> Worker[None]:
     """Start a worker; an exclusive one cancels older workers of its group.
 
     The coroutine is created only when the worker starts, so cancelling it earlier leaves nothing behind.
@@ -22,7 +25,15 @@ def start_worker(
         with _ignore_closing(node):
             await work()
 
-    node.run_worker(cast("Any", run_guarded), name=group, group=group, exclusive=exclusive)
+    return node.run_worker(cast("Any", run_guarded), name=group, group=group, exclusive=exclusive)
+
+
+def start_opening(
+    node: DOMNode, work: Callable[[], Coroutine[Any, Any, None]], group: str, *, exclusive: bool = True
+) -> None:
+    """Start a worker that opens something for the user, who may already type for it."""
+    worker = start_worker(node, work, group, exclusive=exclusive)
+    node.post_message(Opening(lambda: not worker.is_finished))
 
 
 def repeat(node: DOMNode, seconds: float, show: Callable[[], object]) -> None:

@@ -36,7 +36,7 @@ def conflict_lines(sides: Conflict, width: int, glyphs: Glyphs) -> list[Line]:
         lines += wrap_text((glyphs.mark("failed"), Span(" ")), glyphs.fold(collision), width, "bad")
     for title, text in ((sides.theirs_title, sides.theirs), (sides.mine_title, sides.mine)):
         lines += [EMPTY, (Span(title, "title"),), EMPTY]
-        lines += reader_lines(difference(sides.base, text), "diff", None, width, glyphs) or [(Span("none", "dim"),)]
+        lines += reader_lines(difference(sides.base, text), "diff", width, glyphs) or [(Span("none", "dim"),)]
     return lines
 
 

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Literal
 
+from tui.widgets.terminal_text import printable, without_escapes
 from tui.widgets.text import Span, Tone
 
 State = Literal["ready", "working", "wanted", "degraded", "failed", "stale", "unknown"]
@@ -87,7 +88,7 @@ class Glyphs:
     def fold(self, text: str) -> str:
         """Convert the text to characters that the terminal can show; control characters become spaces."""
         if not text.isprintable():
-            text = "".join(character if character.isprintable() else " " for character in text)
+            text = printable(without_escapes(text))
         if not self.ascii or text.isascii():
             return text
         return text.translate(_ASCII_FORMS).encode("ascii", "replace").decode("ascii")

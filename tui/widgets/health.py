@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 
 from core.api.status import LIVE_RUN, ComponentStatus, ConditionStatus, EnvironmentStatus, InstanceStatus, NodeStatus
 from tui.widgets.glyphs import State
@@ -86,6 +86,13 @@ def instance_state(instance: InstanceStatus) -> State:
     if instance.ready:
         return "ready"
     return "working" if instance.status.startswith(_TRANSITIONAL) else "degraded"
+
+
+def restarts_text(instances: Sequence[InstanceStatus]) -> str:
+    """The number of restarts, and how long ago the last one was: "74 (12 s ago)"."""
+    count = sum(instance.restarts for instance in instances)
+    last = min((one.restarted_seconds for one in instances if one.restarted_seconds is not None), default=None)
+    return str(count) if last is None else f"{count} ({age(last)} ago)"
 
 
 def age(seconds: float) -> str:

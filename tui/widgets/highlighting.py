@@ -1,4 +1,4 @@
-"""Highlights the lines of a text: YAML keys, diff signs, titles and search matches."""
+"""Highlights and wraps the lines of a text: YAML keys, diff signs, titles and search matches."""
 
 from __future__ import annotations
 
@@ -6,11 +6,11 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Literal
 
-from rich.cells import chop_cells
-
+from tui.widgets.cells import row_breaks
 from tui.widgets.glyphs import Glyphs
-from tui.widgets.search_query import SearchQuery, match_spans
-from tui.widgets.text import EMPTY, Line, Span, Tone, width_of
+from tui.widgets.search_query import SearchQuery
+from tui.widgets.terminal_text import clean
+from tui.widgets.text import EMPTY, Line, Span, Tone, plain, split_line, width_of
 
 Syntax = Literal["plain", "yaml", "diff", "describe"]
 
@@ -30,14 +30,27 @@ _TITLE = re.compile(r"([A-Z][\w /().-]*:)(\s.*|$)")
 _SIGNS: Mapping[str, Tone] = {"+": "good", "-": "bad", "~": "warn", "@": "working"}
 
 
-def reader_lines(text: str, syntax: Syntax, pattern: re.Pattern[str] | None, width: int, glyphs: Glyphs) -> list[Line]:
+def reader_lines(text: str, syntax: Syntax, width: int, glyphs: Glyphs) -> list[Line]:
     """Highlight a text's lines and wrap them to this width; 0 leaves them unwrapped."""
+    return found_lines(text, syntax, None, width, glyphs)[0]
+
+
+def found_lines(
+    text: str, syntax: Syntax, query: SearchQuery | None, width: int, glyphs: Glyphs
+) -> tuple[list[Line], list[int]]:
+    """Highlight and wrap a text like `reader_lines`; also returns the rows that show matches."""
     highlight = _HIGHLIGHTERS[syntax]
     lines: list[Line] = []
-    for raw in text.splitlines():
-        line = _highlight_matches(highlight(glyphs.fold(raw.expandtabs(4))), pattern)
-        lines += _wrap_line(line, width) if width else [line]
-    return lines
+    found: list[int] = []
+    for raw in text.removesuffix("\n").split("\n"):
+        clear = clean(raw)[0]
+        line = _fold(_highlight_matches(highlight(clear), clear, query), glyphs)
+        rows = _wrap_line(line, width) if width else [line]
+        if query is not None and query.matches(clear):
+            shown = [number for number, row in enumerate(rows, len(lines)) if any(span.tone == "match" for span in row)]
+            found += shown or [len(lines)]
+        lines += rows
+    return lines, found
 
 
 def reader_heading(title: str, query: SearchQuery | None, found: int) -> Line:
@@ -81,44 +94,26 @@ _HIGHLIGHTERS: Mapping[Syntax, Callable[[str], Line]] = {
 }
 
 
-def _highlight_matches(line: Line, pattern: re.Pattern[str] | None) -> Line:
-    if pattern is None:
+def _highlight_matches(line: Line, text: str, query: SearchQuery | None) -> Line:
+    if query is None or query.places is None:
         return line
+    # Every second part is a match.
+    parts = split_line(line, (position for place in query.places(text) for position in place))
     spans: list[Span] = []
-    for span in line:
-        at = 0
-        for start, end in match_spans(pattern, span.text):
-            spans += [Span(span.text[at:start], span.tone), Span(span.text[start:end], "match")]
-            at = end
-        spans.append(Span(span.text[at:], span.tone))
+    for number, part in enumerate(parts):
+        spans += [Span(plain(part), "match")] if number % 2 else part
     return tuple(spans)
+
+
+def _fold(line: Line, glyphs: Glyphs) -> Line:
+    return tuple(Span(glyphs.fold(span.text), span.tone) for span in line) if glyphs.ascii else line
 
 
 def _wrap_line(line: Line, width: int) -> list[Line]:
     """Wrap a line, between words where possible; continuation rows are indented further."""
     if width_of(line) <= width:
         return [line or EMPTY]
-    text = "".join(span.text for span in line)
+    text = plain(line)
     indent = min(len(text) - len(text.lstrip()) + 2, width // 2)
-    rows: list[Line] = []
-    row: list[Span] = []
-    room = width
-    for span in line:
-        text = span.text
-        while text:
-            piece = _piece(text, room)
-            row.append(Span(piece, span.tone))
-            text, room = text[len(piece) :], room - width_of((Span(piece),))
-            if text:
-                rows.append(tuple(row))
-                row, room = [Span(" " * indent)], width - indent
-    return [*rows, tuple(row)]
-
-
-def _piece(text: str, room: int) -> str:
-    """The beginning of a text that fits, up to a space if there is one in its second half."""
-    piece = chop_cells(text, room)[0] if room else ""
-    if len(piece) == len(text):
-        return piece
-    blank = piece.rfind(" ") + 1
-    return piece[:blank] if blank > len(piece) // 2 else piece
+    first, *later = split_line(line, row_breaks(text, width, width - indent))
+    return [first, *((Span(" " * indent), *row) for row in later)]

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from functools import lru_cache
 from typing import Any
+
+import msgspec
 
 from core.kube.log_fields import fields, json_fields, severity_of
 
@@ -14,13 +15,15 @@ _MESSAGES = ("message", "msg", "log", "event")
 _TIMES = ("time", "timestamp", "ts", "@timestamp")
 _KNOWN = frozenset((*LEVELS, *_TIMES))
 
-_encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":")).encode
-parse_object = lru_cache(maxsize=512)(json_fields)
-"""Parse a line as a JSON object, None if it is not one; caches the lines on the screen."""
 
+def summarize(text: str) -> str:
+    """Format a JSON object as its level and message, then other fields as name=value; "" for any other text.
 
-def summarize(document: Mapping[str, Any]) -> str:
-    """Format an object as its level and message, then other fields as name=value; the log shows its own times."""
+    The log shows its own times.
+    """
+    document = json_fields(text)
+    if document is None:
+        return ""
     message = next((name for name in _MESSAGES if isinstance(document.get(name), str)), "")
     parts = [_level(document), document[message] if message else ""]
     parts += [
@@ -49,4 +52,4 @@ def _level(document: Mapping[str, Any]) -> str:
 def _format_value(value: object) -> str:
     if isinstance(value, str) and value and " " not in value:
         return value
-    return _encode(value)
+    return msgspec.json.encode(value).decode()

@@ -17,7 +17,8 @@ from textual.strip import Strip
 from textual.widget import Widget
 
 from tui.widgets.glyphs import Glyphs
-from tui.widgets.text import EMPTY, Line, Link, Span, Tone, fit, plain, width_of
+from tui.widgets.program_colours import themed
+from tui.widgets.text import EMPTY, Coloured, Line, Link, Span, Tone, fit, plain, width_of
 from tui.widgets.tones import tone_styles
 from tui.widgets.uncached_strip import UncachedStrip
 
@@ -190,7 +191,8 @@ class LineView(ScrollView, can_focus=True, inherit_bindings=False):
         if self._layout_of is None:
             self.lines_changed()
             return
-        lines = self._layout_of(max(self.scrollable_content_region.width, 1))
+        # Before the screen is laid out, no line would fit: the console's width comes close.
+        lines = self._layout_of(self.scrollable_content_region.width or self.app.size.width)
         old, self._lines = self._lines, lines
         if len(old) != len(lines):
             self.lines_changed()
@@ -242,7 +244,11 @@ class LineView(ScrollView, can_focus=True, inherit_bindings=False):
 
     def _segment(self, span: Span, marked: bool) -> Segment:
         style = self._style(span.tone, marked)
-        return Segment(span.text, style + Style(link=span.text, underline=True) if type(span) is Link else style)
+        if type(span) is Link:
+            style += Style(link=span.text, underline=True)
+        elif type(span) is Coloured:
+            style += themed(span.style, self._tones, self._base.bgcolor)
+        return Segment(span.text, style)
 
     def _style(self, tone: Tone, marked: bool) -> Style:
         style = self._styles_of.get((tone, marked))

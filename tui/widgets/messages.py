@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from textual.message import Message
 
-from core.api.tables import LiveRow
 from tui.widgets.glyphs import State
+
+if TYPE_CHECKING:
+    from core.api.tables import LiveRow
 
 
 @dataclass
@@ -34,6 +38,13 @@ class BookmarkRequested(Message):
     """The user wants to bookmark a table, as the command that shows it."""
 
     command: str
+
+
+@dataclass
+class Opening(Message):
+    """Something is being opened, for which the next keys are meant; they wait while `lasts` is true."""
+
+    lasts: Callable[[], bool]
 
 
 @dataclass

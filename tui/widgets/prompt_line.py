@@ -12,6 +12,7 @@ from textual.reactive import Reactive
 from textual.suggester import Suggester
 from textual.widget import Widget
 from textual.widgets import Input
+from textual.widgets.input import Selection
 
 
 def _ignore(text: str) -> None:
@@ -70,8 +71,15 @@ class PromptLine(Input):
         hint = prompt.hint or prompt.title
         # Without this, Textual would update the styles after each letter, though nothing is validated.
         super().__init__(prompt.text, placeholder=hint, compact=True, suggester=suggester, validate_on=())
+        # Selected when the focus arrives, letters that were typed before that would be replaced by the next one.
+        self.select_on_focus = False
         self.prompt = prompt
         self._at = len(prompt.history)
+
+    def on_mount(self) -> None:
+        """Let the first letter replace an earlier text, but continue the beginning of a command."""
+        if not self.prompt.text.endswith(" "):
+            self.selection = Selection(0, len(self.prompt.text))
 
     def on_input_changed(self, event: Input.Changed) -> None:
         event.stop()

@@ -10,15 +10,20 @@ from __future__ import annotations
 import json
 import operator
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from core.kube.log_fields import fields, value_at
-from tui.widgets.json_lines import LEVELS
+from tui.widgets.terminal_text import clean
 
 Test = Callable[[str], bool]
+Places = Callable[[str], Iterable[tuple[int, int]]]
+"""Returns the positions of the matches in a line, in order and without empty ones."""
 
 _FIELD = re.compile(r"\.([\w.@-]+)\s*(=~|>=|<=|!=|=|>|<|~)\s*(.*)")
+_FIXED = re.compile(r"(?:\\[dDwWsS\W]|[^\\.^$*+?{}\[\]|()]|\.(?!\*))*")
+"""A part of a pattern that always takes the same number of characters."""
+
 _ORDERS: Mapping[str, Callable[[float, float], bool]] = {
     ">": operator.gt,
     "<": operator.lt,
@@ -33,25 +38,23 @@ class QueryError(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class SearchQuery:
-    """A parsed query; `pattern` finds the parts of a line to highlight, None for no highlighting.
+    """A parsed query; `places` finds the parts of a line to highlight, None for no highlighting.
 
-    `ignores_case` means that `test` expects the line in lower case.
+    `reads_fields` means that `test` expects the whole line, also what its summary omits.
     """
 
     text: str
     test: Test = field(compare=False)
-    ignores_case: bool = False
-    pattern: re.Pattern[str] | None = field(default=None, compare=False)
+    places: Places | None = field(default=None, compare=False)
+    reads_fields: bool = False
 
     def matches(self, text: str) -> bool:
         """Whether a line matches."""
-        return self.test(text.lower() if self.ignores_case else text)
+        return self.test(text)
 
     def matching_lines(self, texts: Sequence[str], first: int) -> list[int]:
         """The numbers of the matching lines, counted from `first`."""
         test = self.test
-        if self.ignores_case:
-            return [number for number, text in enumerate(texts, first) if test(text.lower())]
         return [number for number, text in enumerate(texts, first) if test(text)]
 
 
@@ -61,38 +64,83 @@ def parse_query(text: str) -> SearchQuery | None:
     Raises:
         QueryError: the pattern is not valid, or a number is expected.
     """
-    body = text.removeprefix("!").strip()
+    # Cleaned like the lines, so that what was copied from a terminal is found.
+    body = clean(text.removeprefix("!"))[0].strip()
     if not body:
         return None
     query = _field_query(text, body) or _text_query(text, body)
     if not text.startswith("!"):
         return query
-    return SearchQuery(text, _negate(query.test), query.ignores_case)
-
-
-def match_spans(pattern: re.Pattern[str], text: str) -> Iterator[tuple[int, int]]:
-    """The positions of a pattern's matches in a text, without empty ones."""
-    return (found.span() for found in pattern.finditer(text) if found.end() > found.start())
+    return SearchQuery(text, _negate(query.test), reads_fields=query.reads_fields)
 
 
 def _text_query(text: str, body: str) -> SearchQuery:
-    is_pattern = len(body) > 2 and body.startswith("/") and body.endswith("/")
-    source = body[1:-1] if is_pattern else body
-    ignores_case = source == source.lower()
-    if not is_pattern:
-        pattern = re.compile(re.escape(source), re.IGNORECASE if ignores_case else 0)
-        return SearchQuery(text, _contains(source), ignores_case, pattern)
+    if len(body) > 2 and body.startswith("/") and body.endswith("/"):
+        return _pattern_query(text, body[1:-1])
+    if body != body.lower():
+        return SearchQuery(text, lambda line: body in line, lambda line: _places(body, line))
+    needle = _fold_case(body)
+
+    def test(line: str) -> bool:
+        return needle in (line.lower() if line.isascii() else _fold_case(line))
+
+    return SearchQuery(text, test, lambda line: _places(needle, _fold_case(line)))
+
+
+def _pattern_query(text: str, source: str) -> SearchQuery:
+    flags = re.IGNORECASE if source == source.lower() else 0
     try:
-        compiled = re.compile(source)
+        pattern = re.compile(source, flags)
     except re.error as error:
         raise QueryError(f"{source} is not a valid pattern: {error}") from error
-    found = compiled.search
+    parts = source.split(".*")
+    if parts[1:] and all(_FIXED.fullmatch(part) for part in parts):
+        return _sequence_query(text, pattern, [re.compile(part, flags) for part in parts])
     return SearchQuery(
         text,
-        lambda line: found(line) is not None,
-        ignores_case,
-        re.compile(source, re.IGNORECASE if ignores_case else 0),
+        lambda line: pattern.search(line) is not None,
+        lambda line: (found.span() for found in pattern.finditer(line) if found.end() > found.start()),
     )
+
+
+def _sequence_query(text: str, pattern: re.Pattern[str], parts: Sequence[re.Pattern[str]]) -> SearchQuery:
+    """A query for parts with anything between them, such as "error.*timeout".
+
+    If the last part is missing, `re` looks for it again after each first part: one line of 1 MB could take an hour.
+    """
+
+    def test(line: str) -> bool:
+        at = 0
+        for part in parts:
+            found = part.search(line, at)
+            if found is None:
+                return False
+            at = found.end()
+        return True
+
+    def places(line: str) -> Iterator[tuple[int, int]]:
+        # The one match reaches to the last place of the last part, so that there is no other.
+        found = pattern.search(line) if test(line) else None
+        if found is not None and found.end() > found.start():
+            yield found.span()
+
+    return SearchQuery(text, test, places)
+
+
+def _fold_case(text: str) -> str:
+    """A text in lower case, with each character in its old place."""
+    folded = text.lower()
+    if len(folded) != len(text):
+        folded = "".join(character.lower()[0] for character in text)
+    # Greek has two small sigmas, and which one `lower` chooses depends on the neighbours.
+    return folded if folded.isascii() else folded.replace("ς", "σ")
+
+
+def _places(needle: str, line: str) -> Iterator[tuple[int, int]]:
+    at = line.find(needle)
+    while at >= 0:
+        yield at, at + len(needle)
+        at = line.find(needle, at + len(needle))
 
 
 def _field_query(text: str, body: str) -> SearchQuery | None:
@@ -109,7 +157,8 @@ def _field_query(text: str, body: str) -> SearchQuery | None:
         value = value_at(fields(line), path) if in_json in line or in_pairs in line else None
         return value is not None and holds(_to_text(value))
 
-    return SearchQuery(text, test, pattern=re.compile(re.escape(operand), re.IGNORECASE) if operand else None)
+    needle = _fold_case(operand)
+    return SearchQuery(text, test, (lambda line: _places(needle, _fold_case(line))) if needle else None, True)
 
 
 def _comparison(sign: str, operand: str) -> Callable[[object], bool]:
@@ -139,24 +188,6 @@ def _compare_numbers(order: Callable[[float, float], bool], operand: str) -> Cal
             return False
 
     return holds
-
-
-def _contains(needle: str) -> Test:
-    """Find the text itself, or the JSON source of what the screen shows as summarized fields."""
-    in_json = _in_json(needle)
-    if in_json is None:
-        return lambda line: needle in line
-    return lambda line: needle in line or in_json(line) is not None
-
-
-def _in_json(needle: str) -> Callable[[str], re.Match[str] | None] | None:
-    """Return a search in JSON for text that the screen shows as name=value or as a level in capitals."""
-    name, equals, value = needle.partition("=")
-    if equals and name and value and " " not in name:
-        return re.compile(rf'"{re.escape(name)}"\s*:\s*"?{re.escape(value.strip(chr(34)))}').search
-    if needle.isalpha() and needle.isupper():
-        return re.compile(rf'"(?:{"|".join(map(re.escape, LEVELS))})"\s*:\s*"{needle.lower()}"').search
-    return None
 
 
 def _to_text(value: object) -> object:

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import Any, Generic, Protocol, TypeVar
 
 from tui.widgets.glyphs import State
+from tui.widgets.text import Tone
 
 _DIGITS = re.compile(r"\d+")
 _FAULTS: frozenset[State] = frozenset({"failed", "degraded"})
@@ -31,7 +32,8 @@ class Column(Generic[R]):
 
     `wide` columns are shown only on request, `right` ones are right-aligned and never truncated, `ages` ones change
     with time, `shows_state` ones have the colour of the row's state, and `prose` ones hold sentences, for which others
-    become narrower.
+    become narrower, `names` ones last. Where there is no room for all, `stays` columns are omitted last. Filters
+    compare the `amount`, which is in `seconds` or a number; `tone` is the colour of a value.
     """
 
     title: str
@@ -42,10 +44,15 @@ class Column(Generic[R]):
     ages: bool = False
     shows_state: bool = False
     prose: bool = False
+    names: bool = False
+    stays: bool = False
+    amount: Callable[[R, float], float | None] | None = None
+    seconds: bool = False
+    tone: Callable[[R], Tone] | None = None
 
 
 class Table(Generic[R]):
-    """Rows in their display order.
+    """Rows in their display order; equal ones are in the order of the first column, whichever way they are sorted.
 
     An update that keeps the order costs as much as the changed rows; any other one costs a sort of nearly sorted rows.
     Column widths are those of the rows that were measured.
@@ -62,7 +69,10 @@ class Table(Generic[R]):
         self.only_faults = False
         self.matches: Callable[[R], bool] | None = None
         self._rows: dict[str, R] = {}
-        self._keys: dict[str, SortKey] = {}
+        self._values: dict[str, SortKey] = {}
+        self._ties: dict[str, SortKey] = {}
+        self._ranks: dict[str, int] = {}
+        self._ranked = True
         self._order: list[str] = []
         self._numbers: dict[str, int] = {}
         self._widths = [len(column.title) + 1 for column in columns]
@@ -144,31 +154,41 @@ class Table(Generic[R]):
     def clear(self) -> None:
         """Remove all rows."""
         self._rows.clear()
-        self._keys.clear()
+        self._values.clear()
+        self._ties.clear()
+        self._ranks.clear()
         self.marked.clear()
         self.arrange()
 
     def _drop(self, key: str) -> bool:
         self._rows.pop(key, None)
-        self._keys.pop(key, None)
+        self._values.pop(key, None)
+        self._ties.pop(key, None)
+        self._ranks.pop(key, None)
         self.marked.pop(key, None)
         return key in self._numbers
 
     def _take(self, row: R) -> bool:
         name = row.key
         self._rows[name] = row
-        key = (*self.columns[self.sort].sort(row), name)
-        before = self._keys.get(name)
-        self._keys[name] = key
-        return key != before or self._passes(row) != (name in self._numbers)
+        tie = (*self.columns[0].sort(row), name)
+        value = self.columns[self.sort].sort(row) if self.sort else ()
+        moved = tie != self._ties.get(name) or value != self._values.get(name)
+        if moved:
+            self._ranked = self._ranked and tie == self._ties.get(name)
+            self._ties[name], self._values[name] = tie, value
+        return moved or self._passes(row) != (name in self._numbers)
 
     # Changing the view
+
+    def fold(self, row: R, opened: bool) -> str | None:
+        """Expand or collapse a line of a tree; returns the key of the line to go to, None if this is no tree."""
 
     def sort_by(self, number: int, descending: bool = False) -> None:
         """Sort by the column with this number."""
         self.sort, self.descending = number, descending
-        sort = self.columns[number].sort
-        self._keys = {key: (*sort(row), key) for key, row in self._rows.items()}
+        value = self.columns[number].sort if number else lambda row: ()
+        self._values = {key: value(row) for key, row in self._rows.items()}
         self.arrange()
 
     def narrow(self, matches: Callable[[R], bool] | None, only_faults: bool = False, *, further: bool = False) -> None:
@@ -205,8 +225,24 @@ class Table(Generic[R]):
         keys += [key for key in self._rows if key not in self._numbers]
         if self.matches is not None or self.only_faults:
             keys = [key for key in keys if self._passes(self._rows[key])]
-        keys.sort(key=self._keys.__getitem__, reverse=self.descending)
-        self._show(keys)
+        self._show(self._in_order(keys))
+
+    def _in_order(self, keys: list[str]) -> list[str]:
+        """Sort by the values, and equal ones by their ranks, whichever way the values are sorted."""
+        self._rank()
+        keys = sorted(keys, key=self._ranks.__getitem__, reverse=self.descending and self.sort == 0)
+        if self.sort:
+            # Sorting is stable, also in reverse.
+            keys.sort(key=self._values.__getitem__, reverse=self.descending)
+        return keys
+
+    def _rank(self) -> None:
+        """Number the rows in the order of the first column, which is cheaper to compare than its values."""
+        if not self._ranked:
+            keys = [*self._ranks, *(key for key in self._rows if key not in self._ranks)]
+            keys.sort(key=self._ties.__getitem__)
+            self._ranks = {key: number for number, key in enumerate(keys)}
+            self._ranked = True
 
     def _show(self, keys: list[str]) -> None:
         self._order = keys

@@ -12,11 +12,15 @@ from tui.widgets.text import Line, Span, Tone, cell, truncate
 
 _GAP = 2
 _MIN_NAME = 24
+_SHORT_NAME = 18
+"""Minimum width of the first column where it would otherwise displace a column that stays."""
+
 _MIN_TEXT = 16
 """Minimum width of a text column; columns that do not fit then are reached by scrolling."""
 
 _MIN_BESIDE_PROSE = 12
-_MIN_PROSE = 34
+_MIN_NAME_BESIDE_PROSE = 18
+_MIN_PROSE = 28
 _COMFORTABLE_PROSE = 60
 """Prose wider than this shrinks first, narrower prose only after all other texts."""
 
@@ -44,13 +48,20 @@ def fit_columns(table: Table[Any], width: int, left: int = 0) -> ColumnFit:
     least = {number: _min_width(table, number, _MIN_BESIDE_PROSE if prose else _MIN_TEXT) for number in shown}
     while _HEAD_WIDTH + sum(least[number] + _GAP for number in shown) > width:
         spared = [number for number in shown[1:] if number not in prose]
+        extra = [number for number in spared if not table.columns[number].stays]
+        if not extra and least[first] > _SHORT_NAME:
+            least[first] = _SHORT_NAME
+            continue
         if not spared:
             break
-        shown.remove(spared[-1])
+        shown.remove((extra or spared)[-1])
     widths = {number: table.width(number) for number in shown}
     excess = _HEAD_WIDTH + sum(widths.values()) + _GAP * len(widths) - width
     excess = _shrink(widths, dict.fromkeys(prose, _COMFORTABLE_PROSE), excess)
-    excess = _shrink(widths, {number: least[number] for number in shown if number not in prose}, excess)
+    names = {number: least[number] for number in shown if table.columns[number].names}
+    short = {number: least[number] for number in shown if number not in prose and number not in names}
+    excess = _shrink(widths, short, excess)
+    excess = _shrink(widths, names | dict.fromkeys(prose, _MIN_PROSE), excess)
     _shrink(widths, dict.fromkeys(prose, _MIN_BESIDE_PROSE), excess)
     return ColumnFit(tuple(shown), tuple(widths.values()), len(shown) - 1 < len(others) - left)
 
@@ -81,8 +92,8 @@ def row_line(table: Table[R], row: R, columns: ColumnFit, now: float, glyphs: Gl
         text = glyphs.fold(column.text(row, now))
         shorten = truncate if column.prose else cell
         text = shorten(f"{text:>{room}}" if column.right else text, room, glyphs.ellipsis)
-        shows_state = column.shows_state or number == 0
-        spans.append(Span(text + " " * _GAP, "accent" if marked else tone if shows_state else "text"))
+        own = tone if column.shows_state or number == 0 else column.tone(row) if column.tone else "text"
+        spans.append(Span(text + " " * _GAP, "accent" if marked else own))
     return tuple(spans)
 
 
@@ -126,6 +137,8 @@ def _min_width(table: Table[Any], number: int, least: int) -> int:
         return table.width(number)
     if column.prose:
         least = _MIN_PROSE
+    elif column.names:
+        least = _MIN_NAME_BESIDE_PROSE
     elif number == 0 or column.shows_state:
         least = _MIN_NAME
     return min(table.width(number), least)

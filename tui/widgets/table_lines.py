@@ -24,8 +24,8 @@ class TableLines(LineList):
         Binding("space", "mark", "Mark or unmark", id="table.mark"),
         Binding("M", "mark_range", "Mark from the last mark to here", id="table.mark-range"),
         Binding("asterisk", "mark_all", "Mark or unmark all visible rows", id="table.mark-all"),
-        Binding("left", "pan(-1)", "Scroll columns left", id="table.left"),
-        Binding("right", "pan(1)", "Scroll columns right", id="table.right"),
+        Binding("left", "pan(-1)", "Scroll columns left; in a tree: collapse", id="table.left"),
+        Binding("right", "pan(1)", "Scroll columns right; in a tree: expand", id="table.right"),
         Binding("less_than_sign,shift+left", "sort(-1)", "Sort by the previous column", id="table.sort-before"),
         Binding("greater_than_sign,shift+right", "sort(1)", "Sort by the next column", id="table.sort-next"),
         Binding("I", "reverse", "Reverse the sort order", id="table.reverse"),
@@ -197,6 +197,11 @@ class TableLines(LineList):
         return marked
 
     def action_pan(self, step: int) -> None:
+        line = self.table.fold(self.selected, step > 0) if self.selected is not None else None
+        if line is not None:
+            self.rearrange()
+            self.select(line)
+            return
         self._left = max(0, min(self._left + step, len(self.table.shown_columns) - 2))
         self.rearrange()
 

@@ -20,14 +20,22 @@ class TableView(Stack):
 
     DEFAULT_CSS = "TableView { height: 1fr; & > StripLine { height: 1; } }"
 
-    def __init__(self, glyphs: Glyphs, clock: Callable[[], float], *, id: str | None = None) -> None:
+    def __init__(
+        self,
+        glyphs: Glyphs,
+        clock: Callable[[], float],
+        *,
+        id: str | None = None,
+        lines: type[TableLines] = TableLines,
+    ) -> None:
         super().__init__(id=id)
+        self._lines = lines
         self._glyphs = glyphs
         self._clock = clock
 
     def compose(self) -> ComposeResult:
         yield StripLine(self._glyphs)
-        yield TableLines(self._glyphs, self._clock)
+        yield self._lines(self._glyphs, self._clock)
 
     @property
     def lines(self) -> TableLines:

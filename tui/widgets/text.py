@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-import textwrap
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Literal, get_args
 
-from rich.cells import cell_len, set_cell_size
+from rich.style import Style
+
+from tui.widgets.cells import cells, cut, wrap_words
 
 Tone = Literal[
     "text",
@@ -32,6 +33,9 @@ Tone = Literal[
 TONES: tuple[Tone, ...] = get_args(Tone)
 
 
+_UNSTYLED = Style.null()
+
+
 @dataclass(frozen=True, slots=True)
 class Span:
     """A piece of a line in one tone."""
@@ -39,10 +43,24 @@ class Span:
     text: str
     tone: Tone = "text"
 
+    def part(self, start: int, end: int | None = None) -> Span:
+        """A piece of this piece."""
+        return Span(self.text[start:end], self.tone)
+
 
 @dataclass(frozen=True, slots=True)
 class Link(Span):
     """A piece of text that is a URL, which terminals can open."""
+
+
+@dataclass(frozen=True, slots=True)
+class Coloured(Span):
+    """A piece of a program's output in the colours that the program chose; the theme keeps them readable."""
+
+    style: Style = _UNSTYLED
+
+    def part(self, start: int, end: int | None = None) -> Span:
+        return Coloured(self.text[start:end], self.tone, self.style)
 
 
 Line = tuple[Span, ...]
@@ -62,32 +80,34 @@ def plain(line: Line) -> str:
 
 def width_of(line: Line) -> int:
     """The line's width in terminal cells."""
-    return sum(len(span.text) if span.text.isascii() else cell_len(span.text) for span in line)
+    return sum(len(span.text) if span.text.isascii() else cells(span.text) for span in line)
 
 
 def shorten(text: str, width: int, ellipsis: str) -> str:
     """Shorten a text to at most `width` cells, with an ellipsis in its middle."""
-    if cell_len(text) <= width:
+    if cells(text) <= width:
         return text
-    room = width - cell_len(ellipsis)
+    room = width - cells(ellipsis)
     if room <= 0:
-        return set_cell_size(text, max(width, 0)).rstrip()
-    tail = room // 2
-    return text[: room - tail] + ellipsis + (text[-tail:] if tail else "")
+        return cut(text, width).rstrip()
+    end = text[len(text) - room // 2 :]
+    while cells(end) > room // 2:
+        end = end[1:]
+    return cut(text, room - room // 2) + ellipsis + end
 
 
 def cell(text: str, width: int, ellipsis: str) -> str:
     """Shorten or pad a text to exactly `width` cells."""
     if text.isascii() and len(text) <= width:
         return text.ljust(width)
-    return set_cell_size(shorten(text, width, ellipsis), max(width, 0))
+    return _pad(shorten(text, width, ellipsis), width)
 
 
 def truncate(text: str, width: int, ellipsis: str) -> str:
     """Truncate or pad a text to exactly `width` cells, with an ellipsis at the end: for sentences."""
-    if cell_len(text) <= width:
-        return cell(text, width, ellipsis)
-    return set_cell_size(text, max(width - cell_len(ellipsis), 0)) + ellipsis[: max(width, 0)]
+    if cells(text) <= width:
+        return _pad(text, width)
+    return _pad(cut(text, width - cells(ellipsis)) + ellipsis[: max(width, 0)], width)
 
 
 def fit(line: Line, width: int, ellipsis: str) -> Line:
@@ -95,14 +115,30 @@ def fit(line: Line, width: int, ellipsis: str) -> Line:
     if width_of(line) <= width:
         return line
     kept: list[Span] = []
-    room = max(width - cell_len(ellipsis), 0)
+    room = max(width - cells(ellipsis), 0)
     for span in line:
-        taken = span.text if cell_len(span.text) <= room else set_cell_size(span.text, room)
-        kept.append(Span(taken, span.tone))
-        room -= cell_len(taken)
-        if room <= 0:
+        kept.append(span.part(0, len(cut(span.text, room))))
+        room -= cells(kept[-1].text)
+        if room <= 0 or len(kept[-1].text) < len(span.text):
             break
     return (*kept, Span(ellipsis[: max(width, 0)], "dim"))
+
+
+def split_line(line: Line, positions: Iterable[int]) -> list[Line]:
+    """Split a line at these positions, which ascend, in one pass."""
+    parts: list[list[Span]] = [[]]
+    ahead = iter(positions)
+    position = next(ahead, None)
+    at = 0
+    for span in line:
+        start, size = 0, len(span.text)
+        while position is not None and position < at + size:
+            parts[-1].append(span.part(start, position - at))
+            parts.append([])
+            start, position = position - at, next(ahead, None)
+        parts[-1].append(span.part(start) if start else span)
+        at += size
+    return [tuple(part) for part in parts]
 
 
 def spread(left: Line, right: Line, width: int, ellipsis: str) -> Line:
@@ -117,9 +153,8 @@ def spread(left: Line, right: Line, width: int, ellipsis: str) -> Line:
 def wrap_text(head: Line, text: str, width: int, tone: Tone = "text") -> list[Line]:
     """Wrap `text` after `head`; continuation lines are indented to its start."""
     indent = width_of(head)
-    pieces = textwrap.wrap(text, max(width - indent, 16)) or [""]
-    first: Line = (*head, Span(pieces[0], tone))
-    return [first, *((Span(" " * indent), Span(piece, tone)) for piece in pieces[1:])]
+    first, *later = wrap_words(text, max(width - indent, 16))
+    return [(*head, Span(first, tone)), *((Span(" " * indent), Span(row, tone)) for row in later)]
 
 
 def table(header: Sequence[str], rows: Sequence[Sequence[Span]], width: int, ellipsis: str) -> list[Line]:
@@ -137,10 +172,14 @@ def table_width(header: Sequence[str], rows: Sequence[Sequence[Span]]) -> int:
     return sum(_natural_widths(header, rows)) + 2 * len(header)
 
 
-def _row(cells: Sequence[Span], widths: Sequence[int], ellipsis: str) -> Line:
+def _row(items: Sequence[Span], widths: Sequence[int], ellipsis: str) -> Line:
     return tuple(
-        Span(cell(item.text, room, ellipsis) + "  ", item.tone) for item, room in zip(cells, widths, strict=True)
+        Span(cell(item.text, room, ellipsis) + "  ", item.tone) for item, room in zip(items, widths, strict=True)
     )
+
+
+def _pad(text: str, width: int) -> str:
+    return text + " " * (width - cells(text))
 
 
 def _column_widths(header: Sequence[str], rows: Sequence[Sequence[Span]], width: int) -> list[int]:
@@ -151,7 +190,7 @@ def _column_widths(header: Sequence[str], rows: Sequence[Sequence[Span]], width:
 
 
 def _natural_widths(header: Sequence[str], rows: Sequence[Sequence[Span]]) -> list[int]:
-    widths = [cell_len(title) for title in header]
+    widths = [cells(title) for title in header]
     for row in rows:
-        widths = [max(old, cell_len(item.text)) for old, item in zip(widths, row, strict=True)]
+        widths = [max(old, cells(item.text)) for old, item in zip(widths, row, strict=True)]
     return widths

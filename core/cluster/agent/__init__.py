@@ -1,1 +1,1 @@
-"""Programs of ours that run on a cluster's machines; each is one file that needs nothing but Python."""
+"""Programs of ours that run on a cluster's machines; they need nothing but Python."""

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Takes a cluster's daemons and their state off a machine that stays: what listened is gone, what was mounted is free.
 set -u
-units="gondolier-gateway haproxy kube-proxy kubelet kube-scheduler kube-controller-manager kube-apiserver calico-node
+units="gondolier-address gondolier-gateway gondolier-balancer haproxy kube-proxy kubelet kube-scheduler kube-controller-manager kube-apiserver calico-node
     calico-cni flanneld etcd gondolier-liveness"
 systemctl disable --now $units 2>/dev/null
 if systemctl is-active --quiet containerd; then
@@ -25,13 +25,16 @@ fi
 nft delete table inet gondolier_gateway 2>/dev/null
 for link in vxlan.calico flannel.1 cni0; do ip link delete "$link" 2>/dev/null; done
 awk '$2 ~ "^/var/lib/kubelet/" { print $2 }' /proc/mounts | sort -r | while read -r mount; do umount "$mount"; done
+# It may have the mirror's login; on a Docker host it is not ours.
+[ ! -e /etc/crictl.yaml ] || rm -f /etc/containerd/certs.d/_default/hosts.toml
 for unit in $units containerd; do
     [ "$unit" = haproxy ] || rm -f "/etc/systemd/system/$unit.service"
     rm -f "/etc/systemd/system/$unit.service.d/gondolier.conf"
 done
 rm -rf /etc/NetworkManager/conf.d/gondolier.conf /etc/haproxy/haproxy.cfg /etc/kubernetes /etc/etcd \
-    /etc/cni/net.d/10-gondolier.conflist /etc/gondolier/gateway.json /etc/gondolier/pki /var/lib/etcd/data \
-    /var/lib/kubelet /var/lib/gondolier-gateway /var/lib/calico /var/lib/cni /run/flannel
+    /etc/cni/net.d/10-gondolier.conflist /etc/gondolier/gateway.json /etc/gondolier/pki /etc/gondolier/balancer /var/lib/etcd/data \
+    /var/lib/kubelet /var/lib/gondolier-gateway /var/lib/calico /var/lib/cni /run/flannel /etc/gondolier/keepalived.conf \
+    /etc/apt/apt.conf.d/90gondolier-proxy /etc/systemd/system/docker.service.d/gondolier-proxy.conf
 systemctl daemon-reload
 left=$(systemctl is-active $units containerd | grep -cx active)
 [ "$left" = 0 ] || { echo "$left daemons still run" >&2; exit 1; }

@@ -148,3 +148,10 @@ class IngressRow(Part, frozen=True):
     metadata: Metadata
     spec: IngressSpec = IngressSpec()
     status: Outside = Outside()
+
+    @property
+    def service_names(self) -> tuple[str, ...]:
+        """The services that it routes to."""
+        backends = [path.backend for rule in self.spec.rules for path in rule.http.paths]
+        backends += [self.spec.default_backend] if self.spec.default_backend else []
+        return tuple(dict.fromkeys(backend.service.name for backend in backends if backend.service is not None))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from core.kube.rows.parts import Condition, Metadata, Part
+from core.kube.rows.parts import Amounts, Condition, Metadata, Part
 
 
 class Taint(Part, frozen=True):
@@ -43,6 +43,7 @@ class NodeStatus(Part, frozen=True):
     conditions: tuple[Condition, ...] = ()
     addresses: tuple[Address, ...] = ()
     node_info: NodeInfo = NodeInfo()
+    allocatable: Amounts = Amounts()
 
 
 class NodeRow(Part, frozen=True):

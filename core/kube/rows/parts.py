@@ -45,6 +45,9 @@ class Annotations(Part, frozen=True):
     digest: str | None = msgspec.field(default=None, name=DIGEST)
     publish: str | None = msgspec.field(default=None, name=PUBLISH)
     mirror: str | None = msgspec.field(default=None, name="kubernetes.io/config.mirror")
+    release: str | None = msgspec.field(default=None, name="meta.helm.sh/release-name")
+    release_namespace: str | None = msgspec.field(default=None, name="meta.helm.sh/release-namespace")
+    tracking: str | None = msgspec.field(default=None, name="argocd.argoproj.io/tracking-id")
 
 
 class Metadata(Part, frozen=True):
@@ -88,6 +91,13 @@ class AnyRow(Part, frozen=True):
     """An object of any kind, with only its metadata."""
 
     metadata: Metadata
+
+
+class Amounts(Part, frozen=True):
+    """Quantities of CPU and memory, "" if missing."""
+
+    cpu: str = ""
+    memory: str = ""
 
 
 class ObjectReference(Part, frozen=True):

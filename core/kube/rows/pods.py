@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from core.kube.rows.parts import Condition, Metadata, Part
+from core.kube.rows.parts import Amounts, Condition, Metadata, Part
 
 
 class Waiting(Part, frozen=True):
@@ -29,6 +29,7 @@ class Terminated(Part, frozen=True):
     message: str = ""
     container_id: str = ""
     started_at: datetime | None = None
+    finished_at: datetime | None = None
 
 
 class ContainerState(Part, frozen=True):
@@ -52,12 +53,20 @@ class ContainerStatus(Part, frozen=True):
     last_state: ContainerState = ContainerState()
 
 
+class Resources(Part, frozen=True):
+    """What a container requests, and what it may use at most."""
+
+    requests: Amounts = Amounts()
+    limits: Amounts = Amounts()
+
+
 class Container(Part, frozen=True):
     """The specification of a container."""
 
     name: str
     image: str = ""
     restart_policy: str = ""
+    resources: Resources = Resources()
 
 
 class Volume(Part, frozen=True):
@@ -68,13 +77,15 @@ class Volume(Part, frozen=True):
 
 
 class PodSpec(Part, frozen=True):
-    """The specification of a pod."""
+    """The specification of a pod; its own `resources` replace the sums of its containers."""
 
     node_name: str = ""
     containers: tuple[Container, ...] = ()
     init_containers: tuple[Container, ...] = ()
+    ephemeral_containers: tuple[Container, ...] = ()
     volumes: tuple[Volume, ...] = ()
     host_network: bool = False
+    resources: Resources = Resources()
 
 
 class PodStatus(Part, frozen=True):
@@ -88,6 +99,7 @@ class PodStatus(Part, frozen=True):
     conditions: tuple[Condition, ...] = ()
     container_statuses: tuple[ContainerStatus, ...] = ()
     init_container_statuses: tuple[ContainerStatus, ...] = ()
+    ephemeral_container_statuses: tuple[ContainerStatus, ...] = ()
 
 
 class PodRow(Part, frozen=True):

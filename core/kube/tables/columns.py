@@ -27,11 +27,17 @@ def text(title: str, value: Callable[[Any], str], *, wide: bool = False) -> Colu
 
 def number(title: str, value: Callable[[Any], int], *, wide: bool = False) -> Column:
     """A column with numbers."""
-    return Column(title, lambda live, now: str(value(live.row)), lambda live: (value(live.row),), wide, right=True)
+
+    def amount(live: LiveRow, now: float) -> float:
+        return value(live.row)
+
+    return Column(
+        title, lambda live, now: str(value(live.row)), lambda live: (value(live.row),), wide, right=True, amount=amount
+    )
 
 
 def share(title: str, part: Callable[[Any], int], whole: Callable[[Any], int]) -> Column:
-    """A column such as "2/3", sorted by the number of missing parts, the largest first."""
+    """A column such as "2/3", sorted by the number of missing parts, the largest first; filters compare the "2"."""
 
     def shown(live: LiveRow, now: float) -> str:
         return f"{part(live.row)}/{whole(live.row)}"
@@ -39,7 +45,7 @@ def share(title: str, part: Callable[[Any], int], whole: Callable[[Any], int]) -
     def sort(live: LiveRow) -> SortKey:
         return (part(live.row) - whole(live.row), whole(live.row))
 
-    return Column(title, shown, sort, right=True)
+    return Column(title, shown, sort, right=True, amount=lambda live, now: part(live.row))
 
 
 def since(title: str, moment: Callable[[Any], datetime | None], *, wide: bool = False) -> Column:
@@ -53,7 +59,11 @@ def since(title: str, moment: Callable[[Any], datetime | None], *, wide: bool = 
         found = moment(live.row)
         return _LAST if found is None else (0, -found.timestamp())
 
-    return Column(title, shown, sort, wide, right=True, ages=True)
+    def amount(live: LiveRow, now: float) -> float | None:
+        found = moment(live.row)
+        return None if found is None else now - found.timestamp()
+
+    return Column(title, shown, sort, wide, right=True, ages=True, amount=amount, seconds=True)
 
 
 def joined(words: Iterable[str]) -> str:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from core.api.tables import Health
+from core.api.tables import Column, Health, LiveRow
 from core.kube.rows import PodRow
-from core.kube.tables.columns import AGE, LABELS, NAME, NAMESPACE, joined, number, share, text
-from core.kube.words import pod_summary
+from core.kube.tables.columns import AGE, LABELS, NAME, NAMESPACE, joined, share, text
+from core.kube.words import pod_summary, restarts_text
 
 _ON_ITS_WAY = frozenset({"Pending", "ContainerCreating", "PodInitializing", "Terminating", "SchedulingGated"})
 _FINISHED = frozenset({"Succeeded", "Completed"})
@@ -33,12 +33,21 @@ def images(pod: PodRow) -> str:
     return joined(container.image for container in pod.spec.containers)
 
 
+def _restarts(live: LiveRow, now: float) -> str:
+    words = pod_summary(live.row)
+    return restarts_text(words.restarts, now - words.restarted.timestamp() if words.restarted else None)
+
+
+def _restart_count(live: LiveRow, now: float = 0) -> int:
+    return pod_summary(live.row).restarts
+
+
 COLUMNS = (
     NAMESPACE,
     NAME,
     share("READY", lambda pod: pod_summary(pod).ready, lambda pod: pod_summary(pod).total),
     text("STATUS", lambda pod: pod_summary(pod).status),
-    number("RESTARTS", lambda pod: pod_summary(pod).restarts),
+    Column("RESTARTS", _restarts, lambda live: (_restart_count(live),), ages=True, amount=_restart_count),
     AGE,
     text("IP", lambda pod: str(pod.status.pod_ip)),
     text("NODE", lambda pod: str(pod.spec.node_name)),

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 from core.api.objects import Kind
 from core.api.tables import Column, Health, LiveRow, SortKey, TableShape
 from core.kube.forms import ColumnDefinition
+from core.kube.quantities import parse_duration, parse_quantity
 from core.kube.tables.columns import AGE, NAME, NAMESPACE
 
 _NUMBERS = frozenset({"integer", "number"})
@@ -30,9 +31,9 @@ _HEALTHS: dict[str, Health] = {
 
 def server_shape(kind: Kind, definitions: Sequence[ColumnDefinition]) -> TableShape:
     """The layout of a server-side table: its columns, except that name and age are calculated from the metadata."""
-    own = [_column(index, found) for index, found in enumerate(definitions) if not _from_metadata(found)]
+    own = [_column(found) for found in definitions if not _from_metadata(found)]
     columns = [*([NAMESPACE] if kind.namespaced else []), NAME, *own, AGE]
-    spoken = next((index for index, found in enumerate(definitions) if found.name in ("Status", "Ready")), None)
+    spoken = next((found.name for found in definitions if found.name in ("Status", "Ready")), None)
 
     def health(live: LiveRow) -> Health:
         if live.row.metadata.deletion_timestamp is not None:
@@ -42,27 +43,45 @@ def server_shape(kind: Kind, definitions: Sequence[ColumnDefinition]) -> TableSh
     return TableShape(kind, tuple(columns), health)
 
 
+def merged_columns(tables: Iterable[Sequence[ColumnDefinition]]) -> Sequence[ColumnDefinition]:
+    """The columns of several tables of one kind, each once."""
+    columns: dict[str, ColumnDefinition] = {}
+    for table in tables:
+        columns |= {column.name: column for column in table if column.name not in columns}
+    return tuple(columns.values())
+
+
 def _from_metadata(found: ColumnDefinition) -> bool:
     return found.format == "name" or found.name in ("Name", "Age")
 
 
-def _column(index: int, found: ColumnDefinition) -> Column:
+def _column(found: ColumnDefinition) -> Column:
     def text(live: LiveRow, now: float) -> str:
-        return _text(_cell(live, index))
+        return _text(_cell(live, found.name))
 
     def sort(live: LiveRow) -> SortKey:
-        cell = _cell(live, index)
+        cell = _cell(live, found.name)
         if isinstance(cell, int | float):
             return (0, cell, "")
         return (1, 0, _text(cell))
 
-    return Column(found.name.upper(), text, sort, wide=found.priority > 0, right=found.type in _NUMBERS)
+    timed = found.type == "date"
+
+    def amount(live: LiveRow, now: float) -> float | None:
+        """The cell as a number, or its first part: of "2/3" the 2."""
+        try:
+            return (parse_duration if timed else parse_quantity)(text(live, now).partition("/")[0])
+        except ValueError:
+            return None
+
+    right, wide = found.type in _NUMBERS, found.priority > 0
+    return Column(found.name.upper(), text, sort, wide=wide, right=right, amount=amount, seconds=timed)
 
 
-def _cell(live: LiveRow, index: int) -> Any:
-    """The cell with this index; rows from before a change of the columns may have fewer cells."""
-    cells = live.row.cells
-    return cells[index] if index < len(cells) else None
+def _cell(live: LiveRow, name: str) -> Any:
+    """The cell in this column, None if the table of the object's cluster lacks it."""
+    place = live.row.places.get(name)
+    return None if place is None else live.row.cells[place]
 
 
 def _text(cell: Any) -> str:

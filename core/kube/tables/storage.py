@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
-from core.api.tables import Health
+from dataclasses import replace
+
+from core.api.tables import Health, LiveRow
+from core.kube.quantities import parse_quantity
 from core.kube.rows import ClaimRow, NamespaceRow
 from core.kube.tables.columns import AGE, LABELS, NAME, NAMESPACE, joined, text
 
@@ -20,6 +23,14 @@ def claim_health(row: ClaimRow) -> Health:
     return _CLAIMS.get(row.status.phase, "unknown")
 
 
+def _capacity(claim: ClaimRow) -> str:
+    return str(claim.status.capacity.get("storage", ""))
+
+
+def _bytes(live: LiveRow, now: float) -> float | None:
+    return parse_quantity(found) if (found := _capacity(live.row)) else None
+
+
 NAMESPACES = (NAME, text("STATUS", lambda row: str(row.status.phase)), AGE, LABELS)
 
 CLAIMS = (
@@ -27,7 +38,7 @@ CLAIMS = (
     NAME,
     text("STATUS", lambda row: str(row.status.phase)),
     text("VOLUME", lambda row: str(row.spec.volume_name)),
-    text("CAPACITY", lambda row: str(row.status.capacity.get("storage", ""))),
+    replace(text("CAPACITY", _capacity), sort=lambda live: (-(_bytes(live, 0) or 0),), amount=_bytes),
     text("ACCESS MODES", lambda row: joined(_MODES.get(mode, mode) for mode in row.status.access_modes)),
     text("STORAGECLASS", lambda row: str(row.spec.storage_class_name)),
     AGE,

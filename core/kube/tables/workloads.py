@@ -148,12 +148,17 @@ def _completions(job: JobRow) -> int:
     return job.spec.completions if job.spec.completions is not None else 1
 
 
-def _duration(live: LiveRow, now: float) -> str:
+def _duration_seconds(live: LiveRow, now: float) -> float | None:
     job = live.row
     if job.status.start_time is None:
-        return ""
+        return None
     end = job.status.completion_time.timestamp() if job.status.completion_time else now
-    return age_text(max(0, int(end - job.status.start_time.timestamp())))
+    return float(end - job.status.start_time.timestamp())
+
+
+def _duration(live: LiveRow, now: float) -> str:
+    seconds = _duration_seconds(live, now)
+    return "" if seconds is None else age_text(max(0, int(seconds)))
 
 
 def _duration_key(live: LiveRow) -> tuple[float, ...]:
@@ -169,7 +174,7 @@ JOB = (
     NAME,
     text("STATUS", job_word),
     share("COMPLETIONS", lambda job: job.status.succeeded, _completions),
-    Column("DURATION", _duration, _duration_key, right=True, ages=True),
+    Column("DURATION", _duration, _duration_key, right=True, ages=True, amount=_duration_seconds, seconds=True),
     AGE,
     *_CONTAINERS,
     _SELECTOR,

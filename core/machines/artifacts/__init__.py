@@ -4,5 +4,6 @@ from __future__ import annotations
 
 from core.machines.artifacts.artifacts import Artifacts, Program, mirror_urls
 from core.machines.artifacts.table import VersionTable, parse_table, version_table
+from core.machines.artifacts.updates import known_table
 
-__all__ = ["Artifacts", "Program", "VersionTable", "mirror_urls", "parse_table", "version_table"]
+__all__ = ["Artifacts", "Program", "VersionTable", "known_table", "mirror_urls", "parse_table", "version_table"]

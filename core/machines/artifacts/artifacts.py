@@ -55,9 +55,9 @@ class Artifacts:
         self._locks: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         self._entries: dict[str, Entry] = {}
 
-    def versions(self, minor: str) -> Mapping[str, str]:
-        """Component versions for a Kubernetes minor version. Raises `Refusal` if it is not supported."""
-        return self.table.versions(minor)
+    def versions(self, version: str) -> Mapping[str, str]:
+        """Component versions for a Kubernetes version. Raises `Refusal` if its minor version is not supported."""
+        return self.table.versions(version)
 
     def known(self, binary: Binary, arch: str) -> tuple[Program, ...] | None:
         """The files of a binary for this architecture, or None if its artifact is not cached. Downloads nothing.

@@ -11,6 +11,7 @@ from urllib.parse import urlsplit
 
 import yaml
 
+from core.model.versions import minor_of
 from core.support.errors import Refusal
 
 _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
@@ -65,26 +66,42 @@ class Release:
 
 
 @dataclass(frozen=True, slots=True)
+class Removal:
+    """Something that a minor version takes away, and the page that says so."""
+
+    what: str
+    source: str
+
+
+@dataclass(frozen=True, slots=True)
 class VersionTable:
     """Compatible releases by Kubernetes minor version, and sources by artifact.
 
-    `pins` are sha256 checksums by (name, version, arch); they take precedence over published ones.
+    `pins` are sha256 checksums by (name, version, arch); they take precedence over published ones. `removals` say what
+    each minor takes away from users.
     """
 
     minors: Mapping[str, Mapping[str, str]]
     sources: Mapping[str, Source]
     pins: Mapping[tuple[str, str, str], str] = field(default_factory=dict)
+    removals: Mapping[str, tuple[Removal, ...]] = field(default_factory=dict)
 
-    def versions(self, minor: str) -> Mapping[str, str]:
-        """The component versions for a Kubernetes minor version, such as "1.36".
+    def versions(self, version: str) -> Mapping[str, str]:
+        """The component versions for a Kubernetes version: "1.36" has the row's patch version, "1.36.7" its own.
 
         Raises:
-            Refusal: the version is not supported.
+            Refusal: the minor version is not supported.
         """
-        try:
-            return self.minors[minor]
-        except KeyError:
-            raise Refusal(f"Kubernetes {minor} is not supported", fix=f"use {', '.join(self.minors)}") from None
+        minor = minor_of(version)
+        if minor not in self.minors:
+            raise Refusal(f"Kubernetes {minor} is not supported", fix=f"use {', '.join(self.minors)}")
+        row = self.minors[minor]
+        return row if version == minor else {**row, "kubernetes": version}
+
+    def artifacts(self, versions: Mapping[str, str]) -> list[tuple[str, str]]:
+        """All artifacts that machines with these component versions may need, with their versions."""
+        found = ((name, versions.get(_versioned_as(name), "")) for name in self.sources)
+        return [(name, version) for name, version in found if version]
 
     def release(self, name: str, version: str, arch: str) -> Release:
         """The published file of an artifact for a machine's architecture, under either of its names.
@@ -100,6 +117,11 @@ class VersionTable:
         return Release(name, version, own, self.sources[name], self.pins.get((name, version, own), ""))
 
 
+def _versioned_as(artifact: str) -> str:
+    """The component whose version an artifact has."""
+    return "kubernetes" if artifact.startswith("kube") else {"calicoctl": "calico"}.get(artifact, artifact)
+
+
 def parse_table(text: str, pins: Mapping[tuple[str, str, str], str] | None = None) -> VersionTable:
     """Parse a table in the format of versions.yaml, with additional pins."""
     document = yaml.load(text, Loader=_LOADER)
@@ -110,7 +132,10 @@ def parse_table(text: str, pins: Mapping[tuple[str, str, str], str] | None = Non
         for arch, digest in architectures.items()
     }
     sources = {name: Source(**fields) for name, fields in document["artifacts"].items()}
-    return VersionTable(document["kubernetes"], sources, {**own, **(pins or {})})
+    removals = {
+        minor: tuple(Removal(**removal) for removal in found) for minor, found in document.get("removals", {}).items()
+    }
+    return VersionTable(document["kubernetes"], sources, {**own, **(pins or {})}, removals)
 
 
 @cache

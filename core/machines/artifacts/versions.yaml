@@ -1,13 +1,13 @@
 # Which releases belong together, and where each is published.
 #
-# Sources: Kubernetes' release notes and kubeadm's constants (etcd, CoreDNS, pause), containerd's support matrix,
-# kubespray's checksum table (which releases exist), etcd's releases. A cluster goes up from row to row, so nothing in
+# Sources: Kubernetes' changelogs (which releases exist) and kubeadm's constants (etcd, CoreDNS, pause), containerd's
+# support matrix, kubespray's checksum table, etcd's releases. A cluster goes up from row to row, so nothing in
 # a row may be older than in the row of the minor before. The row of 1.36 is what tests/mirror/versions.json builds.
 
 kubernetes:
   "1.37":
-    kubernetes: 1.37.0
-    etcd: 3.7.2
+    kubernetes: 1.37.3
+    etcd: 3.7.4
     containerd: 2.3.7
     runc: 1.4.3
     cni-plugins: 1.9.1
@@ -16,6 +16,10 @@ kubernetes:
     flannel: 0.28.10
     flannel-cni: 1.9.1-flannel1
     coredns: 1.14.7
+    metrics-server: 0.8.1
+    local-path: 0.0.37
+    busybox: "1.36"
+    traefik: 3.7.11
     pause: 3.10.2
   "1.36":
     kubernetes: 1.36.4
@@ -28,9 +32,13 @@ kubernetes:
     flannel: 0.28.10
     flannel-cni: 1.9.1-flannel1
     coredns: 1.14.7
+    metrics-server: 0.8.1
+    local-path: 0.0.37
+    busybox: "1.36"
+    traefik: 3.7.11
     pause: 3.10.2
   "1.35":
-    kubernetes: 1.35.8
+    kubernetes: 1.35.12
     etcd: 3.6.16
     containerd: 2.3.7
     runc: 1.4.3
@@ -40,7 +48,35 @@ kubernetes:
     flannel: 0.28.10
     flannel-cni: 1.9.1-flannel1
     coredns: 1.12.4
+    metrics-server: 0.8.1
+    local-path: 0.0.37
+    busybox: "1.36"
+    traefik: 3.7.11
     pause: 3.10.1
+
+# What users' workloads, manifests and dashboards lose with a minor version: the plan of an upgrade shows it. Alpha APIs
+# are left out, since no API server here serves them. Which API versions end is in the files
+# zz_generated.prerelease-lifecycle.go of k8s.io/api; an API server of that minor does not serve them any more
+# (apiserver, pkg/server/deleted_kinds.go).
+removals:
+  "1.36":
+    - what: "volumes of type gitRepo: pods with one do not start; clone in an init container instead"
+      source: https://github.com/kubernetes/kubernetes/pull/136400
+    - what: "the built-in volume plugin of Portworx: its volumes need Portworx's CSI driver"
+      source: https://github.com/kubernetes/kubernetes/pull/135322
+    - what: "IP addresses with leading zeros and ambiguous networks such as 192.168.0.5/24 in new and changed objects"
+      source: https://github.com/kubernetes/kubernetes/pull/137053
+    - what: "the metrics volume_operation_total_errors (now volume_operation_errors_total) and etcd_bookmark_counts
+        (now etcd_bookmark_total)"
+      source: https://github.com/kubernetes/kubernetes/blob/master/CHANGELOG/CHANGELOG-1.36.md
+  "1.37":
+    - what: "the API versions networking.k8s.io/v1beta1 (ServiceCIDR, IPAddress) and storage.k8s.io/v1beta1
+        (VolumeAttributesClass): use v1"
+      source: https://github.com/kubernetes/api/blob/v0.36.4/networking/v1beta1/zz_generated.prerelease-lifecycle.go
+    - what: "the start of pods on a node that share a volume and have different SELinux labels, if SELinux is enabled"
+      source: https://kubernetes.io/blog/2026/04/22/breaking-changes-in-selinux-volume-labeling/
+    - what: "the kubelets' metrics container_application_…, container_cpu_load_… and container_tasks_state"
+      source: https://github.com/kubernetes/kubernetes/pull/139870
 
 # url: {version} and {arch} (amd64, arm64) are filled in.
 # sums: the publisher's checksums, relative to the url ("{file}" is its last part); absent where there are none.

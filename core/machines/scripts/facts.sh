@@ -68,6 +68,11 @@ host() {
     printf 'host\tresolv.conf\t%s\n' "$resolv"
     sed -n 's/^nameserver[[:space:]][[:space:]]*\([^[:space:]]*\).*/host\tnameserver\t\1/p' "$resolv" 2>/dev/null
     if systemctl is-active --quiet NetworkManager 2>/dev/null; then printf 'host\tnetwork-manager\tyes\n'; fi
+    if grep -qs '^kind: KubeletConfiguration' /etc/kubernetes/kubelet.yaml &&
+        ! grep -q '^kubeReserved:' /etc/kubernetes/kubelet.yaml
+    then
+        printf 'host\tunreserved\tyes\n'
+    fi
     for address in $(hostname -I 2>/dev/null); do printf 'host\taddress\t%s\n' "$address"; done
     # What its provider says of it, whose it is, and whom its kubelet believes.
     set -- machine /etc/gondolier/machine.json mark /etc/gondolier/owner.json authority /etc/kubernetes/pki/ca.crt

@@ -4,12 +4,19 @@
 #   file SHA256 SIZE MODE OWNER PATH    followed by SIZE bytes
 #   copy SHA256 - MODE OWNER PATH       followed by a line with the source; answers "missing<TAB>PATH" where the source
 #                                       is not there or is another file
+#
+# A process costs more than most files do. So files are first written beside their places; "$@" are those that wait there.
+# Then one process takes all checksums, one syncs all files, and one syncs their folders.
 umask 077
 LC_ALL=C
 export LC_ALL
+end='
+'
+sums='' copies=$end folders=$end
 
+# The arguments are files that did not get to their places.
 failed() {
-    rm -f -- "$temporary" 2>/dev/null
+    rm -f -- "$@" 2>/dev/null
     printf 'failed\t%s\n' "$path" >&2
     # The folder itself may be what there was no room for.
     until [ -d "$folder" ]; do folder=${folder%/*}; folder=${folder:-/}; done
@@ -17,49 +24,89 @@ failed() {
     exit 1
 }
 
-# openssl uses the processor's own SHA instructions.
-digest() {
-    if command -v openssl >/dev/null 2>&1; then openssl dgst -sha256 -r "$1"; else sha256sum "$1"; fi | cut -c1-64
+# Both print "SHA256 *PATH"; openssl uses the processor's own SHA instructions.
+digests() {
+    if command -v openssl >/dev/null 2>&1; then openssl dgst -sha256 -r "$@"; else sha256sum -b -- "$@"; fi
+}
+
+changed() {
+    case $folders in *"$end$1$end"*) ;; *) folders="$folders$1$end" ;; esac
 }
 
 parents() {
     [ -d "$folder" ] || (umask 022 && mkdir -p -- "$folder")
 }
 
+# Leftovers are those of runs that were killed.
 prepare() {
-    parents && rm -f -- "$folder/.${path##*/}.gondolier."*
+    parents || return 1
+    for leftover in "$folder/.${path##*/}.gondolier."*; do
+        if [ -e "$leftover" ]; then rm -f -- "$leftover"; fi
+    done
+    # What is created with the right mode needs no chmod.
+    if [ "$mode" = 0644 ]; then umask 022; fi
 }
 
-finish() {
-    chown -- "$owner" "$temporary" && chmod -- "$mode" "$temporary" && sync "$temporary" &&
-        mv -fT -- "$temporary" "$path" && sync "$folder"
-}
-
-matching() {
-    [ "$(digest "$temporary")" = "$sum" ] || { echo "checksum differs from what was sent" >&2; return 1; }
+rights() {
+    umask 077
+    case $mode$owner in
+        0600root | 0644root) ;;
+        *) chown -- "$owner" "$temporary" && chmod -- "$mode" "$temporary" ;;
+    esac
 }
 
 directory() {
-    (umask 022 && mkdir -p -- "$path") && chown -- "$owner" "$path" && chmod -- "$mode" "$path" && sync "$path"
+    (umask 022 && mkdir -p -- "$path") && chown -- "$owner" "$path" && chmod -- "$mode" "$path" && changed "$path"
 }
 
 absent() {
-    rm -rf -- "$path" && { [ ! -d "$folder" ] || sync "$folder"; }
+    rm -rf -- "$path" && changed "$folder"
 }
 
-file() {
-    prepare && head -c "$size" >"$temporary" && matching && finish
+write() {
+    prepare && head -c "$size" >"$temporary" && rights
 }
 
 copy() {
     IFS= read -r source
     if [ ! -r "$source" ]; then
         printf 'missing\t%s\n' "$path"
-    elif prepare && cp -- "$source" "$temporary"; then
-        if [ "$(digest "$temporary")" = "$sum" ]; then finish; else rm -f -- "$temporary"; printf 'missing\t%s\n' "$path"; fi
-    else
-        return 1
+        return
     fi
+    copies="$copies$temporary$end"
+    prepare && : >"$temporary" && cp -- "$source" "$temporary" && rights
+}
+
+# Puts the waiting files in place, in their order, up to one that is not what was sent.
+settle() {
+    [ $# -gt 0 ] || return 0
+    found=$end$(digests "$@")$end
+    sync -- "$@" || failed "$@"
+    while read -r wanted file; do
+        name=${file##*/.}
+        target=${file%/*}/${name%.gondolier.*}
+        case $found in
+            *"$end$wanted *$file$end"*) mv -fT -- "$file" "$target" && changed "${file%/*}" && continue ;;
+            *)
+                case $copies in *"$end$file$end"*) rm -f -- "$file"; printf 'missing\t%s\n' "$target"; continue ;; esac
+                echo "checksum differs from what was sent" >&2 ;;
+        esac
+        folder=${file%/*} path=$target
+        failed "$@"
+    done <<END
+${sums%"$end"}
+END
+    sums=''
+}
+
+sync_folders() {
+    set --
+    while read -r folder; do
+        if [ -n "$folder" ] && [ -d "$folder" ]; then set -- "$@" "$folder"; fi
+    done <<END
+$folders
+END
+    [ $# = 0 ] || sync -- "$@"
 }
 
 while read -r operation sum size mode owner path; do
@@ -67,7 +114,15 @@ while read -r operation sum size mode owner path; do
     folder=${folder:-/}
     temporary="$folder/.${path##*/}.gondolier.$$"
     case $operation in
-        directory | absent | file | copy) "$operation" || failed ;;
-        *) echo "unknown operation $operation" >&2; exit 2 ;;
+        file) write || { (settle "$@"); failed "$temporary"; } ;;
+        copy) copy || { (settle "$@"); failed "$temporary"; } ;;
+        directory | absent) settle "$@"; set --; "$operation" || failed ;;
+        *) settle "$@"; echo "unknown operation $operation" >&2; exit 2 ;;
     esac
+    if [ -e "$temporary" ]; then
+        sums="$sums$sum $temporary$end"
+        set -- "$@" "$temporary"
+    fi
 done
+settle "$@"
+sync_folders

@@ -3,14 +3,15 @@
 LC_ALL=C
 export LC_ALL
 set -f
+begun=''
 while read -r verb units; do
     case $verb in
         show)
-            # A program that fails at once has done so by then.
-            sleep 0.3
+            # A program that fails at once has done so by then. Of others, systemd waited until they said they are ready.
+            if [ -n "$begun" ] && systemctl show -p Type $units | grep -q '^Type=[^n]'; then sleep 0.3; fi
             systemctl show -p Id,LoadState,ActiveState,SubState,Result,UnitFileState $units ;;
         daemon-reload) systemctl daemon-reload || exit 4 ;;
-        start | restart | reload-or-restart) systemctl reset-failed $units 2>/dev/null; systemctl "$verb" $units ;;
+        start | restart | reload-or-restart) begun=yes; systemctl reset-failed $units 2>/dev/null; systemctl "$verb" $units ;;
         *) systemctl "$verb" $units ;;
     esac </dev/null
 done

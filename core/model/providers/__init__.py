@@ -8,6 +8,7 @@ from pydantic import Field
 
 from core.model.providers.base import ProviderModel, Reach
 from core.model.providers.inventory import Inventory, InventoryMachine
+from core.model.providers.kubeconfig import Kubeconfig
 from core.model.providers.nspawn import Nspawn
 from core.model.providers.openstack import Bastion, OpenStack
 from core.model.providers.simulated import Simulated
@@ -16,6 +17,7 @@ __all__ = [
     "Bastion",
     "Inventory",
     "InventoryMachine",
+    "Kubeconfig",
     "Nspawn",
     "OpenStack",
     "Provider",
@@ -25,6 +27,9 @@ __all__ = [
 ]
 
 Provider = Annotated[
-    Nspawn | Inventory | Simulated | OpenStack,
-    Field(discriminator="kind", description="a mapping whose kind is one of nspawn, inventory, simulated, openstack"),
+    Nspawn | Inventory | Simulated | OpenStack | Kubeconfig,
+    Field(
+        discriminator="kind",
+        description="a mapping whose kind is one of nspawn, inventory, simulated, openstack, kubeconfig",
+    ),
 ]

@@ -27,6 +27,12 @@ class ProviderModel(Declared):
 
     SIMULATED: ClassVar[bool] = False
 
+    HAS_CLUSTER: ClassVar[bool] = False
+    """Whether the provider is a cluster that exists, so that the document declares none."""
+
+    MOVES_ADDRESSES: ClassVar[bool] = False
+    """Whether a machine can take a further address by announcing it, as VRRP does."""
+
     FIXED: ClassVar[tuple[str, ...]] = ()
     """Fields that must not change once machines are deployed, as the existing machines would be left behind."""
 
@@ -48,6 +54,11 @@ class ProviderModel(Declared):
     def logins(self) -> Mapping[Path, Login]:
         """The logins of existing machines, by their path in the document."""
         return {}
+
+    @property
+    def namespace_of_pods(self) -> str:
+        """The namespace of the pods in their cluster, "" if only the cluster's context names it."""
+        return "default"
 
     @property
     def assigned_subnet(self) -> str | None:

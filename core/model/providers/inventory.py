@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from ipaddress import IPv4Address, IPv4Network, ip_address
-from typing import TYPE_CHECKING, Literal
+from typing import TYPE_CHECKING, ClassVar, Literal
 
 from pydantic import Field
 
@@ -59,6 +59,8 @@ class InventoryMachine(Login, _Named):
 
 class Inventory(ProviderModel):
     """Existing machines."""
+
+    MOVES_ADDRESSES: ClassVar[bool] = True
 
     kind: Literal["inventory"] = Field("inventory", description="inventory")
     machines: NonEmpty[InventoryMachine] = Field(

@@ -14,9 +14,8 @@ from core.model.contradiction import Contradiction
 from core.model.host import DockerStandaloneHost
 from core.model.login import Login, login_contradictions
 from core.model.machine_checks import subnet_contradictions
-from core.model.naming import MachineName
+from core.model.naming import MachineName, machines
 from core.model.providers.base import Options, ProviderModel, Reach
-from core.model.role import Role
 from core.model.text import Address, Line, LoginName, Network, Subnet
 
 if TYPE_CHECKING:
@@ -90,13 +89,16 @@ class OpenStack(ProviderModel):
     def machine_options(
         self, declaration: Declaration, component: KubernetesCluster | DockerStandaloneHost, machine: MachineName
     ) -> Options:
-        chosen = {name: getattr(component.instance, name) or getattr(self, name) for name in _CHOICES}
+        group = component.group(machine.role, machine.pool) if isinstance(component, KubernetesCluster) else None
+        places = (group, component.instance, self)
+        chosen = {name: next(filter(None, (getattr(one, name, None) for one in places)), None) for name in _CHOICES}
         if not chosen["availability_zone"] and self.spread_zones:
             place = _place(declaration, component, machine)
             chosen["availability_zone"] = self.spread_zones[place % len(self.spread_zones)]
-        chosen["floating"] = "true" if _wants_floating(component, machine.role) else "false"
+        chosen["floating"] = "true" if _wants_floating(component, machine) else "false"
         if isinstance(component, KubernetesCluster):
             chosen["pod_network"] = component.network
+            chosen["metrics"] = "true" if component.expose_metrics else None
         return tuple((name, value) for name, value in chosen.items() if value)
 
 
@@ -106,19 +108,15 @@ def _place(declaration: Declaration, part: KubernetesCluster | DockerStandaloneH
     """
     if isinstance(part, DockerStandaloneHost):
         return [host.name for host in declaration.hosts()].index(part.name)
-    return {"control-plane": 0, "worker": 1, "gateway": 1 + part.workers.count}[machine.role] + machine.index - 1
+    names = [one.name for one in machines(part)]
+    return names.index(machine.name) if machine.name in names else len(names)
 
 
-def _wants_floating(part: KubernetesCluster | DockerStandaloneHost, role: Role) -> bool:
-    """Whether machines of this role get a floating address."""
+def _wants_floating(part: KubernetesCluster | DockerStandaloneHost, machine: MachineName) -> bool:
+    """Whether the machine gets a floating address."""
     if isinstance(part, DockerStandaloneHost):
         return part.floating_ip
-    flags = {
-        "control-plane": part.control_plane.floating_ip,
-        "worker": part.workers.floating_ip,
-        "gateway": part.gateways.floating_ip,
-    }
-    return flags[role]
+    return part.group(machine.role, machine.pool).floating_ip
 
 
 def _missing_choices(declaration: Declaration, provider: OpenStack) -> Iterator[Contradiction]:
@@ -126,11 +124,10 @@ def _missing_choices(declaration: Declaration, provider: OpenStack) -> Iterator[
     for index, part in enumerate(declaration.components):
         if not isinstance(part, KubernetesCluster | DockerStandaloneHost):
             continue
-        for field, ours, theirs in (
-            ("flavor", part.instance.flavor, provider.flavor),
-            ("image", part.instance.image, provider.image),
-        ):
-            if ours is None and theirs is None:
+        groups = part.groups if isinstance(part, KubernetesCluster) else ()
+        for field in ("flavor", "image"):
+            everywhere = groups and all(getattr(group, field) for group in groups)
+            if not (getattr(part.instance, field) or getattr(provider, field) or everywhere):
                 path: Path = ("components", index, "instance", field)
                 allowed = f"{field} of the instance or of the provider: OpenStack needs one"
                 yield Contradiction(path, "nothing", allowed, (("provider", field),))

@@ -5,9 +5,10 @@ from __future__ import annotations
 import asyncio
 import json
 import socket
-from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
+from types import MappingProxyType
 from typing import Any
 
 from core.engine.step import Report
@@ -72,14 +73,30 @@ def open_provider(context: ProviderContext) -> InventoryCloud:
         for found in (declared_place(machine),)
     ]
     environments = [record.name for record in store.environments.list()]
-    return InventoryCloud(environment.name, store.home, hosts, context.inspect, environments)
+    renamed = renamed_hosts(
+        {record.cloud_id: record.host_key for record in store.machines.list(environment.name) if record.cloud_id},
+        {machine.label: machine.host_key for machine in environment.provider.machines},
+    )
+    return InventoryCloud(environment.name, store.home, hosts, context.inspect, environments, renamed=renamed)
+
+
+def renamed_hosts(known: Mapping[str, str | None], declared: Mapping[str, str]) -> dict[str, str]:
+    """The new names of hosts that have another name or, without a name, another address in the document.
+
+    A host is recognized by its key, unless others have the same one, such as copies of a virtual machine.
+    """
+    keys = [*known.values(), *(key for name, key in declared.items() if name not in known)]
+    new = {key: name for name, key in declared.items() if name not in known}
+    return {
+        name: new[key] for name, key in known.items() if name not in declared and key in new and keys.count(key) == 2
+    }
 
 
 class InventoryCloud:
     """Assigns declared hosts to machines; never powers one on or off.
 
     The assignments are kept in `home`/inventory/`environment`.json. `environments` are those of this home; files of
-    other environments are ignored.
+    other environments are ignored. `renamed` maps names of hosts in that file to those in the document.
     """
 
     kind = "inventory"
@@ -95,10 +112,13 @@ class InventoryCloud:
         hosts: Sequence[InventoryHost],
         look: InspectHost,
         environments: Collection[str],
+        *,
+        renamed: Mapping[str, str] = MappingProxyType({}),
     ) -> None:
         self._file = assignments_file(home, environment)
         self._hosts = {host.name: host for host in hosts}
         self._inspect = look
+        self._renamed = renamed
         self._others = frozenset(environments) - {environment}
         # Hosts reserved in this process. They are adopted only after an inspection, so that an unusable one stays free.
         self._reserved: dict[str, str] = {}
@@ -141,12 +161,14 @@ class InventoryCloud:
     async def create(self, spec: MachineSpec, report: Report) -> CloudMachine:
         """Inspect and adopt a host: the one named by the spec's option "host", else the first free one.
 
+        It is never the one that the option "instead_of" names, because that one is to be replaced.
+
         Raises:
             Refusal: no host is free, or it is not declared, in use, owned by somebody else or unusable.
             Trouble: it does not answer.
         """
         host = self._host_for(spec)
-        if self._assignments().get(spec.name) != host.name:
+        if _read(self._file).get("hosts", {}).get(spec.name) != host.name:
             report(f"waiting for host {host.name} at {host.address} to answer")
             address = await _own_address(host, spec, await self._inspect_patiently(host, spec))
             self._save_assignments({**self._assignments(), spec.name: host.name}, {host.name: address})
@@ -179,17 +201,20 @@ class InventoryCloud:
         """Do nothing, as nothing is kept open."""
 
     def _host_for(self, spec: MachineSpec) -> InventoryHost:
+        replaced = (spec.name, dict(spec.options).get("instead_of"))
         adopted = {name: host for name, host in self._assignments().items() if host in self._hosts}
-        assignments = self._reserved | adopted
+        assignments = self._reserved | {name: host for name, host in adopted.items() if (name, host) != replaced}
         if spec.name not in assignments:
             assignments[spec.name] = self._reserved[spec.name] = self._free_host(spec, assignments).name
         return self._hosts[assignments[spec.name]]
 
     def _free_host(self, spec: MachineSpec, assignments: dict[str, str]) -> InventoryHost:
         elsewhere = self._used_elsewhere()
-        left = [host for host in self._hosts.values() if host.name not in assignments.values()]
+        options = dict(spec.options)
+        taken = {*assignments.values(), options.get("instead_of")}
+        left = [host for host in self._hosts.values() if host.name not in taken]
         free = [host for host in left if _endpoint(host) not in elsewhere]
-        named = dict(spec.options).get("host")
+        named = options.get("host")
         if named is not None:
             return self._named(named, free)
         if host := _best_host(spec, free):
@@ -216,7 +241,7 @@ class InventoryCloud:
         return CloudMachine(name, host.name, "running", inside, host.user, host.port, outside, jump=host.jump)
 
     def _assignments(self) -> dict[str, str]:
-        return dict(_read(self._file).get("hosts", {}))
+        return {name: self._renamed.get(host, host) for name, host in _read(self._file).get("hosts", {}).items()}
 
     def _save_assignments(self, assignments: dict[str, str], addresses: dict[str, str] | None = None) -> None:
         places = sorted(_endpoint(self._hosts[host]) for host in assignments.values() if host in self._hosts)

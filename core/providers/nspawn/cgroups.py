@@ -202,12 +202,15 @@ def _set_limits(tree: Hierarchy, group: Path, limits: Limits) -> None:
 
 
 def _subtree(group: Path) -> Iterator[Path]:
-    """The group and all groups below it, parents first."""
-    if group.is_dir():
-        yield group
-        for entry in sorted(group.iterdir()):
-            if entry.is_dir() and not entry.is_symlink():
-                yield from _subtree(entry)
+    """The group and all groups below it, parents first; systemd may remove some of them meanwhile."""
+    try:
+        entries = sorted(group.iterdir())
+    except FileNotFoundError:
+        return
+    yield group
+    for entry in entries:
+        if entry.is_dir() and not entry.is_symlink():
+            yield from _subtree(entry)
 
 
 def _remove(group: Path) -> None:

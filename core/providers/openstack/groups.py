@@ -37,11 +37,12 @@ PUBLISHING_ROLES: tuple[Role, ...] = ("gateway", "docker-host")
 
 @dataclass(frozen=True, slots=True)
 class RoleSpec:
-    """A role of a component's machines; `pod_network` is empty if they have none."""
+    """A role of a component's machines; `pod_network` is empty if they have none. `metrics` can be read by pods."""
 
     component: str
     role: Role
     pod_network: str = ""
+    metrics: bool = False
 
 
 def role_specs(specs: Iterable[MachineSpec]) -> list[RoleSpec]:
@@ -52,7 +53,8 @@ def role_specs(specs: Iterable[MachineSpec]) -> list[RoleSpec]:
 def role_spec(spec: MachineSpec) -> RoleSpec:
     """The role of one machine."""
     role = next(role for role in TABLE if role == spec.role)
-    return RoleSpec(spec.component, role, dict(spec.options).get("pod_network", ""))
+    options = dict(spec.options)
+    return RoleSpec(spec.component, role, options.get("pod_network", ""), "metrics" in options)
 
 
 class Groups:
@@ -139,7 +141,8 @@ class Groups:
             return (found.id,) if found else ()
 
         inside = self._wanted.reach in ("floating", "gateway")
-        return role_difference(role_rules(spec.role, spec.pod_network, sources, through_gateway=inside), group.rules)
+        rules = role_rules(spec.role, spec.pod_network, sources, through_gateway=inside, metrics=spec.metrics)
+        return role_difference(rules, group.rules)
 
     def _published(self, ports: Sequence[OpenPort], group: Group, network: str) -> Difference:
         return published_difference(published_rules(ports, network, self._wanted.public_access), group.rules)

@@ -61,6 +61,23 @@ TABLE: Mapping[Role, tuple[AllowedTraffic, ...]] = {
     "docker-host": (_SSH,),
 }
 
+_NODE_METRICS = (
+    AllowedTraffic("metrics of kube-proxy", "tcp", 10249, 10249, Source.MEMBERS),
+    AllowedTraffic("metrics of the kubelet", "tcp", 10250, 10250, Source.MEMBERS),
+)
+
+METRICS: Mapping[Role, tuple[AllowedTraffic, ...]] = {
+    "control-plane": (
+        *_NODE_METRICS,
+        AllowedTraffic("metrics of the controller manager", "tcp", 10257, 10257, Source.MEMBERS),
+        AllowedTraffic("metrics of the scheduler", "tcp", 10259, 10259, Source.MEMBERS),
+    ),
+    "worker": _NODE_METRICS,
+    "gateway": _NODE_METRICS,
+    "docker-host": (),
+}
+"""What a cluster's pods may reach in addition if it exposes metrics."""
+
 OVERLAYS: Mapping[str, AllowedTraffic] = {
     "calico": AllowedTraffic("pod network", "udp", 4789, 4789, Source.MEMBERS),
     "flannel": AllowedTraffic("pod network", "udp", 8472, 8472, Source.MEMBERS),
@@ -78,9 +95,11 @@ class WantedRule:
     purpose: str
 
 
-def role_rules(role: Role, pod_network: str, sources: Sources, *, through_gateway: bool) -> list[WantedRule]:
+def role_rules(
+    role: Role, pod_network: str, sources: Sources, *, through_gateway: bool, metrics: bool = False
+) -> list[WantedRule]:
     """The rules of a role; `pod_network` is empty for machines without one."""
-    openings = [*TABLE[role]]
+    openings = [*TABLE[role], *(METRICS[role] if metrics else ())]
     if pod_network:
         openings.append(OVERLAYS[pod_network])
     if through_gateway:

@@ -19,9 +19,9 @@ from core.providers.simulated.mirror import publish, stand_in
 class StandInArtifacts(Artifacts):
     """Artifacts below `directory`, each published there on first use."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, table: VersionTable | None = None) -> None:
         self._mirror = directory / "mirror"
-        super().__init__(directory / "artifacts", [self._mirror.absolute().as_uri()], _pinned(version_table()))
+        super().__init__(directory / "artifacts", [self._mirror.absolute().as_uri()], _pinned(table or version_table()))
 
     async def programs(self, binary: Binary, arch: str) -> tuple[Program, ...]:
         """Like `Artifacts.programs`, but publishes the artifact in the mirror first."""

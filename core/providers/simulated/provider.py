@@ -6,10 +6,11 @@ import asyncio
 import errno
 import socket
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from core.engine.step import Report
-from core.machines.artifacts import Artifacts
+from core.machines.artifacts import Artifacts, known_table
 from core.model.allocation import PortRoom
 from core.providers.base import CloudMachine, MachineSpec, Obstacle
 from core.providers.opening import ProviderContext
@@ -18,9 +19,12 @@ from core.simulator.addresses import SSH_PORT
 from core.simulator.client import Client
 from core.simulator.messages import MachineStatus, Quota, simulator_directory
 from core.support.errors import Trouble
+from core.support.system import LOOPBACK, has_loopback_network
 
 _UNPRIVILEGED = Path("/proc/sys/net/ipv4/ip_unprivileged_port_start")
 _PRIVILEGED_BELOW = 1024
+_SHARED = "shared address"
+"""In the place of a jump host, which needs no login of its own."""
 UNUSED_ADDRESS = "127.255.255.253"
 """A loopback address that nothing listens on."""
 
@@ -40,7 +44,7 @@ class SimulatedCloud:
     def __init__(self, environment: str, home: Path) -> None:
         self._environment = environment
         self._world = Client(home)
-        self.artifacts: Artifacts | None = StandInArtifacts(simulator_directory(home))
+        self.artifacts: Artifacts | None = StandInArtifacts(simulator_directory(home), known_table(home))
         self.gateway_ports = PortRoom(lowest_port(), frozenset({SSH_PORT}))
 
     async def preflight(self, specs: Sequence[MachineSpec]) -> list[Obstacle]:
@@ -97,7 +101,7 @@ def can_bind(port: int) -> bool:
     """Whether this process has the privilege to listen on a port, in use or not."""
     with socket.socket() as tried:
         try:
-            tried.bind((UNUSED_ADDRESS, port))
+            tried.bind((UNUSED_ADDRESS if has_loopback_network() else LOOPBACK, port))
         except PermissionError:
             return False
         except OSError as error:
@@ -116,4 +120,8 @@ def _host_key(spec: MachineSpec) -> str:
 
 
 def _machine(seen: MachineStatus) -> CloudMachine:
-    return CloudMachine(seen.name, seen.id, seen.status, seen.address, port=seen.port, fault=seen.fault)
+    found = CloudMachine(seen.name, seen.id, seen.status, seen.address, port=seen.port, fault=seen.fault)
+    if has_loopback_network() or seen.address is None:
+        return found
+    # All machines share an address: only SSH has a port for each of them, so everything else goes through SSH.
+    return replace(found, floating=LOOPBACK, jump=_SHARED)

@@ -7,6 +7,7 @@ import contextlib
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, cast
 
+from core.simulator.addresses import host_of
 from core.simulator.docker.errors import EngineError, port_taken
 from core.simulator.docker.records import Body, Container
 from core.simulator.kubernetes.kubelet.images import listens_on
@@ -105,7 +106,7 @@ class Published:
     async def _open(self, container: Container, binding: Binding) -> Any:
         if binding.loopback:
             return None
-        address = self._machine.address
+        address = host_of(self._machine.address)
         if binding.protocol == "udp":
             loop = asyncio.get_running_loop()
             answering = _Datagrams(server_identity(container))

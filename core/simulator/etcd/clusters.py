@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+import msgspec
+
 from core.simulator.etcd.bootstrap import Identity, key_of
 from core.simulator.etcd.ensemble import Ensemble
 from core.simulator.etcd.member import Member
+from core.simulator.etcd.snapshots import Restored
 from core.simulator.etcd.storage import dump, load
 from core.simulator.kubernetes.objects import Objects
 
@@ -16,6 +19,7 @@ if TYPE_CHECKING:
 
 ROOM = "etcd"
 DATA = "/var/lib/etcd/data"
+DATABASE = "member/snap/db"
 _LOG = "member/wal/0000000000000000-0000000000000000.wal"
 """The first log file; it starts with the cluster's and the member's id."""
 
@@ -34,6 +38,19 @@ def make_cluster(world: World, token: str, members: list[Member]) -> Ensemble:
     ensemble = Ensemble(token, members)
     _add_cluster(world, ensemble)
     return ensemble
+
+
+def revive(world: World, machine: Machine, data: str) -> None:
+    """Create the cluster of a restored data directory, unless another of its members was started before."""
+    found, content = read_identity(machine, data), machine.files.read(f"{data}/{DATABASE}")
+    if found is None or not content or key_of(found.cluster) in world.ensembles:
+        return
+    restored = msgspec.msgpack.decode(content, type=Restored)
+    ensemble = restored.ensemble()
+    for path, raw in restored.snapshot.objects.items():
+        world.storage.put(_objects_room(ensemble), path, raw)
+    _add_cluster(world, ensemble)
+    ensemble.objects.skip_to(restored.snapshot.version + restored.bump)
 
 
 def prune(world: World) -> None:
@@ -58,11 +75,11 @@ def read_identity(machine: Machine, data: str = DATA) -> Identity | None:
     return Identity.read(content) if content else None
 
 
-def write_identity(machine: Machine, data: str, whose: Identity) -> None:
-    """Create a data directory."""
+def write_identity(machine: Machine, data: str, whose: Identity, database: bytes = b"") -> None:
+    """Create a data directory; `database` is what `revive` needs."""
     machine.files.mkdir(data, 0o700)
     machine.files.write(f"{data}/{_LOG}", whose.write(), 0o600)
-    machine.files.write(f"{data}/member/snap/db", b"", 0o600)
+    machine.files.write(f"{data}/{DATABASE}", database, 0o600)
 
 
 def cluster_at(world: World, machine: Machine) -> Ensemble | None:

@@ -48,6 +48,9 @@ class Ensemble:
         self.members = {member.id: member for member in members}
         self.id = id or cluster_id(self.members)
         self.removed: set[int] = set()
+        self.alarms: set[tuple[int, int]] = set()
+        """Raised alarms: a member's id, and 1 for NOSPACE or 2 for CORRUPT."""
+        self.compacted = 0
         self.term = 1
         self.keys = Keys()
         self.access = Access()
@@ -149,6 +152,19 @@ class Ensemble:
             self._check_removal(receiver, member)
         del self.members[id]
         self.removed.add(id)
+        self.notify()
+
+    def update(self, id: int, peers: Sequence[str]) -> None:
+        """Change a member's peer URLs.
+
+        Raises:
+            EtcdError: the member does not exist, or another one has one of the URLs.
+        """
+        self.require_leader()
+        member = self._member(id)
+        if any(set(peers) & set(other.peers) for other in self.members.values() if other is not member):
+            raise EtcdError(errors.PEER_EXISTS)
+        member.peers = tuple(peers)
         self.notify()
 
     def promote(self, receiver: Member, id: int) -> None:

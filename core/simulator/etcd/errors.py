@@ -14,6 +14,9 @@ BAD_TRANSFEREE = "etcdserver: bad leader transferee"
 LEARNER_ASKED = "etcdserver: rpc not supported for learner"
 DEADLINE = "context deadline exceeded"
 
+NO_SPACE = "etcdserver: mvcc: database space exceeded"
+COMPACTED = "etcdserver: mvcc: required revision has been compacted"
+
 PERMISSION_DENIED = "etcdserver: permission denied"
 USER_EXISTS = "etcdserver: user name already exists"
 USER_NOT_FOUND = "etcdserver: user name not found"

@@ -57,6 +57,9 @@ class Keys:
         self._pairs: dict[str, Pair] = {}
         self._order: list[str] = []
 
+    def __len__(self) -> int:
+        return len(self._pairs)
+
     def get(self, wanted: Range) -> list[Pair]:
         """The pairs of a range, sorted by key."""
         first = bisect_left(self._order, wanted.start)

@@ -12,7 +12,8 @@ class Process:
     """An etcd process.
 
     `address` is its machine's, `since` its start on the cluster's clock; `reachable` tells whether its machine can be
-    reached now. It presents its `certificate` (PEM) and accepts clients whose certificate `authority` issued.
+    reached now. It presents its `certificate` (PEM), which it reads anew for each connection (etcd,
+    client/pkg/transport/listener.go, `GetCertificate`), and accepts clients whose certificate `authority` issued.
     """
 
     name: str
@@ -20,13 +21,16 @@ class Process:
     clients: tuple[str, ...]
     since: float
     reachable: Callable[[], bool]
-    certificate: bytes = b""
+    certificate: Callable[[], bytes] = lambda: b""
     authority: bytes = b""
 
 
 @dataclass(slots=True)
 class Member:
-    """A member of the cluster: `name` and `clients` are empty until its process has joined for the first time."""
+    """A member of the cluster: `name` and `clients` are empty until its process has joined for the first time.
+
+    `unused` are the bytes of its database that a defragmentation gives back.
+    """
 
     id: int
     peers: tuple[str, ...]
@@ -34,6 +38,7 @@ class Member:
     clients: tuple[str, ...] = ()
     learner: bool = False
     process: Process | None = None
+    unused: int = 0
 
     @property
     def up(self) -> bool:

@@ -7,18 +7,25 @@ import json
 import ssl
 import time
 from contextlib import AsyncExitStack
-from typing import Any
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+from urllib.parse import urlsplit
 
-from core.simulator.addresses import SSH_PORT
+from core.simulator.addresses import SSH_PORT, host_of, socket_url
 from core.simulator.gateway.datagrams import Datagrams
-from core.simulator.gateway.rules import Publication, load_rules
+from core.simulator.gateway.rules import Publication, agent_sources, load_rules
 from core.simulator.gateway.watching import WatchedCollection, client_context
+from core.simulator.kubernetes.connection import api_server_behind
 from core.simulator.programs.base import Context, ProgramFailed, program
+
+if TYPE_CHECKING:
+    from aiohttp import ClientSession
 
 QUIET = 0.05
 """Seconds over which changes are collected before they are applied."""
 
 _TICK = 10.0
+_GATEWAYS = "/api/v1/namespaces/kube-system/configmaps?fieldSelector=metadata.name%3Dgondolier-gateways"
 _FIRST_LINE = "# Written by gondolier's gateway agent"
 
 
@@ -29,12 +36,20 @@ class GatewayAgent:
     def __init__(self, context: Context) -> None:
         self._context = context
         self._machine = context.machine
-        self._rules = load_rules(self._file(next(word for word in context.argv if word.endswith("gateway.py"))))
+        program = next(word for word in context.argv if word.endswith("gateway.py"))
+        self._rules = load_rules(agent_sources(self._machine.files, program) or {"__init__.py": self._file(program)})
         self._settings = self._read_settings(context.argv[-1])
         self._changed = asyncio.Event()
         self._services = WatchedCollection("/api/v1/services", self._rules.service_of, self._changed.set)
         slices = "/apis/discovery.k8s.io/v1/endpointslices"
         self._slices = WatchedCollection(slices, self._rules.slice_of, self._changed.set)
+        self._watched = [self._services, self._slices]
+        # Agents of former releases know no load balancers.
+        self._gateways = None
+        if hasattr(self._rules, "reports"):
+            self._gateways = WatchedCollection(_GATEWAYS, self._rules.gateways_of, self._changed.set)
+            self._watched.append(self._gateways)
+        self._reported: set[str] = set()
         self._datagrams = Datagrams(context)
         self._tasks: list[asyncio.Task[Any]] = []
         self._status: dict[str, Any] = {"services": [], "reloads": 0, "last_reload": None, "applied": "", "errors": []}
@@ -43,13 +58,13 @@ class GatewayAgent:
     async def start(self) -> None:
         """Write a configuration for HAProxy, then start. Raises `ProgramFailed` if a file is missing or invalid."""
         try:
-            tls = client_context(*(self._file(getattr(self._settings, name)) for name in ("ca", "cert", "key")))
+            self._tls()
         except ssl.SSLError as error:
             raise ProgramFailed(f"ssl.SSLError: {error}") from error
         present = self._machine.files.read(self._settings.haproxy_config) or b""
         if not present.startswith(_FIRST_LINE.encode()):
             self._write(self._settings.haproxy_config, self._rules.render_haproxy([], self._settings))
-        self._tasks = [self._machine.spawn(self._work(tls), "gateway agent")]
+        self._tasks = [self._machine.spawn(self._work(), "gateway agent")]
 
     async def stop(self) -> None:
         """Stop the agent; HAProxy keeps serving."""
@@ -57,26 +72,35 @@ class GatewayAgent:
             task.cancel()
         self._datagrams.close()
 
-    async def _work(self, tls: ssl.SSLContext) -> None:
+    def _tls(self) -> ssl.SSLContext:
+        """The settings for the next connection: the agent reads its certificate anew for each."""
+        return client_context(*(self._file(getattr(self._settings, name)) for name in ("ca", "cert", "key")))
+
+    async def _work(self) -> None:
         from aiohttp import ClientSession, ClientTimeout, TCPConnector
 
         async with AsyncExitStack() as stack:
             # From the machine's own address, so that the connection does not count as use of the world.
-            connector = TCPConnector(ssl=tls, local_addr=(self._machine.address, 0))
+            connector = TCPConnector(local_addr=(host_of(self._machine.address), 0))
             timeout = ClientTimeout(total=None, sock_connect=5)
-            session = ClientSession(
-                self._settings.server, connector=connector, timeout=timeout, read_bufsize=4 * 1024 * 1024
-            )
+            session = ClientSession(connector=connector, timeout=timeout, read_bufsize=4 * 1024 * 1024)
             await stack.enter_async_context(session)
             async with asyncio.TaskGroup() as group:
-                for watched in (self._services, self._slices):
-                    group.create_task(watched.follow(session))
-                group.create_task(self._serve_for_ever())
+                for watched in self._watched:
+                    group.create_task(watched.follow(session, self._server, self._tls))
+                group.create_task(self._serve_for_ever(session))
 
-    async def _serve_for_ever(self) -> None:
+    def _server(self) -> str:
+        """The real URL of the API server in its settings, or of one behind the machine's balancer."""
+        parts = urlsplit(self._settings.server)
+        host = parts.hostname or ""
+        found = api_server_behind(self._context.world, self._machine, host)
+        return socket_url(f"{parts.scheme}://{found.address if found else host}:{parts.port}")
+
+    async def _serve_for_ever(self, session: ClientSession) -> None:
         while True:
-            if self._services.synced and self._slices.synced:
-                await self._serve()
+            if all(watched.synced for watched in self._watched):
+                await self._report(session, await self._serve())
             self._write_status()
             try:
                 async with asyncio.timeout(_TICK):
@@ -86,12 +110,36 @@ class GatewayAgent:
             await asyncio.sleep(QUIET * self._context.world.pace)
             self._changed.clear()
 
-    async def _serve(self) -> None:
+    async def _report(self, session: ClientSession, reports: list[Any]) -> None:
+        from aiohttp import ClientError
+
+        self._reported &= {report.key for report in reports}
+        for report in [one for one in reports if one.key not in self._reported]:
+            url, headers = f"{self._server()}{report.path}", {"Content-Type": report.content_type}
+            try:
+                async with (
+                    asyncio.timeout(_TICK),
+                    session.request(report.method, url, json=report.body, headers=headers, ssl=self._tls()) as answer,
+                ):
+                    if answer.status not in (404, 409):
+                        answer.raise_for_status()
+                self._reported.add(report.key)
+            except (ClientError, OSError) as error:
+                self._context.log(f"error: reports were not sent: {error}")
+                return
+
+    async def _serve(self) -> list[Any]:
+        """Serve what the rules decide, and return what they have to tell the API."""
+        services = list(self._services.objects.values())
+        addresses: dict[str, str] = (
+            next((one.addresses for one in self._gateways.objects.values()), {}) if self._gateways else {}
+        )
         found = self._rules.publications(
-            self._services.objects.values(),
+            services,
             self._slices.objects.values(),
             self._settings.reserved_ports,
             {SSH_PORT},
+            **({"balancing": True} if addresses else {}),
         )
         served = [publication for publication in found if publication.state == "served"]
         await self._publish([publication for publication in served if publication.protocol == "TCP"])
@@ -103,13 +151,11 @@ class GatewayAgent:
             for publication in served
             if publication.protocol == "TCP" and not self._listens(publication)
         }
-        rows = [
-            self._row(publication, unavailable)
-            for publication in sorted(
-                found, key=lambda publication: (publication.namespace, publication.name, publication.port)
-            )
+        found = [
+            _judged(one, unavailable) for one in sorted(found, key=lambda one: (one.namespace, one.name, one.port))
         ]
-        self._status["services"] = rows
+        self._status["services"] = [self._rules._row(one) for one in found]
+        return list(self._rules.reports(services, found, self._settings.node, addresses)) if self._gateways else []
 
     async def _publish(self, wanted: list[Publication]) -> None:
         text = self._rules.render_haproxy(wanted, self._settings)
@@ -125,15 +171,8 @@ class GatewayAgent:
     def _listens(self, publication: Publication) -> bool:
         return self._machine.ports.at(publication.port, inside=False) is not None
 
-    def _row(self, publication: Publication, unavailable: set[int]) -> dict[str, Any]:
-        row = self._rules._row(publication)
-        if publication.state == "served" and publication.port in unavailable:
-            message = f"HAProxy was reloaded but does not listen on {publication.port}: see its journal"
-            row |= {"state": "invalid", "message": message}
-        return row
-
     def _write_status(self) -> None:
-        error = self._services.error or self._slices.error
+        error = next((watched.error for watched in self._watched if watched.error), "")
         if not self._connected[0] or self._connected[1] == bool(error):
             self._connected = (_now(), not error)
             said = "the API is connected" if not error else "the API is away: the last good configuration stays"
@@ -157,6 +196,13 @@ class GatewayAgent:
 
     def _write(self, path: str, text: str) -> None:
         self._machine.files.write(path, text.encode())
+
+
+def _judged(publication: Any, unavailable: set[int]) -> Any:
+    if publication.state != "served" or publication.port not in unavailable:
+        return publication
+    message = f"HAProxy was reloaded but does not listen on {publication.port}: see its journal"
+    return replace(publication, state="invalid", message=message)
 
 
 def _now() -> str:

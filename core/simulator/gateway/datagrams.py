@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import Any, cast
 
+from core.simulator.addresses import host_of
 from core.simulator.network.routes import PodRoute
 from core.simulator.programs.base import Context
 
@@ -38,7 +39,7 @@ class Datagrams:
         self._open.clear()
 
     async def _listen(self, port: int, targets: tuple[Target, ...]) -> bool:
-        place = (self._context.machine.address, port)
+        place = (host_of(self._context.machine.address), port)
         try:
             loop = asyncio.get_running_loop()
             responder = _Responder(self._pods, targets)

@@ -13,6 +13,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from core.simulator.addresses import host_of
 from core.simulator.gateway.statistics import Counter, Proxy, Server, answer_commands
 from core.simulator.machine.ports import Handler, Reader, Writer
 from core.simulator.programs.base import Context, ProgramFailed, program
@@ -27,9 +28,10 @@ Target = tuple[str, int]
 
 @dataclass
 class Frontend:
-    """A listening port, and the servers behind it."""
+    """A listening port, and the servers behind it; only its own machine reaches one on `loopback`."""
 
     port: int
+    loopback: bool = False
     targets: tuple[Target, ...] = ()
     turn: Iterator[int] = field(default_factory=itertools.count)
     counter: Counter = field(default_factory=Counter)
@@ -68,7 +70,13 @@ def parse_configuration(text: str) -> dict[int, tuple[Target, ...]]:
         elif section and word == "server":
             host, _, number = rest.split()[1].rpartition(":")
             servers.setdefault(section, []).append((host, int(number)))
-    return {number: tuple(servers.get(backend, ())) for number, backend in bound.items()}
+    # A server may be listed again as its own backup.
+    return {number: tuple(dict.fromkeys(servers.get(backend, ()))) for number, backend in bound.items()}
+
+
+def loopback_ports(text: str) -> frozenset[int]:
+    """The ports that are bound to the machine's loopback."""
+    return frozenset(int(port) for port in re.findall(r"^\s+bind 127\.0\.0\.1:(\d+)", text, re.MULTILINE))
 
 
 @program("haproxy")
@@ -80,11 +88,17 @@ class Haproxy:
         self._machine = context.machine
         self._path = context.argv[context.argv.index("-f") + 1] if "-f" in context.argv else "/etc/haproxy/haproxy.cfg"
         self._frontends: dict[int, Frontend] = {}
+        self._loopback: frozenset[int] = frozenset()
         self._servers: dict[int, asyncio.Server] = {}
         self._names: dict[int, str] = {}
         self._admin: asyncio.Server | None = None
         self._folder: Path | None = None
         self._started = time.monotonic()
+
+    @property
+    def hosts(self) -> list[str]:
+        """The hosts behind its ports."""
+        return [host for frontend in self._frontends.values() for host, _ in frontend.targets]
 
     async def start(self) -> None:
         """Open all ports. Raises `ProgramFailed` if one cannot be opened."""
@@ -94,15 +108,16 @@ class Haproxy:
             except OSError as error:
                 await self.stop()
                 raise ProgramFailed(f"[ALERT] : Starting frontend: cannot bind socket ({error.strerror})") from error
-        await self._open_admin()
+        if ADMIN in (self._machine.files.read(self._path) or b"").decode():
+            await self._open_admin()
         self._context.log("Loading success.")
 
     async def stop(self) -> None:
         """Close all ports; open connections continue."""
         for port in list(self._frontends):
             self._close(port)
-        self._machine.ports.sockets.pop(ADMIN, None)
         if self._admin is not None:
+            self._machine.ports.sockets.pop(ADMIN, None)
             self._admin.close()
         if self._folder is not None:
             shutil.rmtree(self._folder, ignore_errors=True)
@@ -124,6 +139,7 @@ class Haproxy:
         if text is None:
             raise ProgramFailed(f"[ALERT] : Could not open configuration file {self._path}")
         self._names = backend_names(text.decode())
+        self._loopback = loopback_ports(text.decode())
         return parse_configuration(text.decode())
 
     async def _open_admin(self) -> None:
@@ -155,17 +171,26 @@ class Haproxy:
         if port in self._frontends:
             self._frontends[port].targets = targets
             return
-        frontend = Frontend(port, targets)
+        frontend = Frontend(port, port in self._loopback, targets)
         handler = self._handler(frontend)
-        self._servers[port] = await asyncio.start_server(
-            self._connection_callback(handler), self._machine.address, port
-        )
+        if not frontend.loopback:
+            await self._listen(port, handler)
         self._frontends[port] = frontend
-        self._machine.ports.listen(port, handler)
+        self._machine.ports.listen(port, handler, loopback=frontend.loopback)
+
+    async def _listen(self, port: int, handler: Handler) -> None:
+        """Listen on the machine's address; where machines share one, the first gateway serves the port for all."""
+        host = host_of(self._machine.address)
+        try:
+            self._servers[port] = await asyncio.start_server(self._connection_callback(handler), host, port)
+        except OSError:
+            if host == self._machine.address:
+                raise
 
     def _close(self, port: int) -> None:
         self._frontends.pop(port)
-        self._servers.pop(port).close()
+        if port in self._servers:
+            self._servers.pop(port).close()
         self._machine.ports.close(port)
 
     def _connection_callback(self, handler: Handler) -> Callable[[asyncio.StreamReader, asyncio.StreamWriter], None]:

@@ -1,11 +1,16 @@
-"""Loads the gateway agent's rules from its file on the machine, and uses only functions without side effects."""
+"""Loads the gateway agent's rules from its files on the machine, and uses only functions without side effects."""
 
 from __future__ import annotations
 
 import hashlib
+import importlib
 import sys
-from types import ModuleType
+import tempfile
+from collections.abc import Iterable, Mapping
+from pathlib import Path
 from typing import Any, Protocol, cast
+
+from core.simulator.machine.files import Files, parent
 
 
 class Publication(Protocol):
@@ -21,7 +26,7 @@ class Publication(Protocol):
 
 
 class Rules(Protocol):
-    """The functions of the agent's file that the simulator uses; they are documented there."""
+    """The functions of the agent that the simulator uses; they are documented there."""
 
     Settings: Any
 
@@ -29,27 +34,46 @@ class Rules(Protocol):
 
     def slice_of(self, item: dict[str, Any]) -> Any: ...
 
-    def publications(self, services: Any, slices: Any, reserved: Any, taken: Any) -> list[Publication]: ...
+    def gateways_of(self, item: dict[str, Any]) -> Any: ...
+
+    def reports(self, services: Any, found: Any, node: str, addresses: Mapping[str, str]) -> Iterable[Any]: ...
+
+    def publications(
+        self, services: Any, slices: Any, reserved: Any, taken: Any, balancing: bool = False
+    ) -> list[Publication]: ...
 
     def render_haproxy(self, found: list[Publication], settings: Any) -> str: ...
 
     def _row(self, publication: Publication) -> dict[str, Any]: ...
 
 
-_loaded: dict[str, ModuleType] = {}
+def agent_sources(files: Files, program: str) -> dict[str, bytes]:
+    """The modules of the agent on a machine, by file name; none for that of former releases, which is one file."""
+    package = f"{parent(program)}/gondolier_gateway"
+    if not files.is_directory(package):
+        return {}
+    return {name: files.read(f"{package}/{name}") or b"" for name in files.listing(package)}
 
 
-def load_rules(source: bytes) -> Rules:
-    """Load an agent's file as a module, once for each version of the file.
+def load_rules(sources: Mapping[str, bytes]) -> Rules:
+    """Load an agent's modules as a package, once for each version of them.
 
     Raises:
-        SyntaxError: the file is not valid Python.
+        SyntaxError, ImportError: they are not valid Python, or incomplete.
     """
-    digest = hashlib.sha256(source).hexdigest()[:16]
-    if digest not in _loaded:
-        module = ModuleType(f"simulated_gateway_agent_{digest}")
-        # Dataclasses look up their module by name.
-        sys.modules[module.__name__] = module
-        exec(compile(source, module.__name__, "exec"), module.__dict__)
-        _loaded[digest] = module
-    return cast("Rules", _loaded[digest])
+    name = f"simulated_gateway_agent_{hashlib.sha256(repr(sorted(sources.items())).encode()).hexdigest()[:16]}"
+    if name not in sys.modules:
+        with tempfile.TemporaryDirectory() as folder:
+            (Path(folder) / name).mkdir()
+            for file, source in sources.items():
+                (Path(folder) / name / file).write_bytes(source)
+            _import_from(folder, name)
+    return cast("Rules", sys.modules[name])
+
+
+def _import_from(folder: str, name: str) -> None:
+    sys.path.append(folder)
+    try:
+        importlib.import_module(name)
+    finally:
+        sys.path.remove(folder)

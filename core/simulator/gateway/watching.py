@@ -52,24 +52,27 @@ class WatchedCollection:
         self._changed = changed
         self._version = ""
 
-    async def follow(self, session: ClientSession) -> None:
-        """List and watch forever; retry after errors."""
+    async def follow(
+        self, session: ClientSession, server: Callable[[], str], tls: Callable[[], ssl.SSLContext]
+    ) -> None:
+        """List and watch forever; retry after errors. `server` gives the URL of the API server to ask, `tls` how."""
         from aiohttp import ClientError
 
         pause = _FIRST_PAUSE
         while True:
             try:
-                await self._list(session)
+                url, context = f"{server()}{self.path}", tls()
+                await self._list(session, url, context)
                 while True:
-                    await self._watch(session)
+                    await self._watch(session, url, context)
                     pause = _FIRST_PAUSE
             except (ClientError, OSError, ValueError, KeyError, TimeoutError) as error:
                 self._set_error(str(error) or type(error).__name__)
             await asyncio.sleep(pause)
             pause = min(_LONGEST_PAUSE, pause * 2)
 
-    async def _list(self, session: ClientSession) -> None:
-        async with session.get(self.path) as answer:
+    async def _list(self, session: ClientSession, url: str, tls: ssl.SSLContext) -> None:
+        async with session.get(url, ssl=tls) as answer:
             found = json.loads(await answer.read())
             if answer.status != 200:
                 raise ValueError(f"{self.path}: {answer.status} {found.get('message', answer.reason)}")
@@ -78,9 +81,10 @@ class WatchedCollection:
         self.synced = True
         self._changed()
 
-    async def _watch(self, session: ClientSession) -> None:
+    async def _watch(self, session: ClientSession, url: str, tls: ssl.SSLContext) -> None:
         query = {"watch": "1", "allowWatchBookmarks": "true", "resourceVersion": self._version}
-        async with session.get(self.path, params=query | {"timeoutSeconds": str(_SECONDS)}) as answer:
+        query |= {"timeoutSeconds": str(_SECONDS)}
+        async with session.get(url, params=query, ssl=tls) as answer:
             if answer.status != 200:
                 raise ValueError(f"{self.path}: {answer.status} {answer.reason}")
             self._set_error("")

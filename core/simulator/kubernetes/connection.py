@@ -2,26 +2,34 @@
 
 from __future__ import annotations
 
+import base64
 import time
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
 
 import yaml
 
+from core.simulator.certificates import is_trusted
 from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.machine.ports import LOOPBACK
 from core.simulator.programs.base import ProgramFailed
 
 if TYPE_CHECKING:
+    from core.simulator.kubernetes.settings import ServerSettings
     from core.simulator.machine.machine import Machine
     from core.simulator.world import World
 
 API_SERVER = "kube-apiserver"
+BALANCER = "gondolier-balancer"
 _CACHE_SECONDS = 0.1
 """Seconds for which a result is cached: components check the connection at every step."""
 
 
 class ApiConnection:
-    """The API server named in a kubeconfig. Nothing is sent: components and objects live in one process.
+    """The API server named in a kubeconfig, or one behind the balancer on the machine's loopback.
+
+    Nothing is sent: components and objects live in one process.
 
     Raises:
         ProgramFailed: the kubeconfig does not exist or cannot be parsed.
@@ -29,7 +37,11 @@ class ApiConnection:
 
     def __init__(self, world: World, machine: Machine, kubeconfig: str) -> None:
         self._world = world
-        self._server = urlsplit(_server(machine, kubeconfig))
+        cluster, user = _entries(machine, kubeconfig)
+        self._machine = machine
+        self._server = urlsplit(str(cluster["server"]))
+        self._authority = base64.b64decode(cluster.get("certificate-authority-data", ""))
+        self._certificate = base64.b64decode(user.get("client-certificate-data", ""))
         self._checked = -1.0
         self._found: Ensemble | None = None
 
@@ -45,18 +57,45 @@ class ApiConnection:
         return self.ensemble() is not None
 
     def _find_ensemble(self) -> Ensemble | None:
-        machine = self._world.machine_at(self._server.hostname or "")
-        if machine is None or not machine.powered:
-            return None
-        serving: Ensemble | None = getattr(machine.units.service(API_SERVER).program, "serving", None)
-        return serving
+        machine = api_server_behind(self._world, self._machine, self._server.hostname or "")
+        return served_by(machine) if machine is not None and self._trusts(machine) else None
+
+    def _trusts(self, machine: Machine) -> bool:
+        """Whether both sides accept the other's certificate."""
+        settings: ServerSettings | None = getattr(machine.units.service(API_SERVER).program, "settings", None)
+        if settings is None:
+            return False
+        now = self._machine.clock()
+        accepted = not self._certificate or is_trusted(self._certificate, settings.client_ca, now)
+        return accepted and (not self._authority or is_trusted(settings.certificate, self._authority, now))
 
 
-def _server(machine: Machine, path: str) -> str:
+def served_by(machine: Machine) -> Ensemble | None:
+    """The etcd cluster behind a machine's API server, None while it does not answer."""
+    if not machine.powered:
+        return None
+    serving: Ensemble | None = getattr(machine.units.service(API_SERVER).program, "serving", None)
+    return serving
+
+
+def api_server_behind(world: World, machine: Machine, host: str) -> Machine | None:
+    """The machine whose API server a client asks, for the host in its kubeconfig."""
+    if host not in LOOPBACK:
+        return world.machine_at(host)
+    balancer = machine.units.service(BALANCER).program
+    hosts: Sequence[str] = getattr(balancer, "hosts", ())
+    found = (world.machine_at(each) for each in hosts)
+    return next((each for each in found if each is not None and served_by(each) is not None), None)
+
+
+def _entries(machine: Machine, path: str) -> tuple[dict[str, Any], dict[str, Any]]:
+    """The cluster and the user in a kubeconfig."""
     content = machine.files.read(path)
     if content is None:
         raise ProgramFailed(f'error loading config file "{path}": open {path}: no such file or directory')
     try:
-        return str(yaml.safe_load(content)["clusters"][0]["cluster"]["server"])
+        found = yaml.safe_load(content)
+        user = (found.get("users") or [{"user": {}}])[0]["user"]
+        return {"server": found["clusters"][0]["cluster"]["server"], **found["clusters"][0]["cluster"]}, user
     except (yaml.YAMLError, LookupError, TypeError) as error:
         raise ProgramFailed(f'error loading config file "{path}": {error}') from error

@@ -54,6 +54,18 @@ class Hooks(Protocol):
         """Run a command in a container and return its exit status."""
         ...
 
+    async def attach(self, pod: Object, container: str, streams: Streams) -> int:
+        """Connect to the main process of a container from now on, until it ends."""
+        ...
+
     async def connect(self, pod: Object, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         """Connect to a port of a pod. Raises OSError if nothing listens."""
         ...
+
+
+async def stream_output(hooks: Hooks, pod: Object, container: str, streams: Streams) -> int:
+    """Stream what a container writes from now on, until it ends."""
+    async for piece in hooks.logs(pod, container, LogOptions(follow=True, tail=0)):
+        lines = (line.partition(b" ")[2] for line in piece.splitlines(keepends=True))
+        await streams.stdout(b"".join(lines))
+    return 0

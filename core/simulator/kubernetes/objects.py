@@ -50,6 +50,9 @@ class Objects:
         self._journal = journal
         self._dry_run = False
         self._collections: dict[str, dict[Key, bytes]] = {}
+        self._created: dict[tuple[str, Key], int] = {}
+        self.seals: dict[Key, str] = {}
+        """The name of the key with which each Secret was written last; the simulated values are not encrypted."""
 
     def load(self, items: Iterable[tuple[str, bytes]]) -> None:
         """Restore what `journal` received; must be called before anything else."""
@@ -60,8 +63,23 @@ class Objects:
         for raw in self._collections.get(DEFINITIONS, {}).values():
             self.kinds.add(msgspec.json.decode(raw))
         if self._collections:
-            self.version += _RESTART_GAP
-            self.history.compact(self.version)
+            self.skip_to(self.version + _RESTART_GAP)
+
+    def skip_to(self, version: int) -> None:
+        """Continue with a later version; watches from an earlier one must start again."""
+        self.version = max(self.version, version)
+        self.history.compact(self.version)
+
+    def stored(self) -> Iterator[tuple[str, bytes]]:
+        """What `load` restores."""
+        for resource, collection in self._collections.items():
+            yield from ((f"{resource}/{namespace}/{name}", raw) for (namespace, name), raw in collection.items())
+
+    def created_since(self, version: int) -> Iterator[tuple[str, str, str]]:
+        """Resource, namespace and name of the objects that were created from a version on, since the last `load`."""
+        for (resource, key), created in self._created.items():
+            if created >= version:
+                yield resource, *key
 
     # ── Reading ──
 
@@ -219,6 +237,8 @@ class Objects:
         obj["metadata"]["resourceVersion"] = str(self.version)
         collection, raw = self._collection(resource), msgspec.json.encode(obj)
         before, collection[key] = collection.get(key), raw
+        if type == "ADDED":
+            self._created[resource, key] = self.version
         if resource == DEFINITIONS:
             self.kinds.add(obj)
         self._publish(Event(type, resource, key, raw, self.version, before=before), raw)
@@ -230,6 +250,7 @@ class Objects:
         self.version += 1
         obj["metadata"]["resourceVersion"] = str(self.version)
         before = self._collection(resource).pop(key)
+        self._created.pop((resource, key), None)
         if resource == DEFINITIONS:
             self._remove_kind(obj)
         self._publish(Event("DELETED", resource, key, msgspec.json.encode(obj), self.version, before=before), None)

@@ -52,7 +52,8 @@ def fill_spec(spec: Object) -> None:
     for key, value in _POD_SPEC.items():
         spec.setdefault(key, value)
     spec.setdefault("securityContext", {})
-    for container in [*(spec.get("initContainers") or ()), *(spec.get("containers") or ())]:
+    parts = ("initContainers", "containers", "ephemeralContainers")
+    for container in [each for part in parts for each in spec.get(part) or ()]:
         if isinstance(container, dict):
             _fill_container(container)
     for volume in spec.get("volumes") or ():

@@ -22,6 +22,7 @@ from core.simulator.kubernetes.settings import ServerSettings
 from core.simulator.kubernetes.web import (
     deleting,
     discovery,
+    ephemeral,
     health,
     logs,
     metrics,
@@ -56,6 +57,7 @@ _VERBS: dict[str, RequestHandler] = {
 _SUBRESOURCES: dict[tuple[str, str], RequestHandler] = {
     ("pods", "attach"): streams.attach,
     ("pods", "binding"): pods.bind,
+    ("pods", "ephemeralcontainers"): ephemeral.ephemeral_containers,
     ("pods", "eviction"): pods.evict,
     ("pods", "exec"): streams.execute,
     ("pods", "log"): logs.log,
@@ -64,6 +66,9 @@ _SUBRESOURCES: dict[tuple[str, str], RequestHandler] = {
 }
 _STATUS_VERBS = ("get", "update", "patch")
 _STOP_SECONDS = 0.2
+
+_NO_CHECK_TIME = 0x200000
+"""X509_V_FLAG_NO_CHECK_TIME (openssl/x509_vfy.h), which Python has no name for."""
 
 
 class ApiServer:
@@ -91,11 +96,11 @@ class ApiServer:
         runner = web.AppRunner(app, access_log=None, handler_cancellation=True, shutdown_timeout=_STOP_SECONDS)
         await runner.setup()
         try:
-            await web.TCPSite(runner, self._settings.address, self._settings.port, ssl_context=context).start()
+            await web.TCPSite(runner, *self._settings.socket, ssl_context=context).start()
         except BaseException:
             await runner.cleanup()
             raise
-        self.port = int(runner.addresses[0][1])
+        self.port = self._settings.port or int(runner.addresses[0][1])
         bootstrap(self._objects, addresses.first)
         self._backend = self._make_backend(addresses)
         self._runner = runner
@@ -232,6 +237,8 @@ def _tls(settings: ServerSettings) -> ssl.SSLContext:
     context.set_alpn_protocols(["http/1.1"])
     context.load_verify_locations(cadata=settings.client_ca.decode())
     context.verify_mode = ssl.CERT_OPTIONAL
+    # The real server asks for a certificate without verifying it, and answers 401 to one that has expired.
+    context.verify_flags |= ssl.VerifyFlags(_NO_CHECK_TIME)
     # Python reads certificates from files only; the temporary file is readable only for its owner.
     with tempfile.NamedTemporaryFile(suffix=".pem") as file:
         Path(file.name).write_bytes(settings.certificate.rstrip() + b"\n" + settings.key)

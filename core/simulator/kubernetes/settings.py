@@ -23,7 +23,8 @@ class ServerSettings:
 
     `signing_key` signs and verifies service account tokens; without it none are issued. `obstacle` returns the error
     for all requests while the server is unavailable (its etcd has no quorum), else None. `using` counts a request
-    while it is in progress, by its source address. Times are in seconds.
+    while it is in progress, by its source address. Times are in seconds. `shared` is the real socket where
+    several machines share an address. Secrets are written with the key named `sealing`.
     """
 
     address: str
@@ -40,3 +41,10 @@ class ServerSettings:
     using: Callable[[str], AbstractContextManager[None]] = _uncounted
     bookmarks: float = 30.0
     longest_watch: float = 1800.0
+    shared: tuple[str, int] | None = None
+    sealing: str = ""
+
+    @property
+    def socket(self) -> tuple[str, int]:
+        """Where it really listens: at its address, or where machines share one."""
+        return self.shared or (self.address, self.port)

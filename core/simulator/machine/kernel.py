@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Iterable
+
 import msgspec
 
 RELEASE = "6.12.48+deb13-amd64"
@@ -46,6 +48,9 @@ AVAILABLE = frozenset(
 """Modules that can be loaded."""
 
 
+ARP_TABLE = "/proc/net/arp"
+
+
 class KernelState(msgspec.Struct):
     """The stored state of a running kernel: changed settings and loaded modules."""
 
@@ -59,6 +64,17 @@ class Kernel:
     def __init__(self) -> None:
         self._sysctls = dict(SYSCTLS)
         self._modules: set[str] = set()
+        self.tunnels: Callable[[], Iterable[str]] = tuple
+        """Returns the addresses that Calico has entered into the ARP table."""
+
+    @property
+    def arp_table(self) -> str:
+        """The content of /proc/net/arp."""
+        rows = [
+            f"{address:16} 0x1         0x6         66:58:dc:96:ba:26     *        vxlan.calico"
+            for address in self.tunnels()
+        ]
+        return "\n".join(["IP address       HW type     Flags       HW address            Mask     Device", *rows, ""])
 
     def sysctl(self, path: str) -> str | None:
         """A setting's value, None if there is no such setting."""

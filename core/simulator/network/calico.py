@@ -62,6 +62,13 @@ def delete_node(store: KeyStore, node: str) -> bool:
     return bool(store.delete(resource_key("nodes", node)))
 
 
+def tunnels_of_others(store: KeyStore, node: str) -> list[str]:
+    """The tunnel addresses of the other nodes, which Felix enters into the node's ARP table (felix/vxlanfdb)."""
+    nodes = [json.loads(pair.value) for pair in store.list_pairs(resource_key("nodes", ""))]
+    others = [each["spec"] for each in nodes if each["metadata"]["name"] != node]
+    return [spec["ipv4VXLANTunnelAddr"] for spec in others if spec.get("ipv4VXLANTunnelAddr")]
+
+
 def _free_block(store: Store, pool: str) -> str:
     taken = {json.loads(pair.value)["cidr"] for pair in store.list_pairs(f"{_BLOCKS}/")}
     network = ipaddress.ip_network(pool)

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+from collections.abc import Sequence
 
 from core.simulator.machine.ports import Reader, Writer
-from core.simulator.network.calico import access, register
+from core.simulator.network.calico import access, register, tunnels_of_others
 from core.simulator.network.routes import open_pod_network
 from core.simulator.network.store import Store, StoreErrors
 from core.simulator.programs.base import Context, program
@@ -27,6 +28,7 @@ class CalicoNode:
         self._context = context
         self._environ = _environment(context)
         self._ready = False
+        self._known: Sequence[str] = ()
         self._monitor: asyncio.Task[None] | None = None
 
     async def start(self) -> None:
@@ -45,15 +47,28 @@ class CalicoNode:
                 await asyncio.sleep(_PAUSE * context.world.pace)
             else:
                 open_pod_network(context.machine)
+                context.machine.kernel.tunnels = self._tunnels
                 self._ready = True
                 self._monitor = context.machine.spawn(self._keep_registered(), context.unit)
                 context.log(f"Calico node started successfully: {block}")
 
     def _register(self) -> str:
-        context, environ = self._context, self._environ
-        store = Store.open(context.world, context.machine, access(environ))
-        node, address = environ.get("NODENAME", context.machine.name), environ.get("IP", context.machine.address)
-        return register(store, node, address, environ.get("CALICO_IPV4POOL_CIDR", _POOL))
+        address = self._environ.get("IP", self._context.machine.address)
+        return register(self._store, self._node, address, self._environ.get("CALICO_IPV4POOL_CIDR", _POOL))
+
+    def _tunnels(self) -> Sequence[str]:
+        """The tunnels in the machine's ARP table; without etcd, Felix leaves it unchanged."""
+        with contextlib.suppress(*StoreErrors):
+            self._known = tunnels_of_others(self._store, self._node)
+        return self._known
+
+    @property
+    def _node(self) -> str:
+        return self._environ.get("NODENAME", self._context.machine.name)
+
+    @property
+    def _store(self) -> Store:
+        return Store.open(self._context.world, self._context.machine, access(self._environ))
 
     async def _keep_registered(self) -> None:
         """Register again if the datastore has lost the machine (`calico-node -monitor-addresses`)."""

@@ -37,7 +37,28 @@ class Component:
         if self._keeper is not None:
             self._keeper.cancel()
             await asyncio.gather(self._keeper, return_exceptions=True)
-        await self._disconnect()
+        await self.disconnect()
+        self._resign()
+
+    async def elected(self, ensemble: Ensemble) -> bool:
+        """Whether this program works on the cluster now, or one of its kind on another machine does."""
+        if self.context.option("leader-elect") != "true":
+            return True
+        shared, key = self.context.world.shared, f"leader:{self.context.unit}:{ensemble.id:x}"
+        leader: Component | None = shared.get(key)
+        if leader is not None and leader is not self and leader.reach.ensemble() is ensemble:
+            return False
+        if leader is not None and leader is not self:
+            await leader.disconnect()
+        shared[key] = self
+        self.context.log(f"successfully acquired lease kube-system/{self.context.unit.removesuffix('.service')}")
+        return True
+
+    def _resign(self) -> None:
+        """Leave the work to another one."""
+        shared = self.context.world.shared
+        for key in [key for key, leader in shared.items() if leader is self]:
+            del shared[key]
 
     async def join(self, ensemble: Ensemble) -> None:
         """Start to work on the objects of a cluster."""
@@ -50,13 +71,14 @@ class Component:
     async def _follow_api(self) -> None:
         while True:
             ensemble = self.reach.ensemble()
-            if ensemble is not None and ensemble is not self._joined:
-                await self._disconnect()
+            if ensemble is not None and ensemble is not self._joined and await self.elected(ensemble):
+                await self.disconnect()
                 self._joined = ensemble
                 await self.join(ensemble)
             await asyncio.sleep(_CHECK_INTERVAL if self._joined else _WAIT_INTERVAL)
 
-    async def _disconnect(self) -> None:
+    async def disconnect(self) -> None:
+        """Stop working on the cluster that it has joined, if any."""
         joined, self._joined = self._joined, None
         if joined is not None:
             await self.leave()

@@ -5,9 +5,10 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
+from core.simulator.certificates import is_trusted
 from core.simulator.errors import MachineError
 from core.simulator.etcd.bootstrap import Configuration, Identity, StartFailed, find_member
-from core.simulator.etcd.clusters import has_data, make_cluster, read_identity, write_identity
+from core.simulator.etcd.clusters import has_data, make_cluster, read_identity, revive, write_identity
 from core.simulator.etcd.ensemble import Ensemble
 from core.simulator.etcd.member import Member, Process
 from core.simulator.programs.base import Context, ProgramFailed, program
@@ -62,6 +63,7 @@ class Etcd:
 
     def _enter(self) -> tuple[Ensemble, Member | None]:
         world, configuration = self._context.world, self._configuration
+        revive(world, self._machine, configuration.data)
         ensemble, member = find_member(
             configuration,
             read_identity(self._machine, configuration.data),
@@ -75,14 +77,24 @@ class Etcd:
 
     def _process(self, ensemble: Ensemble) -> Process:
         machine, environ, faults = self._machine, self._context.environ, self._context.world.faults
+        authority = machine.files.read(environ.get("ETCD_TRUSTED_CA_FILE", "")) or b""
+
+        def certificate() -> bytes:
+            return machine.files.read(environ.get("ETCD_CERT_FILE", "")) or b""
+
+        def reachable() -> bool:
+            # Members whose certificate has expired cannot connect to each other.
+            accepted = is_trusted(certificate(), authority, machine.clock())
+            return machine.powered and accepted and faults.active("etcd-member-down", machine) is None
+
         return Process(
             name=self._configuration.name,
             address=machine.address,
             clients=self._configuration.clients,
             since=ensemble.clock(),
-            reachable=lambda: machine.powered and faults.active("etcd-member-down", machine) is None,
-            certificate=machine.files.read(environ.get("ETCD_CERT_FILE", "")) or b"",
-            authority=machine.files.read(environ.get("ETCD_TRUSTED_CA_FILE", "")) or b"",
+            reachable=reachable,
+            certificate=certificate,
+            authority=authority,
         )
 
     async def _wait_for_quorum(self, ensemble: Ensemble, member: Member) -> None:

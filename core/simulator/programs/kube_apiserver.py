@@ -10,6 +10,9 @@ import ssl
 from collections.abc import AsyncIterator
 from typing import Any
 
+import yaml
+
+from core.simulator.addresses import API_PORT, host_of, port_of
 from core.simulator.etcd.ensemble import Ensemble
 from core.simulator.etcd.keys import Range
 from core.simulator.kubernetes.errors import ApiError
@@ -39,6 +42,9 @@ _FILES = (
     "requestheader-client-ca-file",
     "service-account-key-file",
     "service-account-signing-key-file",
+    "authentication-config",
+    "audit-policy-file",
+    "admission-control-config-file",
 )
 """Options that name files which it needs to start."""
 
@@ -92,6 +98,11 @@ class KubeApiServer:
         """The etcd cluster whose objects it serves, None while it cannot respond."""
         return self._ensemble if self._open and self._obstacle() is None else None
 
+    @property
+    def settings(self) -> ServerSettings | None:
+        """What it was started with, None before."""
+        return self._settings
+
     # ── Setting up ────────────────────────────────────────────────────────────────────────────────────────────────
 
     def _read_settings(self) -> ServerSettings:
@@ -99,13 +110,16 @@ class KubeApiServer:
         machine, option = context.machine, context.option
         bound = option("bind-address", "0.0.0.0")
         cidr = option("service-cluster-ip-range", "10.0.0.0/24")
+        address = machine.address if bound in ("0.0.0.0", "::") else bound
+        port = int(option("secure-port", str(API_PORT)))
         try:
             ipaddress.ip_network(cidr)
         except ValueError as error:
             raise ProgramFailed(f"--service-cluster-ip-range is not valid: {error}") from None
         return ServerSettings(
-            address=machine.address if bound in ("0.0.0.0", "::") else bound,
-            port=int(option("secure-port", "6443")),
+            address=address,
+            port=port,
+            shared=None if host_of(address) == address else (host_of(address), port_of(address, API_PORT)),
             certificate=self._file("tls-cert-file"),
             key=self._file("tls-private-key-file"),
             client_ca=self._file("client-ca-file"),
@@ -116,6 +130,7 @@ class KubeApiServer:
             issuer=option("service-account-issuer", "https://kubernetes.default.svc"),
             obstacle=self._obstacle,
             using=self._count_use,
+            sealing=_first_key(self._file("encryption-provider-config")),
         )
 
     def _file(self, name: str) -> bytes:
@@ -198,12 +213,19 @@ class KubeApiServer:
         """Forward a connection from or through the machine to the server's real socket."""
         assert self._settings is not None
         try:
-            there, back = await asyncio.open_connection(self._settings.address, self._settings.port)
+            there, back = await asyncio.open_connection(*self._settings.socket)
         except OSError:
             return
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(_copy(reader, back))
             tasks.create_task(_copy(there, writer))
+
+
+def _first_key(configuration: bytes) -> str:
+    """The name of the key with which Secrets are written; "" without encryption."""
+    found = yaml.safe_load(configuration) or {}
+    providers = [each for resource in found.get("resources", ()) for each in resource["providers"]]
+    return next((str(each["secretbox"]["keys"][0]["name"]) for each in providers if "secretbox" in each), "")
 
 
 async def _copy(reader: Reader, writer: Writer) -> None:
@@ -237,6 +259,9 @@ class _Kubelets:
 
     async def execute(self, pod: Object, container: str, command: list[str], streams: Streams) -> int:
         return await self._of(pod).execute(pod, container, command, streams)
+
+    async def attach(self, pod: Object, container: str, streams: Streams) -> int:
+        return await self._of(pod).attach(pod, container, streams)
 
     async def connect(self, pod: Object, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         return await self._of(pod).connect(pod, port)

@@ -37,7 +37,7 @@ class KubeControllerManager(Component):
         self._calico = CalicoControllers(ensemble, context.log)
         await self._controllers.start()
         await self._calico.start()
-        context.log("Serving securely on 127.0.0.1:10257")
+        context.log(f"Serving securely on {context.option('bind-address')}:10257")
 
     async def leave(self) -> None:
         await self._calico.stop()

@@ -20,7 +20,7 @@ class KubeScheduler(Component):
     async def join(self, ensemble: Ensemble) -> None:
         self._scheduler = Scheduler(ensemble.objects, time.time, lambda: self.reach.ensemble() is ensemble)
         await self._scheduler.start()
-        self.context.log("Serving securely on 127.0.0.1:10259")
+        self.context.log(f"Serving securely on {self.context.option('bind-address')}:10259")
 
     async def leave(self) -> None:
         await self._scheduler.stop()

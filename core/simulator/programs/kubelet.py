@@ -57,7 +57,7 @@ class KubeletProgram(Component):
 
     async def join(self, ensemble: Ensemble) -> None:
         context, fleet = self.context, self._fleet(ensemble)
-        faults = NodeFaults(self._crash, self._slowness, self._obstacle)
+        faults = NodeFaults(self._crash, self._slowness, self._obstacle, lambda: self.reach.ensemble() is ensemble)
         self._kubelet = Kubelet(fleet, self._facts(), faults, context.log)
         await self._kubelet.start()
         context.machine.runtime = _Runtime(self._kubelet)
@@ -91,7 +91,7 @@ class KubeletProgram(Component):
             if block := _block(self.context):
                 network.assign_block(self._name, block)
             pace = _scaled_pace(self.context.world.pace)
-            fleet = Fleet(ensemble.objects, network, pace=pace, usable=lambda: self.reach.ensemble() is ensemble)
+            fleet = Fleet(ensemble.objects, network, pace=pace)
             hooks = shared[key] = KubeletHooks(fleet)
         return hooks.fleet
 
@@ -101,7 +101,8 @@ class KubeletProgram(Component):
             name=self._name,
             address=self.context.option("node-ip", machine.address),
             version=_version(self.context),
-            taints=self._configuration.get("registerWithTaints") or (),
+            labels=dict(pair.split("=", 1) for pair in self.context.option("node-labels").split(",") if pair),
+            taints=self._taints(),
             cores=spec.processors,
             memory=spec.memory,
             disk=spec.disk,
@@ -109,6 +110,15 @@ class KubeletProgram(Component):
             boot_id=machine.boot_id,
             machine_id=machine.record.machine_id,
         )
+
+    def _taints(self) -> Sequence[dict[str, str]]:
+        """The taints for the registration; an argument takes precedence over the configuration, even if it is empty."""
+        given = self.context.option("register-with-taints", "-")
+        if given == "-":
+            return self._configuration.get("registerWithTaints") or ()
+        words = [text.rpartition(":") for text in given.split(",") if text]
+        pairs = [(text.partition("="), effect) for text, _, effect in words]
+        return [{"key": key, "value": value, "effect": effect} for (key, _, value), effect in pairs]
 
     # ── Problems of the node ──
 

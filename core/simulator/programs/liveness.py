@@ -25,7 +25,7 @@ class Liveness:
         source = machine.files.read(script)
         if source is None:
             raise ProgramFailed(f"python3: can't open file '{script}': [Errno 2] No such file or directory", 2)
-        program: Any = load_rules(source)
+        program: Any = load_rules({"__init__.py": source})
         watch = program.Watch(str(machine.ports.sockets.get(engine)), self._connect, self._context.log)
         self._task = machine.spawn(watch.run(), "liveness")
 

@@ -134,6 +134,9 @@ def _host(machine: Machine) -> Iterator[str]:
         if line.startswith("nameserver "):
             yield f"host\tnameserver\t{line.split()[1]}"
     yield f"host\taddress\t{machine.address}"
+    kubelet = files.text("/etc/kubernetes/kubelet.yaml")
+    if kubelet and "\nkubeReserved:" not in kubelet:
+        yield "host\tunreserved\tyes"
     for name, path in _CONTENTS.items():
         if (content := files.read(path)) is not None:
             yield f"host\t{name}\t{base64.b64encode(content).decode()}"

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import base64
+import gzip
 import re
 import shlex
 
 from core.simulator.errors import no_file
+from core.simulator.machine.kernel import ARP_TABLE
 from core.simulator.machine.machine import Machine
 from core.simulator.shell.calls import Call, command
 from core.simulator.shell.scripts import script
@@ -48,7 +50,8 @@ def _holds(machine: Machine, words: list[str]) -> bool:
 async def cat(call: Call) -> int:
     """Prints files, or standard input."""
     for path in call.arguments:
-        content = call.machine.files.read(path)
+        kernel = call.machine.kernel
+        content = kernel.arp_table.encode() if path == ARP_TABLE else call.machine.files.read(path)
         if content is None:
             raise no_file(path)
         call.stdout.write(content)
@@ -160,4 +163,18 @@ async def part(call: Call) -> int:
     text = call.machine.files.text(words[0]) if words else (await call.stdin.read()).decode()
     lines = text.splitlines(keepends=True)
     call.out("".join(lines[:count] if call.argv[0].endswith("head") else lines[-count:]))
+    return 0
+
+
+@command("gzip")
+async def compress(call: Call) -> int:
+    """`gzip -c FILE` compresses to standard output; `gzip -dc` decompresses standard input."""
+    if call.arguments[0].startswith("-d"):
+        call.stdout.write(gzip.decompress(await call.stdin.read()))
+        return 0
+    path = call.arguments[-1]
+    content = call.machine.files.read(path)
+    if content is None:
+        raise no_file(path)
+    call.stdout.write(gzip.compress(content, 1))
     return 0

@@ -36,6 +36,16 @@ async def modprobe(call: Call) -> int:
     return 0 if all(_load_module(call, name) for name in names) else 1
 
 
+@command("ip")
+async def ip(call: Call) -> int:
+    """`ip link delete DEVICE`: removes Calico's tunnel device with its ARP entries."""
+    if call.arguments != ("link", "delete", "vxlan.calico"):
+        call.err(f"gondolier simulator: unknown command: {' '.join(call.argv)}\n")
+        return 127
+    call.machine.kernel.tunnels = tuple
+    return 0
+
+
 def _load_module(call: Call, name: str) -> bool:
     if call.machine.kernel.load_module(name):
         call.machine.keep()

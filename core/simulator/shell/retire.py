@@ -11,15 +11,19 @@ from core.simulator.shell.calls import Call
 from core.simulator.shell.scripts import script
 
 _UNITS = (
-    "gondolier-gateway", "haproxy", "kube-proxy", "kubelet", "kube-scheduler", "kube-controller-manager",
-    "kube-apiserver", "calico-node", "calico-cni", "flanneld", "etcd", "gondolier-liveness",
+    "gondolier-address",
+    "gondolier-gateway", "gondolier-balancer", "haproxy", "kube-proxy", "kubelet", "kube-scheduler",
+    "kube-controller-manager", "kube-apiserver", "calico-node", "calico-cni", "flanneld", "etcd", "gondolier-liveness",
 )  # fmt: skip
 
 _GONE = (
     "/etc/NetworkManager/conf.d/gondolier.conf",
     "/etc/haproxy/haproxy.cfg", "/etc/kubernetes", "/etc/etcd",
-    "/etc/cni/net.d/10-gondolier.conflist", "/etc/gondolier/gateway.json", "/etc/gondolier/pki", "/var/lib/etcd/data",
+    "/etc/cni/net.d/10-gondolier.conflist", "/etc/gondolier/gateway.json", "/etc/gondolier/pki",
+    "/etc/gondolier/balancer", "/var/lib/etcd/data",
     "/var/lib/kubelet", "/var/lib/gondolier-gateway", "/var/lib/calico", "/var/lib/cni", "/run/flannel",
+    "/etc/gondolier/keepalived.conf", "/etc/apt/apt.conf.d/90gondolier-proxy",
+    "/etc/systemd/system/docker.service.d/gondolier-proxy.conf",
 )  # fmt: skip
 
 

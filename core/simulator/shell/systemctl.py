@@ -23,7 +23,7 @@ _VALUED = {
 }  # fmt: skip
 _QUIET = {"-q", "--quiet"}
 _FLAGS = {"--now", "--value", "--failed", *_QUIET}
-_WITHOUT_EFFECT = {"-a", "--all", "-l", "--full", "--plain", "--no-legend", "--no-pager"}
+_WITHOUT_EFFECT = {"-a", "--all", "-l", "--full", "--plain", "--no-legend", "--no-pager", "--no-reload"}
 """Options without effect in the simulator."""
 
 
@@ -92,6 +92,11 @@ def _job(name: str) -> Callable[[Call, Invocation], Awaitable[int]]:
         return 5 if missing else 1 if messages else 0
 
     return run
+
+
+async def _try_restart(call: Call, invocation: Invocation) -> int:
+    running = tuple(name for name in invocation.units if call.machine.units.active(name))
+    return await _job("restart")(call, replace(invocation, units=running))
 
 
 async def _enable(call: Call, invocation: Invocation) -> int:
@@ -209,6 +214,7 @@ _VERBS: dict[str, Callable[[Call, Invocation], Awaitable[int]]] = {
     "start": _job("start"),
     "stop": _job("stop"),
     "restart": _job("restart"),
+    "try-restart": _try_restart,
     "reload": _job("reload"),
     "reload-or-restart": _job("reload_or_restart"),
     "enable": _enable,

@@ -32,11 +32,12 @@ async def shell(call: Call) -> int:
     return 127
 
 
-@command("sudo", "setsid", "env", "nohup", "timeout")
+@command("sudo", "setsid", "env", "nohup", "nice", "timeout")
 async def run_wrapped(call: Call) -> int:
     """Runs the command after its own options."""
     words = list(call.arguments)
-    while words and (words[0].startswith("-") or (call.argv[0] == "timeout" and words[0].rstrip("s").isdigit())):
+    numbered = call.argv[0] in ("timeout", "nice")
+    while words and (words[0].startswith("-") or (numbered and words[0].rstrip("s").isdigit())):
         words.pop(0)
     return await run_argv(replace(call, argv=tuple(words))) if words else 0
 

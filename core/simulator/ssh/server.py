@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import asyncssh
 
-from core.simulator.addresses import SSH_PORT
+from core.simulator.addresses import SSH_PORT, host_of, port_of
 from core.simulator.ssh.sessions import serve
 
 if TYPE_CHECKING:
@@ -85,8 +85,8 @@ class SshServer:
 
     async def _listen(self, key: asyncssh.SSHKey) -> None:
         self._acceptor = await asyncssh.listen(
-            self.machine.address,
-            SSH_PORT,
+            host_of(self.machine.address),
+            port_of(self.machine.address, SSH_PORT),
             server_factory=lambda: _Session(self),
             server_host_keys=[key],
             process_factory=lambda process: serve(self.machine, process),
@@ -146,7 +146,7 @@ class _Session(asyncssh.SSHServer):
         if machine.world.machine_at(dest_host) is not None or dest_host in ("127.0.0.1", "localhost"):
             # Some programs, such as the API server, listen on a real socket.
             real = machine.address if dest_host in ("127.0.0.1", "localhost") else dest_host
-            return self._forwarded(real, dest_port)
+            return self._forwarded(host_of(real), dest_port)
         raise asyncssh.ChannelOpenError(asyncssh.OPEN_CONNECT_FAILED, "Connection refused")
 
     def unix_connection_requested(self, dest_path: str) -> Any:

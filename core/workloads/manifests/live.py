@@ -10,7 +10,9 @@ from core.kube.access import Cluster, Object
 from core.kube.waiting import wait_until_deleted
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Transient
-from core.workloads.manifests.objects import Name, Wanted, is_ours
+from core.workloads.manifests.objects import Name, Wanted
+from core.workloads.ownership import labels_of
+from core.workloads.place import OwnershipCheck
 
 _GONE_SECONDS = 120.0
 
@@ -46,15 +48,15 @@ async def wait_until_served(cluster: Cluster, definition: Wanted) -> None:
         await pauses.wait()
 
 
-async def remove(cluster: Cluster, component: str, names: Iterable[Name], report: Report) -> None:
-    """Remove a component's objects in reverse order of creation; foreign objects with the same names are kept.
+async def remove(cluster: Cluster, is_ours: OwnershipCheck, names: Iterable[Name], report: Report) -> None:
+    """Remove those objects that are ours in reverse order of creation; foreign objects with the same names are kept.
 
     Raises:
         Transient: an object still exists after 120 seconds.
     """
     for name in reversed(list(names)):
         live = await _get(cluster, name)
-        if live is not None and is_ours(live, component):
+        if live is not None and is_ours(labels_of(live)):
             await _delete(cluster, name, live["metadata"]["uid"])
             report(f"{name} removed, because it is no longer declared")
 

@@ -13,8 +13,7 @@ from core.engine.step import Action, Change
 from core.kube.objects import to_yaml
 from core.kube.rows import DIGEST
 from core.model.manifest import KubernetesManifest
-from core.workloads.manifest import MANIFEST, NAMESPACE, identity
-from core.workloads.ownership import belongs_to_manifest, labels_of
+from core.workloads.place import MANIFEST, OWN, Place
 
 Object = dict[str, Any]
 
@@ -50,7 +49,7 @@ class Name(msgspec.Struct, frozen=True, array_like=True):
         return {"apiVersion": self.api_version, "kind": self.kind, "metadata": metadata}
 
     def __str__(self) -> str:
-        place = "" if self.namespace == NAMESPACE else f"{self.namespace}/"
+        place = "" if self.namespace == OWN.namespace else f"{self.namespace}/"
         return f"{self.kind} {place}{self.name}"
 
 
@@ -67,18 +66,22 @@ class Wanted:
         return self.name.kind == "Secret"
 
 
-def wanted_objects(component: KubernetesManifest) -> list[Wanted]:
+def wanted_objects(component: KubernetesManifest, place: Place = OWN) -> list[Wanted]:
     """A component's objects in the order in which they are applied."""
-    found = [Wanted(name_of(manifest), _with_labels(component.name, manifest)) for manifest in component.manifests]
+    found = [
+        Wanted(name_of(manifest, place), _with_labels(component.name, manifest, place))
+        for manifest in component.manifests
+    ]
     return sorted(
         found, key=lambda wanted: _FIRST.index(wanted.name.kind) if wanted.name.kind in _FIRST else len(_FIRST)
     )
 
 
-def name_of(manifest: Object) -> Name:
+def name_of(manifest: Object, place: Place = OWN) -> Name:
     """The name of a valid object."""
     metadata = manifest["metadata"]
-    return Name(manifest["apiVersion"], manifest["kind"], metadata.get("namespace", NAMESPACE), metadata["name"])
+    namespace = metadata.get("namespace", place.namespace)
+    return Name(manifest["apiVersion"], manifest["kind"], namespace, metadata["name"])
 
 
 def promised_kinds(components: Iterable[KubernetesManifest]) -> Iterator[tuple[str, str]]:
@@ -89,11 +92,6 @@ def promised_kinds(components: Iterable[KubernetesManifest]) -> Iterator[tuple[s
             if manifest["kind"] == "CustomResourceDefinition" and isinstance(spec, dict):
                 names = spec.get("names")
                 yield str(spec.get("group")), str(names.get("kind") if isinstance(names, dict) else "")
-
-
-def is_ours(live: Object, component: str) -> bool:
-    """Whether an object was created for this component."""
-    return belongs_to_manifest(component)(labels_of(live))
 
 
 def differs(wanted: Wanted, live: Object | None) -> bool:
@@ -119,10 +117,10 @@ def _text(thing: Object | None) -> str:
     return to_yaml({key: value for key, value in (thing | {"metadata": metadata}).items() if key != "status"})
 
 
-def _with_labels(component: str, manifest: Object) -> Object:
+def _with_labels(component: str, manifest: Object, place: Place) -> Object:
     """The object with its identifying labels and the digest of its declaration."""
     digest = hashlib.sha256(msgspec.json.encode(manifest, order="sorted")).hexdigest()[:16]
     metadata = manifest["metadata"]
-    labels = metadata.get("labels", {}) | identity(component) | {MANIFEST: component}
+    labels = metadata.get("labels", {}) | place.labels(component) | {MANIFEST: component}
     annotations = metadata.get("annotations", {}) | {DIGEST: digest}
     return manifest | {"metadata": metadata | {"labels": labels, "annotations": annotations}}

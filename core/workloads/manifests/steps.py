@@ -16,12 +16,12 @@ from core.workloads.manifests.objects import (
     Name,
     Wanted,
     differs,
-    is_ours,
     object_change,
     promised_kinds,
     wanted_objects,
 )
-from core.workloads.ownership import apply_owned, belongs_to_manifest
+from core.workloads.ownership import apply_owned, labels_of
+from core.workloads.place import Place
 from core.workloads.site import Site
 
 _DEADLINE = 600.0
@@ -35,7 +35,7 @@ def manifest_steps(site: Site, requires: frozenset[str]) -> list[Step]:
     title = "remove raw objects that are no longer declared"
     identity = f"{site.name}/manifests/removed"
     steps = [Step(identity, site.name, site.name, "remove", title, removal.probe, removal.apply, requires, _DEADLINE)]
-    for component in site.declaration.manifests(site.name):
+    for component in site.manifests:
         part = Manifests(site, component)
         name, before = component.name, frozenset({steps[-1].id})
         title = f"raw objects of {name}"
@@ -54,8 +54,9 @@ class Manifests:
     def __init__(self, site: Site, component: KubernetesManifest) -> None:
         self._site = site
         self._component = component.name
-        self._wanted = wanted_objects(component)
-        self._promised = frozenset(promised_kinds(site.declaration.manifests(site.name)))
+        self._is_ours = site.place.owned_by_manifest(component.name)
+        self._wanted = wanted_objects(component, site.place)
+        self._promised = frozenset(promised_kinds(site.manifests))
 
     async def probe(self) -> Sequence[Change]:
         if not self._site.exists():
@@ -67,36 +68,37 @@ class Manifests:
             for wanted in self._wanted
             if differs(wanted, live.get(wanted.name))
         ]
-        removable, _ = await split_removable(cluster, self._leftovers(live, listed))
+        removable, _ = await split_removable(cluster, self._site.place, self._leftovers(live, listed))
         changes += [Change("delete", str(name)) for name in removable]
         if not changes and {name.key for name in listed} != {wanted.name.key for wanted in self._wanted}:
             changes.append(Change("update", f"inventory of {self._component}"))
         return changes
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        cluster = await self._site.cluster()
+        cluster, place = await self._site.cluster(), self._site.place
         live, listed = await self._find_objects(cluster)
         differing = [wanted for wanted in self._wanted if differs(wanted, live.get(wanted.name))]
         await self._dry_run(cluster, differing, live)
         mine = [wanted.name for wanted in self._wanted]
         known = {name.key for name in mine}
         # Before anything is created, so that the next run finds the objects of an interrupted one.
-        await write_inventory(cluster, self._component, [*mine, *(name for name in listed if name.key not in known)])
+        possible = [*mine, *(name for name in listed if name.key not in known)]
+        await write_inventory(cluster, place, self._component, possible)
         for wanted in differing:
-            await apply_owned(cluster, wanted.body, belongs_to_manifest(self._component))
+            await apply_owned(cluster, wanted.body, self._is_ours)
             report(f"{wanted.name} {'updated' if wanted.name in live else 'created'}")
             if wanted.name.kind == "CustomResourceDefinition":
                 await wait_until_served(cluster, wanted)
-        await _remove(cluster, self._component, self._leftovers(live, listed), report)
-        await write_inventory(cluster, self._component, mine)
+        await _remove(cluster, place, self._component, self._leftovers(live, listed), report)
+        await write_inventory(cluster, place, self._component, mine)
 
     async def _find_objects(self, cluster: Cluster) -> tuple[Live, tuple[Name, ...]]:
         """The live objects among those declared or in the inventory, and the inventory."""
-        listed = await read_inventory(cluster, self._component)
+        listed = await read_inventory(cluster, self._site.place, self._component)
         live = await find_live(cluster, {wanted.name for wanted in self._wanted} | set(listed))
         await self._check_kinds(cluster)
         for wanted in self._wanted:
-            if wanted.name in live and not is_ours(live[wanted.name], self._component):
+            if wanted.name in live and not self._is_ours(labels_of(live[wanted.name])):
                 raise Refusal(
                     f"{wanted.name} already exists and was not created by Gondolier for {self._component}",
                     where=cluster.name,
@@ -114,7 +116,7 @@ class Manifests:
     def _leftovers(self, live: Live, listed: Sequence[Name]) -> list[Name]:
         known = {wanted.name.key for wanted in self._wanted}
         obsolete = [name for name in listed if name.key not in known]
-        return [name for name in obsolete if name in live and is_ours(live[name], self._component)]
+        return [name for name in obsolete if name in live and self._is_ours(labels_of(live[name]))]
 
     async def _change(self, cluster: Cluster, wanted: Wanted, live: Live) -> Change:
         """A change with the result of a dry run on the server, like `kubectl diff`."""
@@ -136,40 +138,42 @@ class Removal:
 
     def __init__(self, site: Site) -> None:
         self._site = site
-        self._declared = {component.name for component in site.declaration.manifests(site.name)}
+        self._declared = {component.name for component in site.manifests}
 
     async def probe(self) -> Sequence[Change]:
         if not self._site.exists():
             return []
-        cluster = await self._site.cluster()
+        cluster, place = await self._site.cluster(), self._site.place
         changes: list[Change] = []
         for component in await self._undeclared(cluster):
-            removable, _ = await split_removable(cluster, await _own_objects(cluster, component))
+            removable, _ = await split_removable(cluster, place, await _own_objects(cluster, place, component))
             changes += [Change("delete", str(name)) for name in [*removable, _inventory(component)]]
         return changes
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        cluster = await self._site.cluster()
+        cluster, place = await self._site.cluster(), self._site.place
         for component in await self._undeclared(cluster):
-            await _remove(cluster, component, await _own_objects(cluster, component), report)
-            await write_inventory(cluster, component, ())
+            await _remove(cluster, place, component, await _own_objects(cluster, place, component), report)
+            await write_inventory(cluster, place, component, ())
 
     async def _undeclared(self, cluster: Cluster) -> list[str]:
-        return [component for component in await components_with_inventory(cluster) if component not in self._declared]
+        found = await components_with_inventory(cluster, self._site.place)
+        return [component for component in found if component not in self._declared]
 
 
-async def _own_objects(cluster: Cluster, component: str) -> list[Name]:
+async def _own_objects(cluster: Cluster, place: Place, component: str) -> list[Name]:
     """The live objects in a component's inventory that still belong to it."""
-    listed = await read_inventory(cluster, component)
+    is_ours = place.owned_by_manifest(component)
+    listed = await read_inventory(cluster, place, component)
     live = await find_live(cluster, listed)
-    return [name for name in listed if name in live and is_ours(live[name], component)]
+    return [name for name in listed if name in live and is_ours(labels_of(live[name]))]
 
 
-async def _remove(cluster: Cluster, component: str, names: Sequence[Name], report: Report) -> None:
-    removable, kept = await split_removable(cluster, names)
+async def _remove(cluster: Cluster, place: Place, component: str, names: Sequence[Name], report: Report) -> None:
+    removable, kept = await split_removable(cluster, place, names)
     for name, objects in kept.items():
         report(f"{name} is kept, because it has objects not created by Gondolier: {', '.join(objects)}", "warning")
-    await remove(cluster, component, removable, report)
+    await remove(cluster, place.owned_by_manifest(component), removable, report)
 
 
 def _inventory(component: str) -> str:

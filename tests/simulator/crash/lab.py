@@ -124,7 +124,7 @@ class CrashLab(Lab):
         outcome = await self.deploy()
         await self.check(outcome, voters)
         anew = {(machine, unit) for machine, _, unit in changed(running, await self.stamps())}
-        assert anew <= may | busy
+        assert anew <= may | busy, sorted(anew - may - busy)
 
     def in_flight(self) -> Restarts:
         """The units that belong to the steps in which a run was killed."""

@@ -26,7 +26,7 @@ from core.api.printer import Printer
 from core.backend import Backend
 from core.engine.journal import Journal
 from core.engine.step import Change, Graph, Report, Step
-from core.environment.context import EnvironmentContext
+from core.environment.backups import Source, take_snapshots
 from core.kube.library import load_library
 from core.store.journal import StepEvent
 from core.store.store import Store
@@ -133,23 +133,38 @@ async def _run(home: Path, environment: str, action: str) -> bool:
         backend, silent = Backend(store), cast(Printer, _Silent())
         if action == "deploy":
             return (await backend.foreground.deploy(environment, silent)).good
-        return (await backend.foreground.act(environment, "alpha", action, silent)).good
+        if action == "restore":
+            return await _restore(backend, environment, silent)
+        machine, _, name = action.rpartition("/")
+        place = f"alpha/{machine}" if machine else "alpha"
+        return (await backend.foreground.act(environment, place, name, silent)).good
+
+
+async def _restore(backend: Backend, environment: str, printer: Printer) -> bool:
+    """Save the clusters, and take them back to that."""
+    async with backend.records.context(backend.records.deployed(environment)) as context:
+        taken = await take_snapshots(context, "", lambda text, level="info": None)
+    source = Source(environment, [path.name for path in taken])
+    return (await backend.foreground.restore(source, printer)).good
 
 
 def _point(step: str, where: str, turn: str = "0") -> Point:
     return Point(step, cast("Where", where), int(turn))
 
 
+def _watched(watch: Watch, build: Callable[..., Coroutine[Any, Any, Graph]]) -> Any:
+    async def watched(*given: Any) -> Graph:
+        return watch.graph(await build(*given))
+
+    return watched
+
+
 def main(home: str, environment: str, action: str, *point: str) -> None:
-    """Run an action, to a point or to its end; then TURNS in the home has how often each step's work waited."""
+    """Run "restore", ACTION or MACHINE/ACTION, to a point or to its end; TURNS has how often each step waited then."""
     watch = Watch(_point(*point) if point else None)
     runs: Any = core.environment.runs
-    build = runs.deployment_graph
-
-    async def watched(context: EnvironmentContext) -> Graph:
-        return watch.graph(await build(context))
-
-    runs.deployment_graph = watched
+    for name in ("deployment_graph", "replacement_graph"):
+        setattr(runs, name, _watched(watch, getattr(runs, name)))
     engine: Any = core.engine.run
     engine.Journal = watched_journal(watch)
     good = asyncio.run(_run(Path(home), environment, action))

@@ -26,6 +26,11 @@ VOTERS = {1: ["gateway-1", "kube-1", "kube-2"], 2: ["kube-1", "kube-2", "kube-3"
 
 GATEWAYS_ETCD = frozenset({("gateway-1", "etcd.service")})
 
+EARLY_HAPROXY = frozenset({("gateway-1", "haproxy.service")})
+"""Debian's package starts HAProxy at once, before the gateway's phase has given it anything to serve."""
+
+KUBELETS = frozenset((node, "kubelet.service") for node in ("kube-1", "kube-2", "gateway-1"))
+
 
 @pytest.fixture(scope="module")
 def chance() -> random.Random:
@@ -56,7 +61,7 @@ async def _deployments(lab: CrashLab, points: Sequence[Point]) -> None:
     for point in points:
         await lab.forget()
         await _declare(lab)
-        await lab.recover("deploy", point, 1, VOTERS[1], frozenset())
+        await lab.recover("deploy", point, 1, VOTERS[1], EARLY_HAPROXY)
 
 
 async def _scalings(lab: CrashLab, points: Callable[[Turns], Sequence[Point]]) -> None:
@@ -78,8 +83,24 @@ async def _scale(lab: CrashLab, action: str, point: Point | None, workers: int) 
     assert {(machine, unit) for machine, unit in anew if machine != "kube-3"} <= GATEWAYS_ETCD
 
 
-async def test_a_deployment_and_scalings_that_are_killed(lab: CrashLab, chance: random.Random) -> None:
+async def _change_settings(lab: CrashLab, pods: int) -> None:
+    text = document(workers=1, gateways=1, replicas=1)
+    text = text.replace("    network: calico", f"    network: calico\n    daemons: {{kubelet: {{maxPods: {pods}}}}}")
+    await lab.backend.documents.apply(text, "lab.yaml")
+
+
+async def _rolling_changes(lab: CrashLab, points: Callable[[Turns], Sequence[Point]]) -> None:
+    """Other settings for each point: every kubelet is restarted, in its node's turn."""
+    await _change_settings(lab, 60)
+    turns = await lab.counted("deploy")
+    for pods, point in enumerate(points(turns), 61):
+        await _change_settings(lab, pods)
+        await lab.recover("deploy", point, 1, VOTERS[1], KUBELETS)
+
+
+async def test_a_deployment_and_changes_that_are_killed(lab: CrashLab, chance: random.Random) -> None:
     await _deployments(lab, some_points(lab.turns, chance, 1))
+    await _rolling_changes(lab, lambda turns: some_points(turns, chance, 1))
     await _scalings(lab, lambda turns: some_points(turns, chance, 1))
 
 
@@ -94,7 +115,34 @@ async def test_a_deployment_that_is_killed_anywhere(lab: CrashLab, chance: rando
     await _deployments(lab, every_point(lab.turns, chance)[share::SHARES])
 
 
+@pytest.mark.long
+@pytest.mark.sweep
+@pytest.mark.timeout(3600)
+@pytest.mark.parametrize("machine", ["kube-1", "kube-2"])
+async def test_a_replacement_that_is_killed_anywhere(lab: CrashLab, chance: random.Random, machine: str) -> None:
+    action = f"{machine}/replace-node"
+    for point in every_point(await lab.counted(action), chance):
+        await lab.recover(action, point, 1, VOTERS[1], frozenset())
+
+
+@pytest.mark.long
+@pytest.mark.sweep
+@pytest.mark.timeout(3600)
+async def test_a_restore_that_is_killed_anywhere(lab: CrashLab, chance: random.Random) -> None:
+    for point in every_point(await lab.counted("restore"), chance):
+        print(f"restore is killed at {point}")
+        await lab.killed("restore", point)
+        await lab.check(await lab.deploy(), VOTERS[1])
+
+
 @pytest.mark.sweep
 @pytest.mark.timeout(3600)
 async def test_a_scaling_that_is_killed_anywhere(lab: CrashLab, chance: random.Random) -> None:
     await _scalings(lab, lambda turns: every_point(turns, chance))
+
+
+@pytest.mark.long
+@pytest.mark.sweep
+@pytest.mark.timeout(3600)
+async def test_a_rolling_change_that_is_killed_anywhere(lab: CrashLab, chance: random.Random) -> None:
+    await _rolling_changes(lab, lambda turns: every_point(turns, chance))

@@ -31,6 +31,9 @@ class Files(dict[str, bytes]):
     def read(self, path: str) -> bytes | None:
         return self.get(path)
 
+    def write(self, path: str, content: bytes, mode: int = 0o644) -> None:
+        self[path] = content
+
 
 @dataclass
 class Machine:
@@ -81,7 +84,7 @@ class World:
         urls = (f"https://{machine.address}:2379",)
         authority = pki["/etc/etcd/pki/ca.crt"]
         process = Process(
-            name, machine.address, urls, self.clock(), lambda: machine.powered, pki["server.crt"], authority
+            name, machine.address, urls, self.clock(), lambda: machine.powered, lambda: pki["server.crt"], authority
         )
         ensemble.start_process(member, process)
 

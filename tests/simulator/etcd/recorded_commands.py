@@ -142,7 +142,7 @@ def _command(asked: Asked, ids: Mapping[str, str] | None = None) -> str:
     command = asked.command
     for name, id in (ids or {}).items():
         command = command.replace(f"{{{name}}}", id)
-    return _ETCDCTL.format(endpoints=endpoints) + command
+    return _ETCDCTL.format(endpoints=endpoints, seconds=8) + command
 
 
 async def _ids(members: Members, known: dict[str, str]) -> dict[str, str]:

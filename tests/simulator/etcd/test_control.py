@@ -8,8 +8,8 @@ from typing import cast
 import pytest
 
 from core.cluster import etcd as product
-from core.cluster.departure import _keys_with_value
 from core.cluster.etcd_access import _has_permission, _missing_commands
+from core.cluster.flannel import read_leases
 from core.machines.connection import Connection
 from core.simulator.etcd.control.command import run_etcdctl
 from core.support.errors import Transient
@@ -27,8 +27,8 @@ def connection(world: World, name: str = "a") -> Connection:
     return cast(Connection, world.machine(name))
 
 
-async def ctl(world: World, command: str, name: str = "a", **options: str) -> str:
-    return await product.etcdctl(connection(world, name), command, **options)
+async def ctl(world: World, command: str, name: str = "a", endpoints: str = product.LOCAL) -> str:
+    return await product.etcdctl(connection(world, name), command, endpoints=endpoints)
 
 
 async def test_the_product_reads_the_members(world: World) -> None:
@@ -98,7 +98,7 @@ async def test_a_removed_member_is_unknown(world: World) -> None:
 async def test_keys_are_read_as_the_product_reads_them(world: World) -> None:
     await ctl(world, """put /coreos.com/network/subnets/10.1.2.0-24 '{"PublicIP":"10.0.0.7","Type":"vxlan"}'""")
     listed = await ctl(world, "get --prefix /coreos.com/network/subnets/ -w fields")
-    assert _keys_with_value(listed, '"PublicIP\\":\\"10.0.0.7\\"') == ["/coreos.com/network/subnets/10.1.2.0-24"]
+    assert read_leases(listed)["/coreos.com/network/subnets/10.1.2.0-24"] == "10.0.0.7"
     await ctl(world, "del '/coreos.com/network/subnets/10.1.2.0-24'")
     assert await ctl(world, "get --prefix /coreos.com/network/subnets/ --keys-only") == ""
     await ctl(world, "put /a one")
@@ -143,9 +143,9 @@ async def test_etcdctl_fails_without_its_key(world: World) -> None:
 
 
 def test_unsimulated_commands_are_reported(world: World) -> None:
-    answer = run_etcdctl(world, world.machine("a"), ["snapshot", "save", "x"])
+    answer = run_etcdctl(world, world.machine("a"), ["lease", "list"])
     assert answer.status == 127
-    assert "unknown command: etcdctl snapshot save" in answer.stderr
+    assert "unknown command: etcdctl lease list" in answer.stderr
 
 
 def test_health_output_in_json_is_followed_by_errors(world: World) -> None:

@@ -112,7 +112,7 @@ ROWS: tuple[Row, ...] = (
         "the deploying process is killed",
         "the next run probes what was in flight and converges",
         (
-            KILLED + "a_deployment_and_scalings_that_are_killed",
+            KILLED + "a_deployment_and_changes_that_are_killed",
             KILLED + "a_deployment_that_is_killed_anywhere",
             KILLED + "a_scaling_that_is_killed_anywhere",
             ENGINE + "killed.py::test_the_next_run_reports_interrupted_steps_and_continues",
@@ -248,7 +248,7 @@ ROWS: tuple[Row, ...] = (
         "slow machine",
         "others go on; the console shows what a step usually takes; the step's deadline fails it",
         (
-            MACHINES + "a_slow_machine_holds_nobody_back",
+            MACHINES + "a_slow_machine_keeps_its_turn",
             WHOLE + "a_slow_machine_only_takes_longer",
             ENGINE + "runner.py::test_a_slow_step_holds_back_only_its_dependants",
             ENGINE + "runner.py::test_a_step_is_failed_at_its_deadline_with_what_it_was_doing",

@@ -70,15 +70,23 @@ async def test_a_node_that_someone_deleted_is_registered_again(
     assert len([text for text in lab.report.texts if text.startswith(restarted)]) == 1
 
 
-async def test_a_slow_machine_holds_nobody_back(lab: OperatedLab) -> None:
+async def test_a_node_without_a_tunnel_is_named(lab: OperatedLab) -> None:
+    link = await lab.link("kube-2")
+    await link.run("ip link delete vxlan.calico")
+    _, message = await lab.condition("NetworkReady")
+    assert message == "kube-2: it has no route to the pods on kube-1, kube-3, gateway-1 yet"
+    await link.run("systemctl restart calico-node.service")
+
+
+async def test_a_slow_machine_keeps_its_turn(lab: OperatedLab) -> None:
     for name in ("kube-2", "kube-3"):
         await (await lab.link(name)).run("systemctl stop kube-proxy.service")
     await lab.inject("slow-machine", "kube-2", parameters={"latency_ms": 200})
     outcome = await lab.deploy()
     assert outcome.good, outcome.message
     done = [text for text in lab.report.texts if ("finished in" in text and "kube-2" in text) or "kube-3" in text]
-    assert "kube-3" in done[0]
-    assert "kube-2" in done[-1]
+    assert "kube-2" in done[0]
+    assert "kube-3" in done[-1]
 
 
 async def test_an_api_that_is_away_for_a_while_is_waited_for_before_a_node_leaves(lab: OperatedLab) -> None:
@@ -112,6 +120,24 @@ async def test_certificates_that_ended_between_runs_are_issued_anew(
     outcome = await lab.deploy()
     assert outcome.good, outcome.message
     assert _authorities(lab.home) == authorities
+
+
+async def test_a_cluster_whose_certificates_have_all_expired_is_repaired(
+    lab: OperatedLab, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with monkeypatch.context() as patched:
+        patched.setattr(pki, "LEAF_LIFE", timedelta(seconds=-1))
+        await lab.expire()
+    # The simulated API server reads its certificate when it starts.
+    await (await lab.link("kube-1")).run("systemctl restart kube-apiserver.service", check=False)
+    condition = await lab.condition("CertificatesValid")
+    assert condition[0] == "False"
+    assert "expired on" in condition[1]
+    assert "run `gondolier deploy lab`" in condition[1]
+    assert (await lab.condition("EtcdHealthy"))[0] == "Unknown"
+    outcome = await lab.deploy()
+    assert outcome.good, "\n".join([*lab.report.texts, outcome.message])
+    assert (await lab.condition("CertificatesValid"))[0] == "True"
 
 
 def _pki(home: Path) -> Path:

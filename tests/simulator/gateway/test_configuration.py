@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import core.cluster
+from core.cluster.gateway import agent_files
 from core.simulator.gateway.haproxy import parse_configuration
 from core.simulator.gateway.rules import load_rules
 
-AGENT = Path(core.cluster.__file__).with_name("agent") / "gondolier_gateway.py"
+AGENT = {Path(file.path).name: file.content for file in agent_files()}
 
 
 def service(name: str, port: int) -> dict[str, object]:
@@ -29,7 +29,7 @@ def slice_of(name: str, *addresses: str) -> dict[str, object]:
 
 
 def test_haproxy_serves_what_the_agent_publishes() -> None:
-    rules = load_rules(AGENT.read_bytes())
+    rules = load_rules(AGENT)
     settings = rules.Settings(server="https://x", ca="", cert="", key="", node="gateway-1")
     services = [rules.service_of(service("web", 8080)), rules.service_of(service("db", 5432))]
     slices = [rules.slice_of(slice_of("web", "192.168.0.1", "192.168.0.2"))]
@@ -44,6 +44,5 @@ def test_haproxy_serves_what_the_agent_publishes() -> None:
 
 
 def test_the_same_file_is_loaded_once() -> None:
-    source = AGENT.read_bytes()
-    assert load_rules(source) is load_rules(source)
-    assert load_rules(source + b"\n") is not load_rules(source)
+    assert load_rules(AGENT) is load_rules(AGENT)
+    assert load_rules(AGENT | {"decisions.py": AGENT["decisions.py"] + b"\n"}) is not load_rules(AGENT)

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from core.cluster.certificates import GATEWAYS
-from core.cluster.gateway import STATUS, gateway_rbac, gateway_state
+from core.cluster.gateway import STATUS, addresses_object, gateway_rbac, gateway_state
 from core.cluster.pki import Leaf
 from core.simulator.etcd.ensemble import Ensemble
 from core.simulator.etcd.member import Member
@@ -161,3 +161,13 @@ async def test_a_stopped_haproxy_refuses_connections(site: Site) -> None:
     await site.machine.units.stop("haproxy.service")
     with pytest.raises(ConnectionRefusedError):
         await fetched(site)
+
+
+async def test_a_load_balancer_gets_the_address_or_an_event(site: Site) -> None:
+    site.objects.create("configmaps", addresses_object({"gw": "192.0.2.1"}))
+    for name in ("first", "second"):
+        spec = {"type": "LoadBalancer", "ports": [{"port": PORT}]}
+        site.objects.create("services", {"metadata": {"name": name, "namespace": "kube-system"}, "spec": spec})
+    await site.until(lambda: site.objects.list("events", "kube-system"))
+    first, second = (one["status"].get("loadBalancer", {}) for one in site.objects.list("services", "kube-system"))
+    assert (first, second) == ({"ingress": [{"ip": "192.0.2.1", "ipMode": "Proxy"}]}, {})

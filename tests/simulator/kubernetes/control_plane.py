@@ -5,10 +5,13 @@ from __future__ import annotations
 import base64
 from pathlib import Path
 
+from core.cluster.blueprint import unit_file
+from core.cluster.layout import Node
 from core.cluster.pki import Leaf, Pki
 from core.kube.access import Cluster
+from core.model.cluster import KubernetesCluster
 from core.simulator.machine.machine import Machine
-from tests.simulator.etcd.machines import prepare, template
+from tests.simulator.etcd.machines import prepare
 
 UNIT = "kube-apiserver.service"
 PKI = "/etc/kubernetes/pki"
@@ -45,11 +48,10 @@ def furnish(machine: Machine, pki: Pki) -> None:
     machine.files.write(f"{PKI}/apiserver-etcd-client.crt", etcd)
     machine.files.write(f"{PKI}/apiserver-etcd-client.key", b"")
     machine.files.write("/usr/local/bin/kube-apiserver", b"\nkube-apiserver 1.35.7 amd64: stands in\n", 0o755)
-    unit = template("kube-apiserver.service").replace("{{ node.address }}", machine.address)
-    unit = unit.replace("{{ cluster.dns_domain }}", "cluster.local").replace(
-        "{{ cluster.service_cidr }}", "10.96.0.0/16"
-    )
-    machine.files.write(f"/etc/systemd/system/{UNIT}", unit)
+    node = Node(machine.name, "control-plane", 1, machine.address)
+    cluster = KubernetesCluster(name="alpha", version="1.35", service_cidr="10.96.0.0/16")
+    unit = unit_file(UNIT, node=node, cluster=cluster, flags=(), several=False)
+    machine.files.write(f"/etc/systemd/system/{UNIT}", unit.content)
 
 
 def client(machine: Machine, pki: Pki) -> Cluster:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from core.simulator.kubernetes.errors import bad_request
-from core.simulator.kubernetes.hooks import LogOptions, Streams
+from core.simulator.kubernetes.hooks import LogOptions, Streams, stream_output
 from core.simulator.kubernetes.objects import Objects, now
 
 Object = dict[str, Any]
@@ -66,6 +66,9 @@ class FakeKubelets:
         await streams.stdout(" ".join(command).encode())
         await streams.stderr(b"warned")
         return 3 if command[0] == "false" else 0
+
+    async def attach(self, pod: Object, container: str, streams: Streams) -> int:
+        return await stream_output(self, pod, container, streams)
 
     async def connect(self, pod: Object, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         if port != 80:

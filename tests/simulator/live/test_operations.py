@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import aclosing
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from core.actions import LIVE_ACTIONS
+from core.api.objects import ClusterRef, Target
 from core.api.operations import JournalQuery
 from core.kube.kinds import CRON_JOB, DEPLOYMENT, NODE, POD, SECRET
 from core.operations.commands import COMMANDS
@@ -177,6 +179,36 @@ async def test_files_are_copied_to_and_from_a_container(alpha: World, tmp_path: 
     assert "tar in the container failed with exit code 2" in told[0]
 
 
+async def test_guardrails_are_enforced(alpha: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    file = tmp_path / "config.toml"
+    monkeypatch.setenv("GONDOLIER_CONFIG", str(file))
+    web = await alpha.deploy(replicas=1)
+    file.write_text(
+        '[[guardrails]]\nclusters = ["lab"]\nactions = ["delete", "reveal"]\ndeny = true\nreason = "ask Ada"'
+    )
+    with pytest.raises(Refusal, match=r"guardrails\[1\] of the settings refuses this: ask Ada"):
+        await alpha.perform("delete", web)
+    with pytest.raises(Refusal, match="ask Ada"):
+        await alpha.live.secret(alpha.target(SECRET, "keys"))
+    file.write_text('[[guardrails]]\nconfirm = "name"')
+    with pytest.raises(Refusal, match="asks to type web before"):
+        await alpha.perform("scale-up", replace(web, confirmed="wob"))
+    assert (await alpha.perform("scale-up", replace(web, confirmed="web")))[1].done == 1
+    file.write_text("[[guardrails]]\nactions = ['delet']\ndeny = true")
+    with pytest.raises(Refusal, match=r"a guardrail could be missing: .*no action delet can be guarded"):
+        await alpha.perform("scale-up", web)
+
+
+async def test_a_context_of_production_is_read_only_until_the_user_decides(alpha: World) -> None:
+    web = Target(ClusterRef.of_context("eu-prod"), DEPLOYMENT, "web", "default")
+    assert await alpha.live.read_only("@eu-prod")
+    with pytest.raises(Refusal, match="context @eu-prod is read-only"):
+        await alpha.perform("scale-up", web)
+    await alpha.live.set_read_only("@eu-prod", False)
+    assert (await alpha.perform("scale-up", web))[1].failed == 1, "there is no such cluster here"
+    assert not await alpha.live.read_only("@staging")
+
+
 async def test_a_read_only_environment_refuses_changes(alpha: World) -> None:
     web = await alpha.deploy(replicas=1)
     await alpha.live.set_read_only("lab", True)
@@ -237,7 +269,7 @@ async def test_revealing_a_secret_is_in_the_journal(alpha: World) -> None:
     secret = {"metadata": metadata("s"), "data": {"password": "aHVudGVyMg==", "raw": "/w=="}, "type": "Opaque"}
     alpha.running.objects.create("secrets", secret)
     target = alpha.target(SECRET, "s")
-    assert await alpha.live.secret(target) == {"password": "hunter2", "raw": "[1 bytes]"}
+    assert await alpha.live.secret(target) == {"password": b"hunter2", "raw": b"\xff"}
     assert "hunter2" not in repr(await alpha.live.journal(JournalQuery()))
     assert "aHVudGVyMg" not in await alpha.live.describe(target)
     assert "aHVudGVyMg" not in await alpha.live.yaml(target)

@@ -11,7 +11,7 @@ import pytest
 from core.cluster.calico import CONTROLLERS
 from core.cluster.etcd import etcdctl
 from core.cluster.etcd_access import _missing_commands
-from core.cluster.network import CALICO_NODES, network_problem, nodes_with_tunnel
+from core.cluster.network import CALICO_NODES, network_problem, observe_network, tunnel_addresses
 from core.cluster.system import system_state
 from core.machines.apply_state import apply_state
 from core.machines.artifacts import Artifacts
@@ -57,11 +57,15 @@ async def test_calico_is_ready_once_registered_and_can_be_deleted(voter: Connect
     assert await machine.units.start("calico-node.service") == []
     await settled(voter)
     assert (await etcdctl(voter, f"get --keys-only {CALICO_NODES}a")).split() == [f"{CALICO_NODES}a"]
-    assert await nodes_with_tunnel(voter) == {"a"}
+    assert await tunnel_addresses(voter) == {"a": "10.244.0.0"}
+    assert (await observe_network(voter)).neighbours == frozenset()
+    register(_store(machine), "b", "127.0.0.1", "10.244.0.0/16")
+    assert (await observe_network(voter)).neighbours == {"10.244.0.64"}
+    assert delete_node(_store(machine), "b")
     assert "10.244.0.0-26" in await etcdctl(voter, "get --keys-only --prefix /calico/ipam/")
     await voter.run(f"{_ctl(machine)} delete node a --skip-not-exists")
     assert (await etcdctl(voter, "get --keys-only --prefix /calico/")).split() == []
-    assert await nodes_with_tunnel(voter) == frozenset()
+    assert await tunnel_addresses(voter) == {}
     await voter.run(f"{_ctl(machine)} delete node a --skip-not-exists")
 
 
@@ -101,6 +105,11 @@ async def test_flannel_waits_for_its_configuration(voter: Connection, make: Make
     assert machine.files.text("/run/flannel/subnet.env") == text
 
 
+def _store(machine: Machine) -> Store:
+    access = Access(endpoints(machine), f"{_FOLDER}/etcd-ca.crt", f"{_FOLDER}/etcd-client.crt", "")
+    return Store.open(machine.world, machine, access)
+
+
 def _ctl(machine: Machine) -> str:
     return (
         f"DATASTORE_TYPE=etcdv3 ETCD_ENDPOINTS={endpoints(machine)} ETCD_CA_CERT_FILE={_FOLDER}/etcd-ca.crt "
@@ -110,11 +119,7 @@ def _ctl(machine: Machine) -> str:
 
 async def test_calico_gets_no_block_when_the_pool_is_exhausted(voter: Connection, make: Maker) -> None:
     machine = await make("a")
-    store = Store.open(
-        machine.world,
-        machine,
-        Access(endpoints(machine), f"{_FOLDER}/etcd-ca.crt", f"{_FOLDER}/etcd-client.crt", ""),
-    )
+    store = _store(machine)
     assert register(store, "one", "127.0.0.1", "10.244.0.0/25") == "10.244.0.0/26"
     assert register(store, "two", "127.0.0.1", "10.244.0.0/25") == "10.244.0.64/26"
     assert register(store, "one", "127.0.0.1", "10.244.0.0/25") == "10.244.0.0/26"

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from core.cluster.agent import gondolier_gateway
+from core.cluster.agent import gateway
 from tests.unit.agent.certificates import Authority
 from tests.unit.agent.fake_api import FakeApi
 
@@ -44,6 +44,7 @@ class Agent:
             "state_dir": str(self.state),
             "haproxy_config": str(self.config),
             "haproxy_global": [],
+            "haproxy_socket": "",
             "haproxy_check": ["true"],
             "haproxy_reload": ["true"],
             "nft": ["true"],
@@ -62,7 +63,7 @@ class Agent:
         path.write_text(json.dumps(self.settings))
         with (self.place / "log").open("ab") as log:
             self.process = subprocess.Popen(
-                [sys.executable, "-I", "-S", gondolier_gateway.__file__, str(path)], stdout=log, stderr=log
+                [sys.executable, "-E", "-S", gateway.__file__, str(path)], stdout=log, stderr=log
             )
 
     def stop(self) -> int:

@@ -16,6 +16,7 @@ from urllib.parse import parse_qs, urlsplit
 JSON = dict[str, Any]
 SERVICES = "/api/v1/services"
 SLICES = "/apis/discovery.k8s.io/v1/endpointslices"
+MAPS = "/api/v1/namespaces/kube-system/configmaps"
 
 
 class FakeApi:
@@ -32,7 +33,8 @@ class FakeApi:
         self.context.load_verify_locations(ca)
         self.context.verify_mode = ssl.CERT_REQUIRED
         self.changed = threading.Condition()
-        self.objects: dict[str, dict[str, JSON]] = {SERVICES: {}, SLICES: {}}
+        self.objects: dict[str, dict[str, JSON]] = {SERVICES: {}, SLICES: {}, MAPS: {}}
+        self.events: list[JSON] = []
         self.history: list[tuple[int, str, JSON]] = []
         self.requests: list[tuple[str, dict[str, str]]] = []
         self.refusals: list[tuple[int, str]] = []
@@ -109,7 +111,9 @@ def _name(item: JSON) -> str:
 
 
 def _path(item: JSON) -> str:
-    return item["kind"] if item.get("kind") in (SERVICES, SLICES) else SLICES if "endpoints" in item else SERVICES
+    if item.get("kind") in (SERVICES, SLICES, MAPS):
+        return str(item["kind"])
+    return SLICES if "endpoints" in item else MAPS if "data" in item else SERVICES
 
 
 class _Server(ThreadingHTTPServer):
@@ -155,6 +159,24 @@ class _Handler(BaseHTTPRequestHandler):
             self._answer(410, {"kind": "Status", "code": 410, "reason": "Expired"})
         else:
             self._watch(api, parts.path, int(query["resourceVersion"]), float(query["timeoutSeconds"]))
+
+    def do_POST(self) -> None:
+        self.server.api.events.append(self._body())
+        self._answer(201, {})
+
+    def do_PATCH(self) -> None:
+        api, patch = self.server.api, self._body()
+        *_, namespace, _, name, _ = self.path.split("/")
+        with api.changed:
+            live = api.objects[SERVICES].get(f"{namespace}/{name}")
+            if live is None or live["metadata"]["resourceVersion"] != patch["metadata"]["resourceVersion"]:
+                self._answer(409, {})
+                return
+            api.put(live | {"status": live.get("status", {}) | patch["status"]})
+        self._answer(200, {})
+
+    def _body(self) -> JSON:
+        return dict(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
 
     def _list(self, api: FakeApi, path: str, query: dict[str, str]) -> None:
         with api.changed:

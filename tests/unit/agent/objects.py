@@ -17,8 +17,11 @@ def service(
     created: str = "2025-01-01T00:00:00Z",
     cluster_ip: str = "10.96.0.9",
     kind: str = "ClusterIP",
+    proxy_protocol: str = "",
+    **spec: Any,
 ) -> JSON:
     annotations = {} if publish is None else {"gondolier.io/publish": publish}
+    annotations |= {"gondolier.io/proxy-protocol": proxy_protocol} if proxy_protocol else {}
     wanted = [{"name": each, "port": number, "protocol": protocol} for each, number, protocol in ports]
     return {
         "metadata": {
@@ -27,7 +30,7 @@ def service(
             "creationTimestamp": created,
             "annotations": annotations,
         },
-        "spec": {"type": kind, "clusterIP": cluster_ip, "ports": wanted},
+        "spec": {"type": kind, "clusterIP": cluster_ip, "ports": wanted, **spec},
     }
 
 

@@ -5,8 +5,8 @@ import json
 import sys
 from pathlib import Path
 
-from core.cluster.agent import gondolier_gateway
-from core.cluster.agent.gondolier_gateway import read_settings
+from core.cluster.agent import gateway
+from core.cluster.agent.gondolier_gateway.settings import read_settings
 from core.cluster.gateway import AGENT, CONFIGURATION, RESERVED_PORTS, gateway_rbac, gateway_state
 from core.machines.state import DesiredState
 
@@ -60,19 +60,23 @@ def test_a_new_certificate_restarts_nothing() -> None:
 
 
 def test_the_agent_needs_nothing_but_the_standard_library() -> None:
-    tree = ast.parse(content(STATE, AGENT))
+    tree = ast.parse(b"".join(file.content for file in STATE.files if file.path.endswith(".py")))
     imported = {alias.name for node in ast.walk(tree) if isinstance(node, ast.Import) for alias in node.names}
-    imported |= {node.module or "" for node in ast.walk(tree) if isinstance(node, ast.ImportFrom)}
+    imported |= {node.module or "" for node in ast.walk(tree) if isinstance(node, ast.ImportFrom) and not node.level}
     assert {name.partition(".")[0] for name in imported} <= sys.stdlib_module_names
-    assert content(STATE, AGENT) == Path(gondolier_gateway.__file__).read_bytes()
+    assert content(STATE, AGENT) == Path(gateway.__file__).read_bytes()
 
 
-def test_gateways_may_read_services_and_endpoint_slices_and_nothing_else() -> None:
+def test_gateways_may_read_what_they_publish_and_report_on_it_and_nothing_else() -> None:
     role, binding = gateway_rbac()
     assert [(rule["resources"], rule["verbs"]) for rule in role["rules"]] == [
         (["services"], ["list", "watch"]),
         (["endpointslices"], ["list", "watch"]),
+        (["configmaps"], ["list", "watch"]),
+        (["services/status"], ["patch"]),
+        (["events"], ["create"]),
     ]
+    assert role["rules"][2]["resourceNames"] == ["gondolier-gateways"]
     assert binding["roleRef"]["name"] == role["metadata"]["name"]
     assert json.dumps(binding["subjects"]).count("gondolier:gateways") == 1
 

@@ -10,11 +10,13 @@ import subprocess
 import tempfile
 import threading
 from collections.abc import Iterator
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
+from typing import Any
 
 import pytest
 
+from core.cluster.agent.gondolier_gateway.runtime import Servers, servers_of
 from tests.unit.agent.conftest import PATIENCE, Agent, until
 from tests.unit.agent.fake_api import FakeApi
 from tests.unit.agent.objects import endpoint_slice, service
@@ -28,6 +30,7 @@ class Backend:
 
     def __init__(self, address: str) -> None:
         self.address = address
+        self.heard: list[bytes] = []
         self.socket = socket.create_server((address, 0), backlog=128)
         self.port: int = self.socket.getsockname()[1]
         threading.Thread(target=self._serve, daemon=True).start()
@@ -41,9 +44,11 @@ class Backend:
             threading.Thread(target=self._answer, args=(client,), daemon=True).start()
 
     def _answer(self, client: socket.socket) -> None:
-        with client:
-            while client.recv(100):
-                client.sendall(self.address.encode())
+        with client, suppress(ConnectionError):
+            while data := client.recv(200):
+                self.heard.append(data)
+                if data.endswith(b"who"):
+                    client.sendall(self.address.encode())
 
     def close(self) -> None:
         """Refuse connections from now on; without the shutdown the thread that accepts would take one more."""
@@ -57,8 +62,8 @@ def ask(connection: socket.socket) -> str:
     return connection.recv(100).decode()
 
 
-def ask_once(port: int) -> str:
-    with socket.create_connection(("127.0.0.1", port), timeout=PATIENCE) as connection:
+def ask_once(port: int, source: str = "127.0.0.1") -> str:
+    with socket.create_connection(("127.0.0.1", port), PATIENCE, (source, 0)) as connection:
         return ask(connection)
 
 
@@ -69,12 +74,19 @@ def free_port() -> int:
 
 @pytest.fixture
 def haproxy(agent: Agent) -> Iterator[subprocess.Popen[bytes]]:
-    """HAProxy's master with the agent's file; the agent reloads it as systemd would."""
     need("haproxy")
+    with running_haproxy(agent) as master:
+        yield master
+
+
+@contextmanager
+def running_haproxy(agent: Agent) -> Iterator[subprocess.Popen[bytes]]:
+    """HAProxy's master with the agent's file; the agent reloads it as systemd would."""
     # A socket's path has at most 107 characters.
     place = Path(tempfile.mkdtemp(prefix="gateway"))
     agent.settings |= {
-        "haproxy_global": [f"stats socket {place}/admin.sock mode 600 level admin expose-fd listeners"],
+        "haproxy_socket": f"{place}/admin.sock",
+        "retirement": 0,
         "haproxy_check": ["haproxy", "-c", "-q", "-f"],
         "haproxy_reload": ["sh", "-c", f"kill -USR2 $(cat {place}/pid)"],
         "sockets": ["/proc/net/tcp"],
@@ -86,11 +98,13 @@ def haproxy(agent: Agent) -> Iterator[subprocess.Popen[bytes]]:
         master = subprocess.Popen(command, stdout=log, stderr=log)
     until((place / "admin.sock").exists, "HAProxy")
     until(lambda: (place / "pid").exists() and bool((place / "pid").read_text()), "HAProxy's pid")
-    yield master
-    agent.stop()
-    master.terminate()
-    master.wait(PATIENCE)
-    shutil.rmtree(place)
+    try:
+        yield master
+    finally:
+        agent.stop()
+        master.terminate()
+        master.wait(PATIENCE)
+        shutil.rmtree(place)
 
 
 @pytest.fixture
@@ -101,9 +115,9 @@ def backends() -> Iterator[tuple[Backend, Backend]]:
     second.close()
 
 
-def publish(api: FakeApi, name: str, port: int, *backends: Backend) -> None:
+def publish(api: FakeApi, name: str, port: int, *backends: Backend, **options: Any) -> None:
     slices = (endpoint_slice(name, [one.address], ("http", one.port, "TCP"), suffix=one.address) for one in backends)
-    api.put(service(name, ("http", port, "TCP")), *slices)
+    api.put(*slices, service(name, ("http", port, "TCP"), **options))
 
 
 def test_reloads_refuse_no_connection_and_drop_none(
@@ -134,14 +148,23 @@ def test_reloads_refuse_no_connection_and_drop_none(
     assert haproxy.poll() is None
 
 
-def worker(admin: str) -> str:
-    """The process that serves new connections."""
+def command(admin: str, line: str) -> str:
     with socket.socket(socket.AF_UNIX) as channel:
         channel.settimeout(PATIENCE)
         channel.connect(admin)
-        channel.sendall(b"show info\n")
-        told = channel.makefile().read()
-    return next(line for line in told.splitlines() if line.startswith("Pid:"))
+        channel.sendall(f"{line}\n".encode())
+        return channel.makefile().read()
+
+
+def servers(agent: Agent) -> Servers:
+    """HAProxy's servers by their addresses."""
+    found = servers_of(command(agent.settings["haproxy_socket"], "show servers state"))
+    return {name.partition("/")[2].partition("_")[0]: idle for name, idle in found.items()}
+
+
+def worker(admin: str) -> str:
+    """The process that serves new connections."""
+    return next(line for line in command(admin, "show info").splitlines() if line.startswith("Pid:"))
 
 
 def reload(master: subprocess.Popen[bytes], admin: str) -> None:
@@ -161,7 +184,7 @@ def catches(pid: int, number: signal.Signals) -> bool:
 def test_a_connection_outlives_more_than_twenty_reloads(
     api: FakeApi, agent: Agent, haproxy: subprocess.Popen[bytes], backends: tuple[Backend, Backend]
 ) -> None:
-    port, admin = free_port(), agent.settings["haproxy_global"][0].split()[2]
+    port, admin = free_port(), agent.settings["haproxy_socket"]
     publish(api, "web", port, *backends)
     until(lambda: agent.states().get(f"web:{port}") == "served" and agent.status()["reloads"] > 0, "the service")
     with socket.create_connection(("127.0.0.1", port), timeout=PATIENCE) as kept:
@@ -182,17 +205,106 @@ def test_a_connection_that_a_pod_refuses_is_tried_on_another(
     assert {ask_once(port) for _ in range(20)} == {second.address}
 
 
-def test_an_endpoint_that_is_gone_gets_no_connection(
-    api: FakeApi, agent: Agent, haproxy: subprocess.Popen[bytes], backends: tuple[Backend, Backend]
+def served(agent: Agent, name: str, endpoints: int) -> None:
+    """Wait until the agent has put this many pods of a Service in service."""
+    wanted = (name, endpoints, "served" if endpoints else "no endpoints")
+    until(
+        lambda: wanted in [(row["name"], row["endpoints"], row["state"]) for row in agent.status().get("services", ())],
+        f"{wanted}",
+    )
+
+
+def remove(api: FakeApi, backend: Backend) -> None:
+    api.delete(endpoint_slice("web", [backend.address], suffix=backend.address))
+
+
+@pytest.mark.usefixtures("haproxy")
+def test_pods_come_and_go_without_a_reload_and_one_that_goes_keeps_its_connections(
+    api: FakeApi, agent: Agent, backends: tuple[Backend, Backend]
 ) -> None:
     port, (first, second) = free_port(), backends
-    publish(api, "web", port, first, second)
-    until(lambda: agent.states().get(f"web:{port}") == "served" and agent.status()["reloads"] > 0, "the service")
+    publish(api, "web", port)
+    served(agent, "web", 0)
+    admin = agent.settings["haproxy_socket"]
+    until(lambda: len({worker(admin) for _ in range(20)}) == 1, "the new worker alone")
     reloads = agent.status()["reloads"]
-    api.delete(endpoint_slice("web", [first.address], suffix=first.address))
-    until(lambda: agent.status()["reloads"] > reloads, "the reload")
-    # The worker before may accept a moment longer: listeners overlap so that none is refused.
-    until(lambda: {ask_once(port) for _ in range(20)} == {second.address}, "the new worker alone")
+    publish(api, "web", port, first)
+    served(agent, "web", 1)
+    with socket.create_connection(("127.0.0.1", port), timeout=PATIENCE) as kept:
+        assert ask(kept) == first.address
+        publish(api, "web", port, second)
+        served(agent, "web", 2)
+        remove(api, first)
+        served(agent, "web", 1)
+        assert {ask_once(port) for _ in range(20)} == {second.address}
+        assert ask(kept) == first.address
+        assert servers(agent)[first.address] is not None
+    until(lambda: servers(agent) == {second.address: None}, "the drained server's removal")
+    assert agent.status()["reloads"] == reloads
+    assert second.address in agent.text()
+    assert first.address not in agent.text()
+
+
+@pytest.mark.usefixtures("haproxy")
+def test_a_pod_that_comes_back_while_it_is_drained_serves_again(
+    api: FakeApi, agent: Agent, backends: tuple[Backend, Backend]
+) -> None:
+    port, (first, _) = free_port(), backends
+    publish(api, "web", port, first)
+    served(agent, "web", 1)
+    with socket.create_connection(("127.0.0.1", port), timeout=PATIENCE) as kept:
+        assert ask(kept) == first.address
+        remove(api, first)
+        served(agent, "web", 0)
+        publish(api, "web", port, first)
+        served(agent, "web", 1)
+        assert ask_once(port) == ask(kept) == first.address
+
+
+@pytest.mark.usefixtures("haproxy")
+def test_only_the_source_ranges_are_admitted(api: FakeApi, agent: Agent, backends: tuple[Backend, Backend]) -> None:
+    port = free_port()
+    publish(api, "web", port, backends[0], kind="LoadBalancer", loadBalancerSourceRanges=[" 127.0.1.7/24", "::/0"])
+    served(agent, "web", 1)
+    assert ask_once(port, "127.0.1.9") == backends[0].address
+    with suppress(ConnectionError):
+        assert ask_once(port, "127.0.2.9") == ""
+    assert backends[0].heard == [b"who"]
+
+
+@pytest.mark.usefixtures("haproxy")
+def test_a_client_stays_with_its_pod_when_others_come(
+    api: FakeApi, agent: Agent, backends: tuple[Backend, Backend]
+) -> None:
+    port, (first, second) = free_port(), backends
+    publish(api, "web", port, first, sessionAffinity="ClientIP")
+    served(agent, "web", 1)
+    assert ask_once(port) == first.address
+    publish(api, "web", port, second, sessionAffinity="ClientIP")
+    served(agent, "web", 2)
+    assert {ask_once(port) for _ in range(20)} == {first.address}
+    pods = {client: ask_once(port, client) for client in (f"127.0.1.{number}" for number in range(1, 21))}
+    assert set(pods.values()) == {first.address, second.address}
+
+    admin = agent.settings["haproxy_socket"]
+    # A process hands its table on only once it has stopped waiting for that of its predecessor.
+    until(lambda: int(re.findall(r"flags=(0x\w+)", command(admin, "show peers"))[0], 16) & 3 == 3, "a complete table")
+    publish(api, "other", free_port(), first)
+    served(agent, "other", 1)
+    until(lambda: "used:21" in command(admin, "show table"), "the table in the new process")
+    assert {client: ask_once(port, client) for client in sorted(pods)} == pods
+
+
+@pytest.mark.usefixtures("haproxy")
+def test_pods_learn_the_client_by_the_proxy_protocol(
+    api: FakeApi, agent: Agent, backends: tuple[Backend, Backend]
+) -> None:
+    port = free_port()
+    for count, backend in enumerate(backends, 1):
+        publish(api, "web", port, backend, proxy_protocol="v1")
+        served(agent, "web", count)
+    assert len({ask_once(port, "127.0.1.9") for _ in range(20)}) == 2
+    assert all(b"PROXY TCP4 127.0.1.9 127.0.0.1 " in b"".join(backend.heard) for backend in backends)
 
 
 def test_a_port_that_another_program_has_is_flagged_and_the_others_are_served(

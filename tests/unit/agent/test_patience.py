@@ -6,7 +6,9 @@ import queue
 
 import pytest
 
-from core.cluster.agent.gondolier_gateway import ApiError, Service, Settings, Watch, service_of
+from core.cluster.agent.gondolier_gateway.api import ApiError, Watch
+from core.cluster.agent.gondolier_gateway.objects import Service, service_of
+from core.cluster.agent.gondolier_gateway.settings import Settings
 
 SETTINGS = Settings("https://127.0.0.1:1", "", "", "", "gateway-1", pause=0.5, longest_pause=10)
 

@@ -5,18 +5,18 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.agent.gondolier_gateway import (
-    Publication,
-    Settings,
-    listening,
+from core.cluster.agent.gondolier_gateway.decisions import Publication
+from core.cluster.agent.gondolier_gateway.machine import listening
+from core.cluster.agent.gondolier_gateway.main import summary
+from core.cluster.agent.gondolier_gateway.rendering import (
     own_ports,
     reloads_outlived,
     render_haproxy,
     render_nftables,
-    sift,
     stale_flows,
-    summary,
 )
+from core.cluster.agent.gondolier_gateway.servers import sift
+from core.cluster.agent.gondolier_gateway.settings import Settings
 from tests.unit.agent.tools import need
 
 SETTINGS = Settings(server="https://127.0.0.1:1", ca="", cert="", key="", node="gateway-1")
@@ -79,13 +79,14 @@ def test_flows_of_new_ports_and_of_lost_endpoints_are_forgotten() -> None:
     assert stale_flows([DNS], [DNS]) == []
 
 
-def test_only_sockets_that_listen_are_taken() -> None:
+def test_only_sockets_that_listen_are_taken(tmp_path: Path) -> None:
     text = (
         "  sl  local_address rem_address   st tx_queue\n"
         "   0: 00000000:1F90 00000000:0000 0A 00000000:00000000\n"
         "   1: 0100007F:0050 0100007F:9C40 01 00000000:00000000\n"
     )
-    assert listening(text) == {8080}
+    (tmp_path / "tcp").write_text(text)
+    assert listening(str(tmp_path / "tcp")) == {8080}
 
 
 @pytest.mark.parametrize("bad", [set[int](), {3}, {0, 7}, {1, 2, 3}, set(range(8))])

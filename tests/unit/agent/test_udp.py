@@ -6,10 +6,13 @@ import os
 import subprocess
 import sys
 from collections.abc import Iterator
+from dataclasses import replace
 
 import pytest
 
-from core.cluster.agent.gondolier_gateway import Publication, render_nftables
+from core.cluster.agent.gondolier_gateway.decisions import Publication
+from core.cluster.agent.gondolier_gateway.objects import Options
+from core.cluster.agent.gondolier_gateway.rendering import render_nftables
 from tests.unit.agent.conftest import PATIENCE
 from tests.unit.agent.tools import need
 
@@ -91,3 +94,32 @@ def test_rules_for_any_number_of_endpoints_and_for_none_are_accepted(spaces: tup
         targets = tuple((f"10.99.2.{2 + number}", 53) for number in range(count))
         found = [Publication("default", "dns", 53, "UDP", targets)] if count else []
         run("ip", "netns", "exec", gateway, "nft", "-c", "-f", "-", text=render_nftables(found))
+
+
+def test_source_ranges_and_affinity_hold_for_udp(spaces: tuple[str, str, str]) -> None:
+    client, gateway, pods = spaces
+    found = Publication("default", "dns", 53, "UDP", (("10.99.2.2", 5353), ("10.99.2.3", 5353)))
+
+    def answers(options: Options) -> set[str]:
+        run("ip", "netns", "exec", gateway, "nft", "-f", "-", text=render_nftables([replace(found, options=options)]))
+        return set(run("ip", "netns", "exec", client, sys.executable, "-c", ASK).splitlines())
+
+    servers = [_echo(pods, address) for address, _ in found.targets]
+    try:
+        assert len(answers(Options(("10.99.1.0/24", "10.99.7.0/24"), 60)) | answers(Options(affinity=60))) == 1
+        for sources in (("10.99.7.0/24",), ()):
+            with pytest.raises(AssertionError, match="ConnectionRefusedError"):
+                answers(Options(sources))
+    finally:
+        for server in servers:
+            server.terminate()
+            server.wait(PATIENCE)
+
+
+def test_a_tcp_port_without_pods_refuses_although_something_listens(spaces: tuple[str, str, str]) -> None:
+    inside = "ip", "netns", "exec", spaces[1]
+    connect = "import socket; s = socket.create_server(('', 80)); socket.create_connection(('10.99.1.1', 80))"
+    run(*inside, sys.executable, "-c", connect)
+    run(*inside, "nft", "-f", "-", text=render_nftables([Publication("default", "web", 80, "TCP")]))
+    with pytest.raises(AssertionError, match="ConnectionRefusedError"):
+        run(*inside, sys.executable, "-c", connect)

@@ -48,9 +48,10 @@ def test_what_is_removed_is_served_no_longer(api: FakeApi, agent: Agent) -> None
     until(lambda: SERVER in agent.text(), "the service")
     api.delete(PODS)
     until(lambda: agent.states() == {"web:80": "no endpoints"}, "the loss of its pods")
-    assert "default_web_80" not in agent.text()
+    assert SERVER not in agent.text()
     api.delete(WEB)
     until(lambda: agent.states() == {}, "the service to go")
+    assert "default_web_80" not in agent.text()
 
 
 def test_changes_that_do_not_concern_the_gateway_cause_no_reload(api: FakeApi, agent: Agent) -> None:
@@ -59,7 +60,7 @@ def test_changes_that_do_not_concern_the_gateway_cause_no_reload(api: FakeApi, a
     until(lambda: agent.states() == {"web:80": "served"}, "the service")
     before, watches = agent.status()["reloads"], api.watches(SERVICES)
     api.put({**WEB, "status": {"loadBalancer": {}}}, service("inner", HTTP, namespace="other"))
-    marker = service("marker", ("x", 81, "TCP"))
+    marker = service("marker", ("x", 81, "UDP"))
     api.put(marker)
     until(lambda: "marker:81" in agent.states(), "the marker")
     assert agent.status()["reloads"] == before

@@ -10,7 +10,13 @@ from tests.unit.cluster.blueprints import blueprint
 
 def controller_manager() -> str:
     plan = blueprint()
-    values = {"cluster": plan.cluster, "pod_cidr": plan.cluster.pod_cidr}
+    values = {
+        "cluster": plan.cluster,
+        "pod_cidr": plan.cluster.pod_cidr,
+        "flags": (),
+        "metrics_address": "127.0.0.1",
+        "several": False,
+    }
     return render("kube-controller-manager.service.j2", **values).decode()
 
 

@@ -9,12 +9,14 @@ from core.cluster.membership import (
     Member,
     Move,
     choose_voters,
+    cluster_voters,
     first_unsafe_move,
     plan_moves,
     quorum,
     reason_against,
     tolerance,
 )
+from core.model.naming import MachineName
 
 NAMES = [f"kube-{number}" for number in range(1, 12)]
 
@@ -28,6 +30,14 @@ def test_all_three_nodes_of_the_smallest_cluster_are_voters() -> None:
 
 def test_an_even_number_of_nodes_has_one_nonvoter() -> None:
     assert choose_voters(["kube-1", "kube-2", "kube-3", "gateway-1"], "auto") == ("kube-1", "kube-2", "kube-3")
+
+
+def test_several_control_planes_keep_the_votes_to_themselves() -> None:
+    controls = [MachineName(f"control-{n}", "control-plane", n) for n in range(1, 4)]
+    machines = [*controls, MachineName("kube-2", "worker", 1)]
+    assert cluster_voters(machines, "auto") == ("control-1", "control-2", "control-3")
+    assert cluster_voters(machines[2:], "auto") == ("control-3",)
+    assert cluster_voters(machines, "all") == tuple(machine.name for machine in machines)
 
 
 @given(sizes)

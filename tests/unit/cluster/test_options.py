@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from core.cluster.options import OPTIONS, VERSION, fixed_options, forbidden_changes, options_step, with_service_range
+from core.cluster.versions import INSTALLED, newest
 from core.model.cluster import KubernetesCluster
 from core.model.providers import Nspawn
 from core.store.store import Store
@@ -44,11 +45,35 @@ def test_versions_can_only_be_raised_by_one_minor() -> None:
     assert "skip a minor" in forbidden_changes(cluster(version="1.37"), remembered(version="1.35"))[0]
 
 
+def test_patch_versions_are_never_downgraded() -> None:
+    stored = remembered(version="1.36") | {INSTALLED: {"kubernetes": "1.36.7", "etcd": "3.6.17"}}
+    assert forbidden_changes(cluster(version="1.36"), stored) == []
+    assert forbidden_changes(cluster(version="1.36.10"), stored) == []
+    assert forbidden_changes(cluster(version="1.36.4"), stored) == [
+        "version cannot be downgraded from 1.36.7 to 1.36.4"
+    ]
+
+
+def test_an_interrupted_upgrade_is_finished_before_the_next_minor() -> None:
+    stored = remembered(version="1.35") | {INSTALLED: {"kubernetes": "1.36.4"}}
+    assert "downgraded from 1.36.4 to 1.35" in forbidden_changes(cluster(version="1.35"), stored)[0]
+    assert forbidden_changes(cluster(version="1.36"), stored) == []
+    assert "skip a minor version from 1.35 to 1.37" in forbidden_changes(cluster(version="1.37"), stored)[0]
+
+
 def test_a_deployed_cluster_keeps_its_service_range() -> None:
     old = {OPTIONS: fixed_options(cluster(service_cidr="10.32.0.0/24"))}
     assert with_service_range(cluster(), Nspawn(), old).service_cidr == "10.32.0.0/24"
     assert forbidden_changes(cluster(), old) == []
     assert "service_cidr" in forbidden_changes(cluster(service_cidr="10.32.0.0/16"), old)[0]
+
+
+def test_a_component_keeps_its_newest_version() -> None:
+    row, installed = (
+        {"etcd": "3.6.9", "flannel-cni": "1.9.1-flannel2"},
+        {"etcd": "3.6.16", "flannel-cni": "1.9.1-flannel1"},
+    )
+    assert newest(row, installed) == {"etcd": "3.6.16", "flannel-cni": "1.9.1-flannel2"}
 
 
 def test_a_new_cluster_gets_the_widest_free_service_range() -> None:

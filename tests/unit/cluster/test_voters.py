@@ -56,7 +56,7 @@ def connect(context: ClusterContext, machines: Machines) -> ClusterContext:
 
 
 async def test_etcd_counts_as_started_before_it_stores_data(make_context: MakeContext, store: Store) -> None:
-    answers = {"user list": "{}", "role list": "{}", "auth status": "{}"}
+    answers = {"member list": "", "user list": "{}", "role list": "{}", "auth status": "{}"}
     context = connect(make_context([head()]), Machines(kube_1=answers))
     with pytest.raises(Transient):
         # The first changing command fails, as if the run were killed there.
@@ -76,7 +76,7 @@ async def test_a_lost_control_plane_uses_a_voter_that_answers(make_context: Make
     machines = Machines(kube_3={"member list": listing(*nodes)})
     store.values.set("lab", "alpha", ETCD_ROSTER, ["kube-1", "kube-2", "gone-since"])
     context = connect(make_context(nodes), machines)
-    asked = await voters._find_other_voter(context, head())
+    asked = await context.voter(besides="kube-1")
     assert asked.name == "kube-3"
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from dataclasses import replace
 
 from core.engine.plan import plan
 from core.engine.step import Change, Graph, Report, Step
@@ -30,6 +31,23 @@ async def test_a_failed_probe_is_reported_and_the_plan_continues(world: World) -
     planned = await plan(Graph.of(steps))
     assert [one.trouble for one in planned] == ["kube-1: no answer", "KeyError: 'token=[hidden]'", ""]
     assert len(planned[2].changes) == 1
+
+
+async def test_only_steps_with_changes_give_advice(world: World) -> None:
+    async def advice() -> Sequence[str]:
+        return ["think twice"]
+
+    async def failing() -> Sequence[str]:
+        raise Unreachable("no answer")
+
+    world.made.add("b")
+    steps = [replace(world.step(name), advice=advice) for name in ("a", "b")]
+    planned = await plan(Graph.of([*steps, replace(world.step("c"), advice=failing)]))
+    assert [(one.advice, one.trouble, len(one.changes)) for one in planned] == [
+        (("think twice",), "", 1),
+        ((), "", 0),
+        ((), "no answer", 1),
+    ]
 
 
 async def test_a_probe_that_hangs_ends_at_its_deadline() -> None:

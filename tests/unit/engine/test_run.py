@@ -11,7 +11,7 @@ from core.engine.bus import Bus
 from core.engine.events import Event, RunFinished, RunStarted, StageStarted, StepFinished
 from core.engine.lock import acquire, live_holder
 from core.engine.run import Order, Run
-from core.engine.session import follow, request_cancel, socket_path
+from core.engine.session import follow, request_cancel, request_pause, socket_path
 from core.engine.step import Graph, Report
 from core.store import Store
 from core.support.errors import Refusal, Trouble
@@ -178,6 +178,44 @@ async def test_a_follower_cancels_a_run_and_sees_its_end(store: Store, world: Wo
     assert (await task).state == "cancelled"
     assert [event.outcome for event in events if isinstance(event, StepFinished)] == ["cancelled"]
     assert isinstance(events[-1], RunFinished)
+
+
+async def test_a_follower_pauses_a_run_and_resumes_it(store: Store, world: World) -> None:
+    """The running step ends; the next one starts after the pause. The database tells of it meanwhile."""
+    applying, going = asyncio.Event(), asyncio.Event()
+
+    async def work(report: Report) -> None:
+        applying.set()
+        await going.wait()
+
+    live = Run(store, ORDER, [stage(world.step("a", act=work), world.step("b", "a"))])
+    task = asyncio.create_task(live.execute())
+    await applying.wait()
+    assert await request_pause(store.home, "lab", pause=True)
+    assert store.environments.require("lab").paused
+    going.set()
+    while "a" not in world.made:
+        await asyncio.sleep(0)
+    assert await request_pause(store.home, "lab", pause=True), "it goes on being paused"
+    assert "apply b" not in world.log
+    assert await request_pause(store.home, "lab", pause=False)
+    assert (await task).state == "succeeded"
+    assert not store.environments.require("lab").paused
+    lines = [line.text for line in store.lines.after(1)]
+    assert [line.partition(":")[0] for line in lines if "by a follower" in line] == [
+        "paused by a follower",
+        "resumed by a follower",
+    ]
+
+
+async def test_a_paused_run_can_be_cancelled(store: Store, world: World) -> None:
+    async def pause(report: Report) -> None:
+        live.pause()
+        asyncio.get_running_loop().call_later(0.01, live.cancel)
+
+    live = Run(store, ORDER, [stage(world.step("a", act=pause), world.step("b", "a"))])
+    result = await live.execute()
+    assert (result.state, [ending.outcome for ending in result.endings.values()]) == ("cancelled", ["done", "skipped"])
 
 
 async def test_a_task_that_is_cancelled_from_outside_still_ends_its_run_properly(store: Store, world: World) -> None:

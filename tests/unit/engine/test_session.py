@@ -27,11 +27,17 @@ class Live:
     def __init__(self, home: Path, environment: str = "lab") -> None:
         self.bus = Bus()
         self.reasons: list[str] = []
-        self.session = Session(home, environment, self.bus, self.cancel)
+        self.session = Session(home, environment, self.bus, self)
 
     def cancel(self, reason: str) -> None:
         self.reasons.append(reason)
         self.bus.publish(RunCancelled(time=1.0, reason=reason, grace=30.0))
+
+    def pause(self, reason: str) -> None:
+        self.reasons.append(reason)
+
+    def resume(self, reason: str) -> None:
+        self.reasons.append(reason)
 
     async def __aenter__(self) -> Live:
         await self.session.open()

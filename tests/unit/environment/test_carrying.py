@@ -11,6 +11,9 @@ import pytest
 from click.testing import CliRunner, Result
 
 from core.cli.main import main
+from core.environment.backups import source_of, take_in
+from core.environment.exporting import export_to
+from core.environment.importing import Carried, whole
 from core.model.document import parse
 from core.providers.opening import ProviderContext, open_provider
 from core.providers.openstack.names import Marks
@@ -20,6 +23,7 @@ from core.store.keys import keys_directory, write_private
 from core.store.lines import Line
 from core.store.machines import MachineRecord
 from core.store.store import Store
+from core.support.errors import Refusal
 
 HOST_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGwSvGcCBNUVXZ2Gg1HkGkJp4Rj7Iu5c2vO0nXQ1X3bM"
 MACHINE = {"address": "192.0.2.1", "key_file": "/nowhere/lab", "host_key": HOST_KEY}
@@ -205,3 +209,41 @@ def test_without_a_terminal_the_passphrase_comes_from_a_file_or_the_variable(
     assert (done.exit_code, "--passphrase-file" in done.output) == (2, True)
     (tmp_path / "word").write_text("open sesame\n")
     assert run("import", str(file), "--passphrase-file", str(tmp_path / "word")).exit_code == 0
+
+
+def test_an_export_without_snapshots_restores_nothing(file: Path) -> None:
+    assert "the file has no snapshot of etcd" in refused("restore", str(file), "--yes")
+
+
+SNAPSHOT = "alpha-20260102T030405Z-77.db.gz"
+
+
+def backed_up(folder: Path) -> Path:
+    """A backup of ada's environment."""
+    kept = folder / "ada/snapshots/lab" / SNAPSHOT
+    write_private(kept, b"etcd")
+    with Store(folder / "ada") as ada:
+        export_to(ada, "lab", folder / "lab.backup", "open sesame", [kept])
+    return folder / "lab.backup"
+
+
+def test_a_backup_can_be_imported_and_brings_its_snapshots(file: Path, tmp_path: Path) -> None:
+    done = run("import", str(backed_up(tmp_path)))
+    assert done.exit_code == 0, done.output
+    kept = tmp_path / "bob/snapshots/lab" / SNAPSHOT
+    assert (kept.read_bytes(), kept.stat().st_mode & 0o777) == (b"etcd", 0o600)
+
+
+def test_lost_keys_come_back_with_a_backup_but_never_those_of_another_cluster(file: Path, tmp_path: Path) -> None:
+    keys = keys_directory(tmp_path / "ada", "lab") / "clusters/alpha"
+    write_private(keys / "ca.crt", b"the authority")
+    content = whole(backed_up(tmp_path).read_bytes())
+    source = source_of(Carried(content, "open sesame"))
+    assert (source.environment, source.snapshots) == ("lab", [SNAPSHOT])
+    (keys / "ca.key").unlink()
+    with Store(tmp_path / "ada") as ada:
+        take_in(ada, source)
+        assert (keys / "ca.key").read_bytes() == b"the authority's key"
+        write_private(keys / "ca.crt", b"of a cluster that was made later")
+        with pytest.raises(Refusal, match="an earlier cluster alpha with other keys"):
+            take_in(ada, source)

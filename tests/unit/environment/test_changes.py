@@ -15,12 +15,13 @@ from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus,
 from core.environment.changes import LONGEST, SOON, Changes, next_wait
 from core.environment.context import EnvironmentContext
 from core.kube.watch import Lost
+from core.workloads.place import OWN
 
 READY = EnvironmentStatus("lab", "ready", "simulated", True)
 
 
 async def test_what_is_known_without_a_look_is_told_before_a_slow_one_is_over() -> None:
-    changes = Changes(cast(EnvironmentContext, SimpleNamespace(clusters={})))
+    changes = Changes(cast(EnvironmentContext, SimpleNamespace(clusters={}, existing=None, place=OWN)))
     looks, goes_on = [READY, replace(READY, status="deploying", taken=7)], asyncio.Event()
 
     async def look() -> EnvironmentStatus:
@@ -63,8 +64,8 @@ async def test_an_api_that_is_lost_is_looked_at_at_once(monkeypatch: pytest.Monk
         return object()
 
     monkeypatch.setattr("core.environment.changes.watch", lost)
-    cluster = SimpleNamespace(name="alpha", api=api)
-    changes = Changes(cast(EnvironmentContext, SimpleNamespace(clusters={"alpha": cluster})))
+    context = SimpleNamespace(clusters={"alpha": None}, existing=None, place=OWN, api=lambda cluster: api)
+    changes = Changes(cast(EnvironmentContext, context))
     looks = [READY, replace(READY, trouble="away")]
 
     async def look() -> EnvironmentStatus:

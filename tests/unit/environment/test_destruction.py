@@ -27,15 +27,18 @@ async def destroyed(
     if exported:
         store.values.set("lab", "", ownership.EXPORTED, True)
 
-    async def machines() -> dict[str, CloudMachine]:
-        return {name: CloudMachine(name, name, "running", "192.0.2.1") for name in said}
+    machines = {name: CloudMachine(name, name, "running", "192.0.2.1") for name in said}
+
+    async def find_machines() -> None:
+        """They are known."""
 
     async def current_owner(context: object, component: str, name: str) -> str | None:
         return said[name]
 
     patch.setattr(ownership, "current_owner", current_owner)
-    cloud = SimpleNamespace(keeps_machines=keeps, machines=machines)
-    await ownership.refuse_destruction(cast("Any", SimpleNamespace(name="lab", store=store, cloud=cloud)))
+    context = SimpleNamespace(name="lab", store=store, machines=machines, find_machines=find_machines)
+    context.cloud = SimpleNamespace(keeps_machines=keeps)
+    await ownership.refuse_destruction(cast("Any", context))
 
 
 async def test_what_is_ours_or_says_nothing_may_go(store: Store, monkeypatch: pytest.MonkeyPatch) -> None:

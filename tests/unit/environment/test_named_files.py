@@ -16,13 +16,15 @@ def document(folder: Path) -> str:
     credentials = {"server": "registry.example.org", "username": "kid", "password": {"file": str(folder / "pull")}}
     registry = {"host": "registry.example.org", "ca": str(folder / "ca.pem"), "credentials": credentials}
     env = {"PASSWORD": {"kind": "secret", "file": str(folder / "empty")}, "TOKEN": {"kind": "secret", "env": "NOWHERE"}}
+    oidc = {"issuer": "https://login.example.org", "client_id": "kubernetes", "ca": str(folder / "issuer.pem")}
+    cluster = {"kind": "KubernetesCluster", "name": "alpha", "version": "1.36", "registry": registry}
     site = {"name": "site", "image": "nginx:1.29", "env": env}
     return json.dumps(
         {
             "environment": "lab",
             "provider": {"kind": "simulated"},
             "components": [
-                {"kind": "KubernetesCluster", "name": "alpha", "version": "1.36", "registry": registry},
+                cluster | {"api": {"oidc": oidc}},
                 {"kind": "KubernetesPod", "name": "web", "cluster": "alpha", "applications": [site]},
                 {"kind": "DockerStandaloneHost", "name": "box", "applications": [site]},
             ],
@@ -42,7 +44,13 @@ def test_every_file_that_cannot_be_used_is_told_before_anything_is_made(
     assert CliRunner().invoke(main, ["apply", str(tmp_path / "lab.json")]).exit_code == 0
     ended = CliRunner().invoke(main, [command, "lab"])
     assert ended.exit_code == 4
-    for part in ("/empty is empty", "/pull cannot be read", "/ca.pem: contains no certificate", "NOWHERE"):
+    for part in (
+        "/empty is empty",
+        "/pull cannot be read",
+        "/ca.pem: contains no certificate",
+        "the issuer's CA file",
+        "NOWHERE",
+    ):
         assert ended.output.count(part) == 1
     assert "geheimer" not in ended.output
     history = CliRunner().invoke(main, ["history", "lab", "--json"])

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from core.api.runs import PlanStep
 from core.backend.preview import estimate, preview_of
@@ -67,6 +68,12 @@ def test_what_is_lost_and_what_could_not_be_seen_are_risks() -> None:
         "etcd of alpha will tolerate the loss of 1, not of 2",
         "1 step could not be looked at: the plan may be longer",
     )
+
+
+def test_a_step_s_advice_is_a_risk() -> None:
+    step = replace(planned("x", "alpha", "upgrade", CREATE), advice=("an API ends",))
+    preview = preview_of(environment(2), environment(2), [step], {}, simulated=False)
+    assert preview.risks == ("an API ends",)
 
 
 def test_a_secret_s_difference_is_never_told() -> None:

@@ -8,9 +8,9 @@ import pytest
 
 from core.environment.addresses import Ways
 from core.machines.routes import BASTION, Route, route
-from core.model.cluster import Workers
 from core.model.environment import Environment
 from core.model.naming import MachineName, machines
+from core.model.node_groups import Pool, Workers
 from core.store.machines import MachineRecord
 from core.support.errors import Trouble, Unreachable
 
@@ -76,12 +76,20 @@ def test_the_components_choice_goes_before_the_providers_and_zones_are_spread() 
     declared = environment(spread_zones=["a", "b"], key_pair="mine")
     cluster = declared.clusters()[0]
     found = [
-        dict(declared.provider.machine_options(declared, cluster, MachineName("kube-2", "worker", index)))
-        for index in (1, 2, 3)
+        dict(declared.provider.machine_options(declared, cluster, MachineName(f"kube-{index + 1}", "worker", index)))
+        for index in (1, 2)
     ]
-    assert [one["availability_zone"] for one in found] == ["b", "a", "b"]
+    assert [one["availability_zone"] for one in found] == ["b", "a"]
     assert (found[0]["flavor"], found[0]["image"], found[0]["key_pair"]) == ("big", "i", "mine")
     assert (found[0]["floating"], found[0]["pod_network"]) == ("true", "calico")
+
+
+def test_a_pool_has_a_flavor_and_a_zone_of_its_own() -> None:
+    declared = environment(spread_zones=["a", "b"])
+    pool = Pool(name="gpu", flavor="gpu.large", availability_zone="c", floating_ip=False)
+    cluster = declared.clusters()[0].model_copy(update={"pools": (pool,)})
+    found = dict(declared.provider.machine_options(declared, cluster, MachineName("gpu-1", "worker", 1, "gpu")))
+    assert (found["flavor"], found["availability_zone"], found["floating"]) == ("gpu.large", "c", "false")
 
 
 def test_each_of_three_voters_has_a_zone_of_its_own() -> None:

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from core.environment.context import open_artifacts
+from core.machines.artifacts import version_table
 from core.store.settings import Settings, read_settings
 from core.support.errors import Refusal
 
@@ -20,7 +21,7 @@ def test_mirrors_and_pins_are_read(tmp_path: Path) -> None:
     file.write_text('mirrors = ["https://mirror.example"]\n[pins]\n"flannel 0.28.10 amd64" = "00ff"\n')
     settings = read_settings(file)
     assert settings.mirrors == ("https://mirror.example",)
-    release = open_artifacts(settings).table.release("flannel", "0.28.10", "x86_64")
+    release = open_artifacts(settings, version_table()).table.release("flannel", "0.28.10", "x86_64")
     assert release.pin == "00ff"
 
 
@@ -73,4 +74,4 @@ def test_host_paths_are_read_and_have_a_default(tmp_path: Path) -> None:
 
 def test_a_pin_that_names_too_little_is_refused() -> None:
     with pytest.raises(Refusal, match="does not name"):
-        open_artifacts(Settings(pins={"flannel": "00"}))
+        open_artifacts(Settings(pins={"flannel": "00"}), version_table())

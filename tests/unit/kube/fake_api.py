@@ -13,6 +13,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 from aiohttp import WSMsgType, web
+from multidict import CIMultiDictProxy
 
 from tests.unit.kube.fake_parts import CLUSTER_WIDE, KINDS, absent, matches, merged, status, table, wants_table
 
@@ -53,6 +54,7 @@ class FakeApi:
         self.compacted = 0
         self.history: list[tuple[int, str, Object, str]] = []
         self.requests: list[tuple[str, str]] = []
+        self.headers: list[CIMultiDictProxy[str]] = []
         self.peers: set[tuple[str, int]] = set()
         self.faults: list[Fault] = []
         self.logs: dict[tuple[str, str], LogFile] = {}
@@ -153,6 +155,7 @@ class FakeApi:
 
     async def _handle(self, request: web.Request) -> web.StreamResponse:
         self.requests.append((request.method, request.path_qs))
+        self.headers.append(request.headers)
         assert request.transport is not None
         if self.unheard is not None and self.unheard in request.path_qs:
             request.transport.abort()

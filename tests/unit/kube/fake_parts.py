@@ -33,6 +33,7 @@ KINDS = {
     },
     "apis/batch/v1": {"Job": "jobs", "CronJob": "cronjobs"},
     "apis/networking.k8s.io/v1": {"Ingress": "ingresses"},
+    "apis/policy/v1": {"PodDisruptionBudget": "poddisruptionbudgets"},
     "apis/example.org/v1": {"Widget": "widgets"},
 }
 CLUSTER_WIDE = ("nodes", "namespaces", "persistentvolumes", "storageclasses")

@@ -108,8 +108,7 @@ async def test_forbidden_contains_the_message_of_the_server(api: FakeApi, cluste
     api.faults.append(Fault("POST", "/pods", 403, said))
     with pytest.raises(Forbidden) as caught:
         await cluster.create(PODS, pod("web"))
-    assert f"create {PODS}" in str(caught.value)
-    assert 'User "bob" cannot create' in str(caught.value)
+    assert str(caught.value) == f"{cluster.name}: {said['message']}"
 
 
 async def test_a_busy_server_names_the_time_to_retry(api: FakeApi, cluster: Cluster) -> None:

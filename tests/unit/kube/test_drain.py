@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import Any
 
 import msgspec
@@ -98,6 +99,23 @@ async def test_force_deletes_pods_after_the_deadline(api: FakeApi, cluster: Clus
     await drain(cluster, "kube-2", report, deadline=0.2, force=True)
     assert f"{PODS}/web" not in api.objects
     assert "default/web is deleted regardless" in report.warnings()
+
+
+async def test_a_steady_drain_leaves_every_workload_a_replica(api: FakeApi, cluster: Cluster, report: Lines) -> None:
+    """The second of two replicas stays until there is another one elsewhere."""
+    path = "/apis/apps/v1/namespaces/default/replicasets/web-1"
+    api.put(path, {"kind": "ReplicaSet", "spec": {"replicas": 2, "selector": {"matchLabels": {"id": "web"}}}})
+    for name in "ab":
+        api.put(f"{PODS}/{name}", pod(name))
+    draining = asyncio.ensure_future(drain(cluster, "kube-2", report, deadline=20, steady=True))
+    while len(api.asked("GET", path)) < 4:
+        await asyncio.sleep(0)
+    assert sum(f"{PODS}/{name}" in api.objects for name in "ab") == 1
+    new = pod("new")
+    new["spec"]["nodeName"] = "kube-3"
+    api.put(f"{PODS}/new", new)
+    await draining
+    assert not {f"{PODS}/a", f"{PODS}/b"} & api.objects.keys()
 
 
 async def test_a_pod_that_does_not_terminate_is_named(api: FakeApi, cluster: Cluster, report: Lines) -> None:

@@ -128,7 +128,7 @@ async def test_an_unreachable_cluster_does_not_delay_others(api: FakeApi, cluste
 
 
 async def test_rows_missing_after_a_reconnect_are_removed(api: FakeApi, cluster: Cluster) -> None:
-    other = Cluster(cluster._kubeconfig, "alpha", timeout=5)
+    other = Cluster(cluster._session.kubeconfig, "alpha", timeout=5)
     ways = [cluster]
 
     async def opened(ref: ClusterRef) -> Cluster:

@@ -9,10 +9,12 @@ from contextlib import aclosing
 import msgspec
 import pytest
 
+from core.api.objects import ClusterRef
 from core.kube.access import Cluster
 from core.kube.log_follow import follow
-from core.kube.log_lines import LogBack, LogItem, LogLine, LogLost, LogRestarted
+from core.kube.log_lines import LogBack, LogDeleted, LogItem, LogLine, LogLost, LogRestarted
 from core.kube.log_outages import Outages, now
+from core.kube.log_streams import Group, container_names
 from core.kube.logs import history, last_lines, run_of, sources
 from core.kube.rows import PodRow
 from core.support.errors import Trouble, Unreachable
@@ -33,7 +35,7 @@ def _row(thing: Object) -> PodRow:
 def _text(item: LogItem) -> str:
     if isinstance(item, LogLine):
         return f"{item.pod}: {item.text}"
-    return {LogRestarted: "restarted", LogLost: "lost", LogBack: "back"}[type(item)]
+    return {LogRestarted: "restarted", LogLost: "lost", LogBack: "back", LogDeleted: "deleted"}[type(item)]
 
 
 async def _until(stream: AsyncIterator[Sequence[LogItem]], last: str) -> list[str]:
@@ -135,7 +137,7 @@ async def test_following_one_pod_ends_with_the_pod(api: FakeApi, cluster: Cluste
         await api.write("web-1", "site", stamped(2, "b"))
         await api.end_log("web-1", "site")
         api.remove(f"{PODS}/web-1")
-        assert await _until(stream, "never") == ["web-1: b"]
+        assert await _until(stream, "never") == ["web-1: b", "deleted"]
 
 
 async def test_a_missing_pod_or_container_is_reported(api: FakeApi, cluster: Cluster) -> None:
@@ -231,3 +233,69 @@ def test_a_container_that_never_ran_has_no_log() -> None:
     status = {"phase": "Pending", "containerStatuses": [{"name": "site", "state": {"waiting": {}}}]}
     assert run_of(_row(pod("web") | {"status": status}), "site") is None
     assert run_of(_row(pod("web") | {"status": {}}), "site") is None
+
+
+def _with_others(name: str, **status: object) -> Object:
+    """A pod with an init container, a native sidecar and a debug container."""
+    thing = pod(name, **status)
+    thing["spec"]["initContainers"] = [{"name": "prepare"}, {"name": "proxy", "restartPolicy": "Always"}]
+    thing["spec"]["ephemeralContainers"] = [{"name": "debug"}]
+    return thing
+
+
+def _state(name: str, state: Object, **fields: object) -> Object:
+    return {"name": name, "containerID": f"containerd://{name}", "state": state, **fields}
+
+
+async def test_all_containers_are_those_that_kubectl_reads(api: FakeApi, cluster: Cluster) -> None:
+    ended: Object = {"terminated": {"exitCode": 0, "containerID": "containerd://prepare"}}
+    runs: Object = {"running": {}}
+    initial = [_state("prepare", ended), _state("proxy", runs)]
+    thing = _with_others("web-1", initContainerStatuses=initial, ephemeralContainerStatuses=[_state("debug", runs)])
+    api.put(f"{PODS}/web-1", thing)
+    for second, name in enumerate(("prepare", "proxy", "site", "debug")):
+        await api.write("web-1", name, stamped(second, f"{name} says"))
+    said = [f"web-1: {name} says" for name in ("prepare", "proxy", "site", "debug")]
+    async with _following(cluster, labels="id=web") as stream:
+        assert await _until(stream, said[-1]) == said
+        # The finished init container takes none of the limited streams.
+        await api.streaming(4)
+    groups = [Group(ClusterRef("lab", "alpha"), cluster, "default", name="web")]
+    assert await container_names(groups) == ["prepare", "proxy", "site", "debug"]
+
+
+async def test_a_pod_that_its_init_container_holds_up_has_a_log(api: FakeApi, cluster: Cluster) -> None:
+    last = {"terminated": {"exitCode": 7, "containerID": "containerd://prepare-0"}}
+    held = _state("prepare", {"waiting": {"reason": "CrashLoopBackOff"}}, restartCount=1, lastState=last)
+    status = {"phase": "Pending", "containerStatuses": [], "initContainerStatuses": [held]}
+    api.put(f"{PODS}/web-1", _with_others("web-1", **status))
+    await api.write("web-1", "prepare", stamped(1, "init is failing"))
+    async with _following(cluster, pod="web-1") as stream:
+        assert await _until(stream, "web-1: init is failing") == ["web-1: init is failing"]
+
+
+async def test_a_debug_container_is_read_when_it_is_added(api: FakeApi, cluster: Cluster) -> None:
+    api.put(f"{PODS}/web-1", pod("web-1"))
+    await api.write("web-1", "site", stamped(1, "a"))
+    async with _following(cluster, pod="web-1") as stream:
+        await _until(stream, "web-1: a")
+        await api.write("web-1", "debug", stamped(2, "what is wrong?"))
+        api.put(f"{PODS}/web-1", _with_others("web-1", ephemeralContainerStatuses=[_state("debug", {"running": {}})]))
+        assert await _until(stream, "web-1: what is wrong?") == ["web-1: what is wrong?"]
+
+
+async def test_pods_can_be_followed_by_a_part_of_their_names(api: FakeApi, cluster: Cluster) -> None:
+    for name in ("web-1", "other"):
+        api.put(f"{PODS}/{name}", pod(name))
+        await api.write(name, "site", stamped(1, "a"))
+    async with _following(cluster, name="web") as stream:
+        assert await _until(stream, "web-1: a") == ["web-1: a"]
+    async with _following(cluster, name="wbe") as stream:
+        with pytest.raises(Trouble, match="no pod has wbe in its name"):
+            await _until(stream, "never")
+
+
+async def test_a_wrong_namespace_is_reported_as_such(cluster: Cluster) -> None:
+    async with _following(cluster, labels="id=web") as stream:
+        with pytest.raises(Trouble, match="namespace default does not exist"):
+            await _until(stream, "never")

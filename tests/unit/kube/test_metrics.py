@@ -7,7 +7,8 @@ from contextlib import aclosing
 import pytest
 
 from core.kube.access import Cluster
-from core.kube.metrics import POINTS, parse_quantity, watch_usage
+from core.kube.metrics import POINTS, watch_usage
+from core.kube.quantities import parse_quantity
 from tests.unit.kube.fake_api import FakeApi, Fault
 
 

@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from core.kube.rows import Metadata, NodeRow, PodRow
-from core.kube.words import PodSummary, _full_summary, age_seconds, age_text, node_status, pod_summary
+from core.kube.words import PodSummary, _full_summary, age_seconds, age_text, node_status, pod_summary, restarts_text
 from tests.unit.kube.samples import pod, running
 
 
@@ -189,3 +189,26 @@ def test_the_fast_path_has_the_same_result(phase: str, ready: bool, leaving: boo
         thing["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
     row = msgspec.convert(thing, PodRow)
     assert pod_summary(row) == _full_summary(row)
+
+
+def test_the_last_restart_is_the_latest_end_of_a_container_that_counts() -> None:
+    """printPod of kubernetes/pkg/printers/internalversion/printers.go."""
+    ends = {"site": "2026-01-01T00:00:00Z", "two": "2026-01-02T00:00:00Z", "prep": "2026-01-03T00:00:00Z"}
+    site, two, prep = (
+        _container(True, 1, name, running={}) | {"lastState": {"terminated": {"exitCode": 1, "finishedAt": end}}}
+        for name, end in ends.items()
+    )
+    running = {"phase": "Running", "containerStatuses": [site, two]}
+    assert pod_summary(_row(running, {"containers": [{"name": "site"}, {"name": "two"}]})).restarted == datetime(
+        2026, 1, 2, tzinfo=UTC
+    )
+    initialising = _row({"phase": "Pending", "initContainerStatuses": [prep]}, {"initContainers": [{"name": "prep"}]})
+    assert pod_summary(initialising).restarted == datetime(2026, 1, 3, tzinfo=UTC)
+
+
+def test_restarts_say_how_long_ago_the_last_one_was() -> None:
+    assert [restarts_text(74, 12), restarts_text(3, 7300), restarts_text(2, None)] == [
+        "74 (12s ago)",
+        "3 (121m ago)",
+        "2",
+    ]

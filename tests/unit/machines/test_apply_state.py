@@ -135,7 +135,11 @@ async def test_units_stop_before_their_files_are_removed(
     unit_state(fakes, "app.service", "inactive", "dead", "enabled")
     await apply_state(machine, desired_state, facts, artifacts, lines)
     assert not data.exists()
-    assert told(fakes)[-2:] == ["systemctl stop app.service", "systemctl disable app.service"]
+    assert told(fakes)[-3:] == [
+        "systemctl stop app.service",
+        "systemctl disable --no-reload app.service",
+        "systemctl daemon-reload",
+    ]
 
 
 async def test_a_unit_that_does_not_keep_running_is_reported_with_its_journal(
@@ -157,7 +161,7 @@ async def test_a_unit_that_cannot_be_enabled_is_reported(
     desired_state = DesiredState(units=(Unit("app.service"),))
     with pytest.raises(Trouble, match=r"app.service cannot be enabled"):
         await apply_state(machine, desired_state, await gather(machine, desired_state), artifacts, lines)
-    assert told(fakes) == ["systemctl enable app.service"]
+    assert told(fakes) == ["systemctl enable --no-reload app.service", "systemctl daemon-reload"]
 
 
 async def test_a_new_unit_file_causes_a_daemon_reload(

@@ -15,6 +15,7 @@ import pytest
 from core.machines.artifacts import Artifacts, mirror_urls, version_table
 from core.machines.artifacts.checks import find_checksum
 from core.machines.state import Binary
+from core.model.versions import VERSIONS
 from core.support.errors import Refusal, Transient, Trouble
 from tests.unit.machines.mirror_server import MirrorServer
 from tests.unit.machines.programs import archive, program, publish, publish_sums, sha256, table
@@ -287,10 +288,12 @@ def test_no_etcd_lets_the_networks_certificate_watch_other_keys() -> None:
         assert parted(etcd) >= parted(mended.get(etcd.rpartition(".")[0], "3.7.1"))
 
 
-def test_the_table_agrees_with_what_the_tests_mirror_builds() -> None:
+@pytest.mark.parametrize("minor", VERSIONS)
+def test_the_table_agrees_with_what_the_tests_mirror_builds(minor: str) -> None:
     built = json.loads((Path(__file__).parents[2] / "mirror/versions.json").read_text())
     built["cni-plugins"] = built.pop("cni")
-    row = dict(version_table().versions("1.36"))
+    built |= {name.removesuffix(f"-{minor}"): built[name] for name in list(built) if name.endswith(f"-{minor}")}
+    row = dict(version_table().versions(minor))
     # The mirror publishes the plug-in's predecessor under the name of its release, because its source is not available.
     del row["flannel-cni"]
     assert {name: built[name] for name in row} == row

@@ -93,6 +93,13 @@ def test_a_changed_secret_file_without_a_unit_is_hidden_and_restarts_nothing(art
     ]
 
 
+def test_what_a_file_held_while_it_was_secret_is_hidden(artifacts: Artifacts) -> None:
+    facts = with_path(CONFIG, replace(seen(KEY), content=KEY.content))
+    assert diff(DESIRED, facts, artifacts)[0] == Change(
+        "update", "file /etc/app.conf", "(content hidden)", "port = 1\n"
+    )
+
+
 def test_a_private_key_in_an_ordinary_file_is_hidden(artifacts: Artifacts) -> None:
     key = b"-----BEGIN PRIVATE KEY-----\nMIG2\n-----END PRIVATE KEY-----\n"
     facts = with_path(CONFIG, replace(seen(CONFIG), sha256="0" * 64, content=b"port = 2\n" + key))
@@ -156,14 +163,14 @@ def test_a_units_state_decides_what_it_needs(
     assert [change.action for change in found] == ([action] if action else [])
 
 
-def test_units_are_combined_into_one_command_per_verb_after_daemon_reload(artifacts: Artifacts) -> None:
+def test_units_are_combined_into_one_command_per_verb_and_systemd_reloads_once(artifacts: Artifacts) -> None:
     stale = replace(seen(UNIT_FILE), sha256="0" * 64)
     units = (UNIT, Unit("two.service", reads=(UNIT_FILE.path,)), Unit("new.service"))
     desired_state = replace(DESIRED, units=units)
     facts = replace(with_path(UNIT_FILE, stale), units={"app.service": UP, "two.service": UP})
     assert list(unit_commands(desired_state, facts, diff(desired_state, facts, artifacts))) == [
+        "enable --no-reload new.service",
         "daemon-reload",
-        "enable new.service",
         "restart app.service two.service",
         "start new.service",
     ]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from typing import Any
 
 import pytest
@@ -10,7 +11,9 @@ from pydantic import BaseModel, ValidationError
 from core.model.base import dotted_path
 from core.model.checks import contradictions
 from core.model.declaration import Declaration
+from core.model.document import parse
 from core.model.environment import Environment
+from core.model.problem import DocumentError
 from tests.unit.model.samples import HOST_KEY
 
 CLUSTER: dict[str, Any] = {"kind": "KubernetesCluster", "name": "alpha", "version": "1.36"}
@@ -216,3 +219,39 @@ def test_every_field_describes_its_allowed_values() -> None:
     ]
 
     assert silent == []
+
+
+@pytest.mark.parametrize(
+    ("provider", "address", "usable"),
+    [
+        ({"kind": "nspawn"}, "10.77.0.5", True),
+        ({"kind": "nspawn"}, "10.77.0.1", False),
+        ({"kind": "nspawn"}, "10.77.0.11", False),
+        ({"kind": "simulated"}, "10.77.0.5", False),
+        (inventory(machine("192.0.2.1")), "192.0.2.9", True),
+        (inventory(machine("192.0.2.1")), "192.0.2.1", False),
+    ],
+)
+def test_gateways_share_only_an_address_that_they_can_take(
+    provider: dict[str, Any], address: str, usable: bool
+) -> None:
+    found = found_in(CLUSTER | {"gateways": {"address": address}}, provider=provider)
+    assert found == ([] if usable else [("components[0].gateways.address", address)])
+
+
+@pytest.mark.parametrize(
+    ("replicas", "words"),
+    [
+        ({"min": 3, "max": 2}, r"replicas\.max.*at least 3"),
+        ({"min": 1}, r"replicas\.max.*from 1 to 10000"),
+        ({"max": 3, "cpu": "70%"}, r"replicas\.cpu.*a percentage"),
+        ({"max": 3, "mni": 1}, r"replicas\.mni.*min"),
+        ({"max": 3}, r"applications\[0\]\.resources.*no request for cpu"),
+        ("2-5", r"replicas.*or a mapping with min, max, cpu"),
+    ],
+)
+def test_autoscaling_that_cannot_work_is_refused_with_the_field(replicas: object, words: str) -> None:
+    pod = {"kind": "KubernetesPod", "name": "web", "cluster": "alpha", "replicas": replicas}
+    parts = [CLUSTER, pod | {"applications": [{"name": "site", "image": "nginx:1.29"}]}]
+    with pytest.raises(DocumentError, match=words):
+        parse(json.dumps({"environment": "lab", "provider": {"kind": "simulated"}, "components": parts}))

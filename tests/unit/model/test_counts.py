@@ -6,9 +6,10 @@ from collections.abc import Callable
 
 import pytest
 
-from core.model.counts import Limit, with_gateway_count, with_replicas, with_worker_count
+from core.model.counts import Limit, with_gateway_count, with_replicas, with_worker_count, without_machine
 from core.model.document import dump, parse
 from core.model.environment import Environment
+from core.model.naming import machines
 from tests.unit.model.samples import EXAMPLE, example
 
 Change = Callable[[Environment, str, int], Environment]
@@ -53,6 +54,25 @@ def test_a_count_outside_its_limits_is_refused_with_a_message(
 
     assert str(caught.value) == sentence
     assert environment == example()
+
+
+def test_a_pool_grows_by_itself_and_may_be_empty() -> None:
+    environment = parse(EXAMPLE.replace("    gateways:", "    pools: [{name: gpu, count: 1, max: 2}]\n    gateways:"))
+    assert with_worker_count(environment, "alpha", 0, "gpu").clusters()[0].pools[0].count == 0
+    assert with_worker_count(environment, "alpha", 2, "gpu").clusters()[0].workers.count == 2
+    for count, sentence in ((-1, "alpha/gpu has no worker"), (3, "alpha/gpu: maximum of 2 workers reached")):
+        with pytest.raises(Limit, match=sentence):
+            with_worker_count(environment, "alpha", count, "gpu")
+
+
+def test_a_chosen_machine_leaves_and_the_others_keep_their_names() -> None:
+    smaller = without_machine(with_worker_count(example(), "alpha", 3), "alpha", "kube-3")
+    assert [one.name for one in machines(smaller.clusters()[0])] == ["kube-1", "kube-2", "kube-4", "gateway-1"]
+    assert without_machine(example(), "alpha", "kube-3") == with_worker_count(example(), "alpha", 1), "the last one"
+    assert parse(dump(smaller)) == smaller
+    for name, sentence in (("gateway-1", "at least one gateway"), ("kube-1", "kube-1 is a control plane")):
+        with pytest.raises(Limit, match=sentence):
+            without_machine(example(), "alpha", name)
 
 
 @pytest.mark.parametrize("replicas", [0, 1, 2])

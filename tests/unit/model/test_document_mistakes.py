@@ -43,7 +43,7 @@ CHANGES: list[tuple[str, str, int, str, str, str]] = [
     ("name: alpha", "name: alpha_1", 5, "components[0].name", '"alpha_1"', "lower-case letters, digits and dashes"),
     ('version: "1.36"', "version: 1.36", 6, "components[0].version", "1.36", 'in quotes: "1.36"'),
     ('version: "1.36"', 'version: "1.30"', 6, "components[0].version", '"1.30"', '"1.35", "1.36", "1.37"'),
-    ('version: "1.36"', 'version: "1.36.2"', 6, "components[0].version", '"1.36.2"', "minor version only"),
+    ('version: "1.36"', 'version: "1.36.x"', 6, "components[0].version", '"1.36.x"', "or a patch version"),
     ('    version: "1.36"\n', "", 4, "components[0].version", "nothing", '"1.36"'),
     ("workers: {count: 2", "wokers: {count: 2", 7, "components[0].wokers", "unknown field", "did you mean `workers`?"),
     ("count: 2, max: 5", "count: 0, max: 5", 7, "components[0].workers.count", "0", "at least 1"),

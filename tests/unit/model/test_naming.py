@@ -11,6 +11,7 @@ from pydantic import TypeAdapter, ValidationError
 
 from core.model.image import ImageReference
 from core.model.naming import expand, machines, name_collision, potential_machines
+from core.model.node_groups import ControlPlane, Pool, Workers
 from core.model.providers import InventoryMachine
 from core.model.scope import Scope
 from tests.unit.model.samples import HOST_KEY, OTHER_HOST_KEY, RSA_HOST_KEY, example
@@ -39,6 +40,18 @@ def test_scaling_renames_no_machine() -> None:
     cluster = example().clusters()[0]
 
     assert set(machines(cluster)) < set(potential_machines(cluster))
+
+
+def test_groups_are_named_by_their_patterns_without_the_names_that_must_not_be_used() -> None:
+    cluster = example().clusters()[0]
+    pool = Pool(name="gpu", count=2, without=("gpu-1",))
+    controls, workers = ControlPlane(count=3, without=("kube-1",)), Workers(count=2, without=("kube-2",))
+    grown = cluster.model_copy(update={"control_plane": controls, "workers": workers, "pools": (pool,)})
+
+    assert [each.name for each in machines(grown)] == [
+        *("control-2", "control-3", "control-4"),
+        *("kube-3", "kube-4", "gpu-2", "gpu-3", "gateway-1"),
+    ]
 
 
 def test_every_number_sign_is_replaced() -> None:

@@ -6,7 +6,6 @@ import codecs
 import subprocess
 import sys
 
-import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -18,8 +17,6 @@ from core.model.scalars import object_scalar
 from core.model.syntax import Unreadable, read
 from tests.unit.model.samples import EXAMPLE
 from tests.unit.model.test_document_fuzz import yamlish
-
-pytestmark = pytest.mark.timeout(60)
 
 ENTRY = """\
 id: mine

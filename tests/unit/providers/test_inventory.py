@@ -13,7 +13,7 @@ from core.engine.step import Level
 from core.machines.observed import HostFacts
 from core.machines.outcome import LoginRefused
 from core.providers.base import MachineSpec
-from core.providers.inventory.provider import InventoryCloud, InventoryHost
+from core.providers.inventory.provider import InventoryCloud, InventoryHost, renamed_hosts
 from core.providers.ownership import AlreadyOwned
 from core.support.errors import Refusal, Transient, Trouble, Unreachable
 from tests.unit.providers.test_provisioning import host
@@ -23,6 +23,11 @@ HOSTS = (
     InventoryHost("w", "192.0.2.2", roles=("worker",), user="debian", port=2222, jump="any"),
     InventoryHost("c", "192.0.2.3", roles=("control-plane",)),
 )
+
+
+def test_a_host_with_another_name_is_recognized_by_its_key_unless_others_have_it() -> None:
+    assert renamed_hosts({"10.0.0.1": "A", "b": "B"}, {"10.0.0.9": "A", "b": "B"}) == {"10.0.0.1": "10.0.0.9"}
+    assert renamed_hosts({"10.0.0.1": "A", "b": "A"}, {"10.0.0.9": "A", "b": "A"}) == {}, "copies of one machine"
 
 
 def spec(name: str, role: str = "worker", **options: str) -> MachineSpec:

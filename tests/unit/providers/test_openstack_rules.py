@@ -47,6 +47,15 @@ def test_a_worker_lets_in_what_a_node_needs_and_nothing_else() -> None:
     }
 
 
+def test_pods_reach_the_metrics_that_a_cluster_exposes() -> None:
+    def opened(role: Role) -> set[str]:
+        wanted = role_rules(role, "calico", sources, through_gateway=False, metrics=True)
+        return {str(one.rule) for one in wanted} - rules(role)
+
+    assert opened("worker") == {"tcp 10249 from members-id", "tcp 10250 from members-id"}
+    assert opened("control-plane") - opened("worker") == {"tcp 10257 from members-id", "tcp 10259 from members-id"}
+
+
 def test_only_the_control_plane_lets_in_to_the_api() -> None:
     assert rules("control-plane") - rules("worker") == {"tcp 6443 from members-id", f"tcp 6443 from {MINE}"}
     assert rules("gateway") == rules("worker")

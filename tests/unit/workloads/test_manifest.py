@@ -51,6 +51,7 @@ def test_a_container_has_all_declared_fields() -> None:
         probe={"kind": "http", "port": 80, "path": "/up", "delay": 3},
     )
     assert container == {
+        "lifecycle": {"preStop": {"sleep": {"seconds": 2}}},
         "name": "site",
         "image": "nginx:1.29",
         "args": ["--port", "80"],
@@ -69,7 +70,7 @@ def test_a_container_has_all_declared_fields() -> None:
 
 
 def test_undeclared_fields_are_left_to_kubernetes() -> None:
-    assert set(_container()) == {"name", "image", "ports"}
+    assert set(_container()) == {"name", "image", "ports", "lifecycle"}
 
 
 def test_every_kind_of_volume_is_mounted() -> None:

@@ -11,6 +11,7 @@ from core.model.declaration import Declaration
 from core.support.errors import Refusal, Transient
 from core.workloads.manifests.inventory import read_inventory
 from core.workloads.manifests.steps import manifest_steps
+from core.workloads.place import OWN
 from tests.unit.kube.fake_api import Fault
 from tests.unit.workloads.world import World, web
 
@@ -146,7 +147,7 @@ async def test_an_interrupted_run_is_completed_without_leftovers(world: World) -
     world.api.faults.append(Fault("PATCH", "configmaps/two", 500, times=9))
     with pytest.raises(Transient, match="500"):
         await deploy(world, declare(config_map("one"), config_map("two")))
-    listed = await read_inventory(world.cluster, "base")
+    listed = await read_inventory(world.cluster, OWN, "base")
     assert {name.name for name in listed} == {"one", "two"}
     world.api.faults.clear()
     await deploy(world, declare())

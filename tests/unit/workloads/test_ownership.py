@@ -21,7 +21,8 @@ from core.workloads.actions import recreate_pod, restart_containers
 from core.workloads.claims import local_volume_name
 from core.workloads.managed import ManagedCluster
 from core.workloads.manifest import files_name, secret_name, service_name
-from core.workloads.ownership import apply_owned, belongs_to_component
+from core.workloads.ownership import apply_owned
+from core.workloads.place import OWN
 from tests.unit.kube.conftest import serving
 from tests.unit.kube.fake_api import FakeApi
 from tests.unit.workloads.test_actions import Runtime
@@ -240,7 +241,7 @@ async def test_an_object_created_by_others_meanwhile_is_not_overwritten(
 
     monkeypatch.setattr(Cluster, "get", get)
     with pytest.raises(Refusal, match="ConfigMap one"):
-        await apply_owned(world.cluster, config_map("one"), belongs_to_component("web"))
+        await apply_owned(world.cluster, config_map("one"), OWN.owned_by("web"))
     assert world.api.objects[f"{CONFIG_MAPS}/one"]["data"] == {"text": "theirs"}
 
 

@@ -13,9 +13,19 @@ from core.model.scope import Scope
 from core.support.errors import Refusal, Trouble
 from core.workloads import missing_images
 from core.workloads.rollout import unavailable_images
-from tests.unit.workloads.world import CONTROLLERS, DEPLOYMENTS, PODS, SERVICES, World, application, declare, web
+from tests.unit.workloads.world import (
+    CONTROLLERS,
+    DEPLOYMENTS,
+    PODS,
+    SERVICES,
+    Object,
+    World,
+    application,
+    declare,
+    web,
+)
 
-_STEPS = ["web/services", "web/workload", "web/ready", "web/endpoints"]
+_STEPS = ["web/services", "web/policies", "web/workload", "web/ready", "web/endpoints"]
 
 
 async def test_a_pod_becomes_a_deployment_a_service_and_endpoints(world: World) -> None:
@@ -45,7 +55,7 @@ async def test_a_plan_for_a_missing_cluster_creates_everything(world: World) -> 
     world.exists = False
     plan = await world.plan(declare(web()))
     assert list(plan) == _STEPS
-    assert [change.action for changes in plan.values() for change in changes] == ["create", "create", "wait", "update"]
+    assert [change.action for changes in plan.values() for change in changes] == ["create"] * 3 + ["wait", "update"]
     assert world.api.requests == []
 
 
@@ -219,6 +229,20 @@ async def test_a_timeout_reports_why_a_pod_is_not_ready(world: World) -> None:
     assert "ImagePullBackOff (site: back-off pulling nginx:1.29)" in text
     assert "Failed: image nginx:1.29 not found" in text
     assert "web" not in world.book
+
+
+async def test_pods_that_the_api_server_refuses_say_why(world: World) -> None:
+    why = 'pods "web-1" is forbidden: violates PodSecurity "baseline:latest": privileged'
+
+    def refuse(kind: str, path: str, thing: Object) -> None:
+        if path == f"{DEPLOYMENTS}/web" and kind != "DELETED":
+            thing["status"] = {"conditions": [{"type": "ReplicaFailure", "status": "True", "message": why}]}
+
+    world.api.hooks[:] = [refuse]
+    with pytest.raises(Trouble) as caught:
+        await world.deploy(declare(web()), patience=0.3)
+    assert f"pod web: {why}" in world.lines
+    assert why in str(caught.value)
 
 
 @pytest.mark.parametrize("workload", ["Deployment", "ReplicationController"])

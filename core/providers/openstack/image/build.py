@@ -6,7 +6,7 @@ import asyncio
 import json
 import shlex
 import shutil
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -18,10 +18,6 @@ from core.providers.openstack.image.distributions import BUILDER, DISTRIBUTIONS
 from core.support.errors import Refusal, Trouble
 
 ELEMENT = "gondolier"
-
-_VERSIONED_AS = {"calicoctl": "calico"}
-"""Artifacts that use another component's version; kube-… programs use that of Kubernetes."""
-
 
 _DATASOURCES = "ConfigDrive, OpenStack"
 """The data sources of cloud-init in the image: first the servers' config drive, then the network."""
@@ -58,13 +54,7 @@ async def bake(artifacts: Artifacts, target: Path, minors: Sequence[str], arch: 
 
 def releases(artifacts: Artifacts, minor: str) -> list[tuple[str, str]]:
     """All artifacts that machines with a Kubernetes minor may need, with their versions."""
-    versions = artifacts.versions(minor)
-    return [(name, version) for name in artifacts.table.sources if (version := _version(name, versions))]
-
-
-def _version(name: str, versions: Mapping[str, str]) -> str:
-    key = "kubernetes" if name.startswith("kube") else _VERSIONED_AS.get(name, name)
-    return versions.get(key, "")
+    return artifacts.table.artifacts(artifacts.versions(minor))
 
 
 def _write(artifacts: Artifacts, target: Path, wanted: Sequence[tuple[str, str]], arch: str, distribution: str) -> None:

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import MutableMapping
 from dataclasses import dataclass
 from functools import lru_cache
 from typing import Protocol
 from urllib.parse import urlsplit
 
+from core.simulator.certificates import is_trusted
 from core.simulator.etcd import errors
 from core.simulator.etcd.control.options import Options, UsageError
 from core.simulator.etcd.ensemble import Ensemble
@@ -21,6 +23,9 @@ class Files(Protocol):
 
     def read(self, path: str) -> bytes | None:
         """A file's content, None if it does not exist."""
+
+    def write(self, path: str, content: bytes, mode: int = 0o644) -> None:
+        """Write a file."""
 
 
 class Machine(Protocol):
@@ -107,8 +112,8 @@ class Client:
         process = member.process
         assert process is not None
         self._file("key")
-        mine, theirs = self._file("cert"), process.certificate
-        return _issued(mine, process.authority) and _issued(theirs, self._file("cacert"))
+        mine, theirs, now = self._file("cert"), process.certificate(), time.time()
+        return is_trusted(mine, process.authority, now) and is_trusted(theirs, self._file("cacert"), now)
 
     def _file(self, flag: str) -> bytes:
         path = self.options.flags.get(flag, "")
@@ -125,17 +130,3 @@ def _common_name(certificate: bytes) -> str:
 
     names = x509.load_pem_x509_certificate(certificate).subject.get_attributes_for_oid(NameOID.COMMON_NAME)
     return str(names[0].value) if names else ""
-
-
-@lru_cache(maxsize=4096)
-def _issued(certificate: bytes, authority: bytes) -> bool:
-    """Whether the authority signed the certificate (both PEM)."""
-    from cryptography import x509
-    from cryptography.exceptions import InvalidSignature
-
-    try:
-        issuer = x509.load_pem_x509_certificate(authority)
-        x509.load_pem_x509_certificate(certificate).verify_directly_issued_by(issuer)
-    except (ValueError, TypeError, InvalidSignature):
-        return False
-    return True

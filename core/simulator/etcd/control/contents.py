@@ -2,17 +2,39 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
+from core.simulator.etcd import errors
 from core.simulator.etcd.control.client import Client
 from core.simulator.etcd.control.options import Options
 from core.simulator.etcd.control.printing import Result, header, pair_document, pair_fields
-from core.simulator.etcd.keys import Range
+from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.errors import EtcdError
+from core.simulator.etcd.keys import Pair, Range
+
+_SECRETS = "/registry/secrets/"
+
+NO_SPACE = 1
+"""The number of the alarm NOSPACE (etcdserverpb.AlarmType)."""
+
+
+def compact(client: Client, revision: str) -> Result:
+    """`compact REVISION`."""
+    ensemble, _ = client.administer()
+    if int(revision) <= ensemble.compacted:
+        raise EtcdError(errors.COMPACTED)
+    ensemble.compacted = int(revision)
+    return Result(f"compacted revision {revision}")
 
 
 def get(client: Client, key: str, end: str = "") -> Result:
     """`get KEY [END] [--prefix]`."""
     wanted = _range(client.options, key, end)
     ensemble, member = client.authorize(wanted, write=False)
-    pairs = ensemble.keys.get(wanted)
+    if since := client.options.flags.get("min-create-rev"):
+        # Kubernetes' objects are kept apart from the other keys; this is all that is asked about them here.
+        return Result("".join(f"{key}\n\n" for key in _objects_since(ensemble, int(since)) if key in wanted))
+    pairs = ensemble.keys.get(wanted) if key != _SECRETS else list(_secrets(ensemble))
     lines: list[str] = []
     for pair in pairs:
         lines += [] if client.options.is_set("print-value-only") else [pair.key]
@@ -23,9 +45,24 @@ def get(client: Client, key: str, end: str = "") -> Result:
     return Result("".join(f"{line}\n" for line in lines), document, pair_fields(head, pairs))
 
 
+def _objects_since(ensemble: Ensemble, revision: int) -> Iterator[str]:
+    """The keys of the Kubernetes objects that were created from a revision on, as the API server names them."""
+    for resource, namespace, name in ensemble.objects.created_since(revision):
+        yield "/".join(["/registry", resource.partition(".")[0], *filter(None, (namespace, name))])
+
+
+def _secrets(ensemble: Ensemble) -> Iterator[Pair]:
+    """The Secrets as the API server stores them, as far as the name of their key, which everything else follows."""
+    for (namespace, name), _ in ensemble.objects.items("secrets"):
+        sealed = ensemble.objects.seals.get((namespace, name), "key-1")
+        yield Pair(f"{_SECRETS}{namespace}/{name}", f"k8s:enc:secretbox:v1:{sealed}:", 1, 1, 1)
+
+
 def put(client: Client, key: str, value: str) -> Result:
     """`put KEY VALUE`."""
     ensemble, member = client.authorize(Range(key), write=True)
+    if any(kind == NO_SPACE for _, kind in ensemble.alarms):
+        raise EtcdError(errors.NO_SPACE)
     ensemble.keys.put(key, value)
     ensemble.notify()
     return Result("OK", {"header": header(ensemble, member)})

@@ -5,12 +5,14 @@ from __future__ import annotations
 from core.simulator.etcd import errors
 from core.simulator.etcd.control.client import Client
 from core.simulator.etcd.control.options import UsageError
-from core.simulator.etcd.control.printing import JSON, Result, header, member_document, member_line
+from core.simulator.etcd.control.printing import JSON, Result, document, header, member_document, member_line
 from core.simulator.etcd.ensemble import Ensemble
 from core.simulator.etcd.errors import EtcdError, TimedOut
 from core.simulator.etcd.member import Member
+from core.simulator.etcd.snapshots import save
 
 VERSION = "3.6.16"
+_ALARMS = {1: "NOSPACE", 2: "CORRUPT"}
 _SIZE = 20480
 """The size of a new database file in bytes."""
 
@@ -49,6 +51,13 @@ def remove(client: Client, id: str) -> Result:
     return Result(f"Member {id:>16} removed from cluster {ensemble.id:16x}", {"header": header(ensemble, member)})
 
 
+def update(client: Client, id: str) -> Result:
+    """`member update ID --peer-urls=URL`."""
+    ensemble, member = client.administer()
+    ensemble.update(_number(id), client.options.flags.get("peer-urls", "").split(","))
+    return Result(f"Member {id:>16} updated in cluster {ensemble.id:16x}", {"header": header(ensemble, member)})
+
+
 def promote(client: Client, id: str) -> Result:
     """`member promote ID`."""
     ensemble, member = client.administer()
@@ -85,6 +94,8 @@ def _health(client: Client, endpoint: str) -> JSON:
         if member.learner:
             raise EtcdError(errors.LEARNER_ASKED)
         ensemble.require_leader()
+        if raised := sorted({_ALARMS[kind] for _, kind in ensemble.alarms}):
+            raise EtcdError(f"Active Alarm(s): {''.join(f'{name} ' for name in raised)}")
     except EtcdError as error:
         text = errors.DEADLINE if isinstance(error, TimedOut) else str(error)
         return {"endpoint": endpoint, "health": False, "took": f"{client.options.timeout:.6f}s", "error": text}
@@ -115,8 +126,10 @@ def _status(ensemble: Ensemble, member: Member) -> JSON:
     leader = ensemble.leader
     index = ensemble.keys.revision + 10
     numbers = {"raftIndex": index, "raftTerm": ensemble.term, "raftAppliedIndex": index, "dbSizeInUse": _SIZE}
-    store = {"dbSize": _SIZE, "dbSizeQuota": 2 << 30, "storageVersion": "3.6.0", "downgradeInfo": {}}
+    store = {"dbSize": _SIZE + member.unused, "dbSizeQuota": 2 << 30, "storageVersion": "3.6.0", "downgradeInfo": {}}
     found: JSON = {"header": header(ensemble, member), "version": VERSION, **store, **numbers}
+    if ensemble.alarms:
+        found["errors"] = [_alarm_line(*alarm) for alarm in sorted(ensemble.alarms)]
     if leader is None:
         return found | {"errors": [errors.NO_LEADER]}
     return found | {"leader": leader.id} | ({"isLearner": True} if member.learner else {})
@@ -131,16 +144,44 @@ def _status_line(entry: JSON) -> str:
 
 
 def alarms(client: Client) -> Result:
-    """`alarm list`: the simulator never raises an alarm."""
+    """`alarm list`."""
     ensemble, member = client.administer()
-    return Result("", {"header": header(ensemble, member)})
+    raised = sorted(ensemble.alarms)
+    return Result(
+        "\n".join(_alarm_line(*alarm) for alarm in raised),
+        document(ensemble, member, alarms=[{"memberID": id, "alarm": kind} for id, kind in raised]),
+    )
+
+
+def _alarm_line(id: int, kind: int) -> str:
+    return f"memberID:{id} alarm:{_ALARMS[kind]} "
+
+
+def disarm(client: Client) -> Result:
+    """`alarm disarm`: ends all alarms, and lists them."""
+    ensemble, _ = client.administer()
+    lines = [_alarm_line(*alarm) for alarm in sorted(ensemble.alarms)]
+    ensemble.alarms.clear()
+    return Result("\n".join(lines))
+
+
+def save_snapshot(client: Client, path: str) -> Result:
+    """`snapshot save FILE`, which needs no quorum."""
+    if len(client.options.endpoints) != 1:
+        chosen = " ".join(client.options.endpoints)
+        raise UsageError(f"snapshot must be requested to one selected node, not multiple [{chosen}]", 4)
+    ensemble, _ = client.reach(client.options.endpoints[0])
+    ensemble.access.require_administrator(client.user)
+    client.machine.files.write(path, save(ensemble), 0o600)
+    return Result(f"Snapshot saved at {path}\nServer version 3.6.0")
 
 
 def defragment(client: Client) -> Result:
     """`defrag`."""
     lines = []
     for endpoint in client.options.endpoints:
-        client.reach(endpoint)
+        _, member = client.reach(endpoint)
+        member.unused = 0
         lines.append(f"Finished defragmenting etcd member[{endpoint}]. took 10.331ms")
     return Result("\n".join(lines))
 

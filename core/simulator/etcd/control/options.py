@@ -6,9 +6,22 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 _VALUED = frozenset(
-    ("endpoints", "cacert", "cert", "key", "dial-timeout", "command-timeout", "write-out", "peer-urls", "limit")
+    (
+        "endpoints",
+        "cacert",
+        "cert",
+        "key",
+        "dial-timeout",
+        "command-timeout",
+        "write-out",
+        "peer-urls",
+        "limit",
+        "min-create-rev",
+    )
 )
-_SWITCHES = frozenset(("learner", "prefix", "from-key", "keys-only", "print-value-only", "no-password", "cluster"))
+_SWITCHES = frozenset(
+    ("learner", "prefix", "from-key", "keys-only", "print-value-only", "no-password", "cluster", "physical")
+)
 _SHORT = {"w": "write-out"}
 
 

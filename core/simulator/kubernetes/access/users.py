@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import binascii
 import hashlib
+import ssl
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -21,6 +22,7 @@ Object = dict[str, Any]
 
 AUTHENTICATED = "system:authenticated"
 _BACKDATED = 5
+_NEVER = "Dec 31 23:59:59 9999 GMT"
 _P256_BYTES = 32
 
 
@@ -33,8 +35,8 @@ class User:
 
 
 def from_certificate(peer: Mapping[str, Any] | None) -> User | None:
-    """The user of a verified client certificate from `SSLObject.getpeercert`: CN is the name, O the groups."""
-    if not peer:
+    """The user of a certificate from `SSLObject.getpeercert`, None if it has expired: CN is the name, O the groups."""
+    if not peer or ssl.cert_time_to_seconds(peer.get("notAfter", _NEVER)) <= time.time():
         return None
     parts = [pair for group in peer.get("subject", ()) for pair in group]
     name = next((value for key, value in parts if key == "commonName"), "")

@@ -25,12 +25,13 @@ _SLICE = 50
 _RETRY = 0.2
 _LEAVING = b'"deletionTimestamp"'
 _BOUND = b'"nodeName"'
+_EPHEMERAL = b'"ephemeralContainers"'
 
 
 class Fleet:
     """The running kubelets of one cluster. The loop runs while there is at least one.
 
-    Kubelets pause while `usable` returns False, for example when the API is unavailable.
+    All of them pause while none reaches the API.
     """
 
     def __init__(
@@ -40,13 +41,11 @@ class Fleet:
         *,
         clock: Callable[[], float] = time.time,
         pace: Pace | None = None,
-        usable: Callable[[], bool] = lambda: True,
     ) -> None:
         self.objects = objects
         self.network = network
         self.clock = clock
         self.pace = pace or Pace()
-        self.usable = usable
         self.kubelets: dict[str, Kubelet] = {}
         self._runs: dict[Key, tuple[Kubelet, PodRun]] = {}
         self._queue: list[tuple[float, int, Callable[[], None]]] = []
@@ -75,8 +74,9 @@ class Fleet:
         if not self.kubelets and self._listener is not None:
             listener, self._listener = self._listener, None
             listener.cancel()
-            await asyncio.gather(listener, return_exceptions=True)
+            # Before the wait, in which the next kubelet may join.
             self._clear()
+            await asyncio.gather(listener, return_exceptions=True)
 
     def _clear(self) -> None:
         self._subscription.close()
@@ -131,7 +131,7 @@ class Fleet:
         """Run the calls that are due, a limited number at a time."""
         self._timer = None
         now = self.clock()
-        if not self.usable():
+        if not any(kubelet.faults.connected() for kubelet in self.kubelets.values()):
             self._timer = asyncio.get_running_loop().call_later(_RETRY, self._run_due)
             return
         for _ in range(_SLICE):
@@ -181,3 +181,5 @@ class Fleet:
             self.kubelets[node].run_pod(key)
         elif entry is not None and _LEAVING in event.raw:
             entry[0].terminate(entry[1])
+        elif entry is not None and _EPHEMERAL in event.raw:
+            entry[0].add_containers(entry[1])

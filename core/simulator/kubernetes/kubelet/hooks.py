@@ -10,7 +10,8 @@ from collections.abc import AsyncIterator
 import msgspec
 
 from core.simulator.kubernetes.errors import ApiError, bad_request
-from core.simulator.kubernetes.hooks import LogOptions, Streams
+from core.simulator.kubernetes.hooks import LogOptions, Streams, stream_output
+from core.simulator.kubernetes.kubelet import images
 from core.simulator.kubernetes.kubelet.fleet import Fleet
 from core.simulator.kubernetes.kubelet.life import spec_of
 from core.simulator.kubernetes.kubelet.log import RunLog
@@ -62,6 +63,17 @@ class KubeletHooks:
             raise ApiError(500, "InternalError", f'container not found ("{container}")')
         box = Box(pod, spec_of(pod, container), run.ip, self.fleet.objects, self.fleet.clock)
         return await serve(box, command, streams)
+
+    async def attach(self, pod: Object, container: str, streams: Streams) -> int:
+        """Stream the output from now on; a shell on a terminal also gets the input, and its end is the container's."""
+        spec = spec_of(pod, container)
+        if not (spec.get("tty") and spec.get("stdin") and images.starts_shell(spec)):
+            return await stream_output(self, pod, container, streams)
+        status = await self.execute(pod, container, ["sh"], streams)
+        entry = self.fleet.find_run(key_of(pod))
+        if entry is not None and (container_run := entry[1].container(container)) is not None:
+            entry[0].end_container(entry[1], container_run, status)
+        return status
 
     async def connect(self, pod: Object, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         """Connect to a port of the pod. Raises OSError if nothing listens on it."""

@@ -23,11 +23,15 @@ FOREVER = math.inf
 
 @dataclass(frozen=True, slots=True)
 class Behaviour:
-    """An image's program: its log format, its ports, and whether it keeps running or ends at once."""
+    """An image's program: its log format, its ports, and whether it keeps running or ends at once.
+
+    Some images contain no `shell`, nor any other program.
+    """
 
     style: Style = "plain"
     ports: tuple[int, ...] = ()
     serves: bool = True
+    shell: bool = True
 
 
 _IMAGES: dict[str, Behaviour] = {
@@ -54,14 +58,14 @@ _IMAGES: dict[str, Behaviour] = {
     "prometheus": Behaviour("json", (9090,)),
     "rabbitmq": Behaviour("plain", (5672, 15672)),
     "registry": Behaviour("json", (5000,)),
-    "coredns": Behaviour("dns", (53, 8080, 8181, 9153)),
+    "coredns": Behaviour("dns", (53, 8080, 8181, 9153), shell=False),
     "kube-controllers": Behaviour("klog", (9094,)),
-    "pause": Behaviour("quiet"),
+    "pause": Behaviour("quiet", shell=False),
     "busybox": Behaviour("quiet", serves=False),
     "alpine": Behaviour("quiet", serves=False),
     "debian": Behaviour("quiet", serves=False),
     "ubuntu": Behaviour("quiet", serves=False),
-    "hello-world": Behaviour("plain", serves=False),
+    "hello-world": Behaviour("plain", serves=False, shell=False),
 }
 """By the last part of the image's name. Other images keep running, and listen on the declared ports."""
 
@@ -82,6 +86,19 @@ def behaviour(image: str) -> Behaviour:
     if found := _IMAGES.get(name):
         return found
     return _JSON if any(part in ("api", "service", "worker", "backend") for part in name.split("-")) else _DEFAULT
+
+
+def has_shell(image: str) -> bool:
+    """Whether the image contains a shell and other programs."""
+    return behaviour(image).shell and "distroless" not in image
+
+
+def starts_shell(container: Object) -> bool:
+    """Whether a container's main process is a shell that waits for input."""
+    words = [*(container.get("command") or ()), *(container.get("args") or ())]
+    return (
+        words in ([], ["sh"], ["bash"]) and not behaviour(container["image"]).serves and has_shell(container["image"])
+    )
 
 
 def is_invalid(image: str) -> bool:
@@ -136,7 +153,7 @@ def lifetime(container: Object, *, once: bool, init: bool) -> tuple[float, int]:
     words = [*(container.get("command") or ()), *(container.get("args") or ())]
     if words and (implied := _parse_lifetime(words)) is not None:
         return implied
-    if init or (once and not container.get("ports")):
+    if init or (once and not container.get("ports") and not container.get("tty")):
         return 1.0, 0
     if not behaviour(container["image"]).serves and not words and not container.get("tty"):
         return 0.2, 0

@@ -8,7 +8,16 @@ from functools import partial
 
 from core.simulator.kubernetes.kubelet.fleet import Fleet
 from core.simulator.kubernetes.kubelet.heartbeat import Heartbeat
-from core.simulator.kubernetes.kubelet.life import PodEvent, advance, begin, crash_reason, kill, spec_of, stop
+from core.simulator.kubernetes.kubelet.life import (
+    PodEvent,
+    add_ephemeral,
+    advance,
+    begin,
+    crash_reason,
+    kill,
+    spec_of,
+    stop,
+)
 from core.simulator.kubernetes.kubelet.node import NodeFacts
 from core.simulator.kubernetes.kubelet.pace import Pace
 from core.simulator.kubernetes.kubelet.resume import resume
@@ -25,12 +34,13 @@ from core.simulator.kubernetes.shape import Key, Object, is_terminating, referen
 class NodeFaults:
     """The current faults of a node: the exit status of crashing pods, and the factor by which operations are slower.
 
-    `obstacle` is why the node is not ready; empty if it is ready.
+    `obstacle` is why the node is not ready; empty if it is ready. `connected` is false while it does not reach the API.
     """
 
     crash: Callable[[str], int | None] = lambda pod: None
     slowness: Callable[[], float] = lambda: 1.0
     obstacle: Callable[[], str] = lambda: ""
+    connected: Callable[[], bool] = lambda: True
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,6 +99,9 @@ class Kubelet:
         self._send_heartbeat(generation)
 
     def _send_heartbeat(self, generation: int) -> None:
+        if generation == self._generation and not self.faults.connected():
+            self.fleet.call_at(self.now + self.pace.sync, partial(self._send_heartbeat, generation))
+            return
         obstacle = self.faults.obstacle() if generation == self._generation else ""
         if generation == self._generation and self._heartbeat.send(obstacle, self._images, self.now):
             pause = self.pace.sync if obstacle else self.pace.lease
@@ -152,6 +165,12 @@ class Kubelet:
         elif status.get("phase") not in FINISHED:
             self._add_run(begin(pod, self.facts.name, self._address(pod), self), pod)
 
+    def add_containers(self, run: PodRun) -> None:
+        """Start the ephemeral containers that were added to a pod."""
+        pod = self.fleet.objects.get("pods", *run.key)
+        if pod is not None and run.stage == "running" and add_ephemeral(run, pod, self):
+            self._schedule(run)
+
     def terminate(self, run: PodRun) -> None:
         """Terminate a pod."""
         pod = self.fleet.objects.get("pods", *run.key)
@@ -176,6 +195,11 @@ class Kubelet:
             for container in run.containers
             if container.state == "running"
         ]
+
+    def end_container(self, run: PodRun, container: ContainerRun, exit_code: int) -> None:
+        """End a container whose main process was ended from inside."""
+        kill(container, exit_code, self)
+        self._schedule(run)
 
     def restart_container(self, id: str, exit_code: int = 0) -> bool:
         """Stop a container by its id, as `crictl stop` does; False if no running container has this id.

@@ -62,6 +62,17 @@ def begin(pod: Object, node: str, ip: str, context: NodeContext) -> PodRun:
     return run
 
 
+def add_ephemeral(run: PodRun, pod: Object, context: NodeContext) -> bool:
+    """Start ephemeral containers that were added to the pod; returns whether there are any."""
+    known = {container.name for container in run.containers}
+    added = [each["name"] for each in pod["spec"].get("ephemeralContainers") or () if each["name"] not in known]
+    for name in added:
+        container = ContainerRun(name, "ephemeral")
+        container.schedule("pull", context.now)
+        run.containers.append(container)
+    return bool(added)
+
+
 def advance(run: PodRun, pod: Object, context: NodeContext) -> list[PodEvent]:
     """Perform all steps that are due, and return their events."""
     events: list[PodEvent] = []
@@ -140,7 +151,7 @@ def _advance_container(run: PodRun, container: ContainerRun, pod: Object, contex
 def spec_of(pod: Object, name: str) -> Object:
     """A container as its pod declares it."""
     spec = pod["spec"]
-    declared = [*(spec.get("initContainers") or ()), *spec["containers"]]
+    declared = [*(spec.get("initContainers") or ()), *spec["containers"], *(spec.get("ephemeralContainers") or ())]
     found: Object = next(each for each in declared if each["name"] == name)
     return found
 
@@ -215,9 +226,12 @@ def _start(run: PodRun, container: ContainerRun, spec: Object, pod: Object, cont
     if (status := context.crash(run.key)) is not None:
         seconds, container.exit_code, container.exit_reason = context.pace.moment, status, crash_reason(status)
     container.exits = context.now + max(seconds, context.pace.start)
-    container.probes = context.now + delay(spec) * context.pace.waiting if container.kind != "init" else NEVER
+    container.probes = context.now + delay(spec) * context.pace.waiting if container.kind not in _UNPROBED else NEVER
     if container.kind == "sidecar":
         _start_next(run, context)
+
+
+_UNPROBED = ("init", "ephemeral")
 
 
 def _back_off_restart(
@@ -289,8 +303,8 @@ def _exit(run: PodRun, container: ContainerRun, pod: Object, context: NodeContex
 
 def _should_restart(container: ContainerRun, pod: Object) -> bool:
     policy = pod["spec"].get("restartPolicy", "Always")
-    if container.kind == "sidecar":
-        return True
+    if container.kind in ("sidecar", "ephemeral"):
+        return container.kind == "sidecar"
     if container.kind == "init" or policy == "OnFailure":
         return policy != "Never" and container.exit_code != 0
     return bool(policy == "Always")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from core.simulator.kubernetes.kubelet import images
-from core.simulator.kubernetes.kubelet.life import NodeContext, begin, spec_of
+from core.simulator.kubernetes.kubelet.life import NodeContext, add_ephemeral, begin, spec_of
 from core.simulator.kubernetes.kubelet.probes import delay
 from core.simulator.kubernetes.kubelet.runs import NEVER, ContainerRun, Ended, PodRun
 from core.simulator.kubernetes.pods import FINISHED
@@ -13,6 +13,7 @@ from core.simulator.kubernetes.shape import Object, moment_of
 def resume(pod: Object, node: str, ip: str, context: NodeContext, *, rebooted: bool) -> PodRun:
     """Restore the run of a pod from its status; after a reboot its processes are restarted."""
     run = begin(pod, node, ip, context)
+    add_ephemeral(run, pod, context)
     status: Object = pod.get("status") or {}
     if not status.get("podIP"):
         return run
@@ -27,7 +28,7 @@ def resume(pod: Object, node: str, ip: str, context: NodeContext, *, rebooted: b
     return run
 
 
-_FIELDS = ("initContainerStatuses", "containerStatuses")
+_FIELDS = ("initContainerStatuses", "containerStatuses", "ephemeralContainerStatuses")
 
 
 def _restore_state(container: ContainerRun, old_status: Object) -> None:
@@ -74,6 +75,8 @@ def _schedule_next(
 
 
 def _should_restart(container: ContainerRun, pod: Object) -> bool:
+    if container.kind == "ephemeral":
+        return False
     policy = pod["spec"].get("restartPolicy", "Always")
     failed = container.end is not None and container.end.exit_code != 0
     return bool(policy == "Always" and container.kind != "init") or (policy != "Never" and failed)

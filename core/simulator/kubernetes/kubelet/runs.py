@@ -11,7 +11,7 @@ from core.simulator.kubernetes.shape import Key
 
 NEVER = math.inf
 
-Kind = Literal["init", "sidecar", "main"]
+Kind = Literal["init", "sidecar", "main", "ephemeral"]
 State = Literal["waiting", "running", "ended"]
 Step = Literal["", "pull", "pulled", "refused", "start", "again"]
 Stage = Literal["sandbox", "running", "stopping", "done"]

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from core.simulator.kubernetes.errors import ApiError
 from core.simulator.kubernetes.hooks import Streams
-from core.simulator.kubernetes.kubelet.images import short_name
+from core.simulator.kubernetes.kubelet.images import has_shell, short_name
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.shape import Object, stamp
 
@@ -100,6 +100,8 @@ async def serve(box: Box, command: Sequence[str], streams: Streams) -> int:
     Raises:
         ApiError: the program does not exist.
     """
+    if not has_shell(box.container["image"]):
+        raise _no_program(command[0])
     name = command[0].rpartition("/")[2]
     if name in _SHELLS and (len(command) == 1 or _ends_in_shell(command[-1])):
         return await _run_shell(box, streams)
@@ -109,10 +111,16 @@ async def serve(box: Box, command: Sequence[str], streams: Streams) -> int:
         return 0
     result = run(box, command)
     if result is None:
-        why = f'exec: "{command[0]}": executable file not found in $PATH (simulated containers have few programs)'
-        raise ApiError(500, "InternalError", f"error executing command in container: {why}")
+        raise _no_program(command[0], " (simulated containers have few programs)")
     await _write(streams, result)
     return result.status
+
+
+def _no_program(name: str, note: str = "") -> ApiError:
+    """The error of runc and containerd, as the kubelet passes it on."""
+    why = f'exec failed: unable to start container process: exec: "{name}": executable file not found in $PATH'
+    text = f"failed to exec in container: failed to start exec: OCI runtime exec failed: {why}: unknown{note}"
+    return ApiError(500, "InternalError", f"Internal error occurred: error executing command in container: {text}")
 
 
 def _ends_in_shell(script: str) -> bool:

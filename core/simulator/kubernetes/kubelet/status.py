@@ -22,7 +22,7 @@ def pod_status(run: PodRun, pod: Object, node_address: str, now: float) -> Objec
     if run.stage != "sandbox":
         status |= {"podIP": run.ip, "podIPs": [{"ip": run.ip}]}
     status["conditions"] = _conditions(run, pod, phase, now)
-    for field, kinds in (("initContainerStatuses", ("init", "sidecar")), ("containerStatuses", ("main",))):
+    for field, kinds in _FIELDS:
         found = [
             container_status(run, container, spec_of(pod, container.name))
             for container in run.containers
@@ -31,6 +31,13 @@ def pod_status(run: PodRun, pod: Object, node_address: str, now: float) -> Objec
         if found:
             status[field] = found
     return status
+
+
+_FIELDS = (
+    ("initContainerStatuses", ("init", "sidecar")),
+    ("containerStatuses", ("main",)),
+    ("ephemeralContainerStatuses", ("ephemeral",)),
+)
 
 
 def phase_of(run: PodRun, pod: Object) -> str:
@@ -59,9 +66,11 @@ def _has_started(container: ContainerRun) -> bool:
 
 def _conditions(run: PodRun, pod: Object, phase: str, now: float) -> list[Object]:
     main = [condition for condition in run.containers if condition.kind == "main"]
-    serving = [condition for condition in run.containers if condition.kind != "init"]
+    serving = [condition for condition in run.containers if condition.kind in ("sidecar", "main")]
     initialised = all(
-        condition.succeeded or condition.state == "running" for condition in run.containers if condition.kind != "main"
+        condition.succeeded or condition.state == "running"
+        for condition in run.containers
+        if condition.kind in ("init", "sidecar")
     )
     unready = [condition.name for condition in serving if not condition.ready]
     finished = phase in ("Succeeded", "Failed")

@@ -19,6 +19,7 @@ _PARTS: tuple[tuple[str, str, tuple[str, str], tuple[str, ...]], ...] = (
     ("namespaces/finalize", "Namespace", ("", ""), ("update",)),
     ("pods/attach", "PodAttachOptions", ("", ""), ("create", "get")),
     ("pods/binding", "Binding", ("", ""), ("create",)),
+    ("pods/ephemeralcontainers", "Pod", ("", ""), _PART_VERBS),
     ("pods/eviction", "Eviction", ("policy", "v1"), ("create",)),
     ("pods/exec", "PodExecOptions", ("", ""), ("create", "get")),
     ("pods/log", "Pod", ("", ""), ("get",)),

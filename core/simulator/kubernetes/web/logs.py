@@ -43,7 +43,7 @@ def container_of(pod: Object, wanted: str) -> str:
     main = [each["name"] for each in spec.get("containers") or ()]
     initial = [each["name"] for each in spec.get("initContainers") or ()]
     if wanted:
-        if wanted not in (*main, *initial):
+        if wanted not in (*main, *initial, *(each["name"] for each in spec.get("ephemeralContainers") or ())):
             raise bad_request(f"container {wanted} is not valid for pod {name}")
         return wanted
     if len(main) == 1:

@@ -17,7 +17,7 @@ import msgspec
 from aiohttp import WSMsgType, web
 
 from core.simulator.kubernetes.errors import ApiError, bad_request, not_allowed, not_found
-from core.simulator.kubernetes.hooks import LogOptions, Streams
+from core.simulator.kubernetes.hooks import Streams
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.logs import container_of
@@ -51,14 +51,11 @@ async def execute(backend: Backend, request: web.Request, kind: Kind, target: Ta
 
 
 async def attach(backend: Backend, request: web.Request, kind: Kind, target: Target) -> web.StreamResponse:
-    """Stream a container's output from now on."""
+    """Connect to a container's main process."""
     pod, container = _require_running_pod(backend, request, target)
 
     async def run(streams: Streams) -> int:
-        async for piece in backend.hooks.logs(pod, container, LogOptions(follow=True, tail=0)):
-            lines = (line.partition(b" ")[2] for line in piece.splitlines(keepends=True))
-            await streams.stdout(b"".join(lines))
-        return 0
+        return await backend.hooks.attach(pod, container, streams)
 
     return await _stream(request, run)
 

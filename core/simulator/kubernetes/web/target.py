@@ -5,6 +5,7 @@ Source: kubernetes.io, "API Concepts", "Standard API terminology" and "Resource 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
@@ -28,6 +29,8 @@ class Target:
     namespace: str = ""
     name: str = ""
     part: str = ""
+    selected: str = ""
+    """The one name to which a list or watch is limited; rules with `resourceNames` apply to it."""
 
     @property
     def resource(self) -> str:
@@ -37,7 +40,7 @@ class Target:
     @property
     def attempt(self) -> Attempt:
         """The attempt that the user must be permitted."""
-        return Attempt(self.verb, self.group, self.plural, self.part, self.namespace, self.name)
+        return Attempt(self.verb, self.group, self.plural, self.part, self.namespace, self.name or self.selected)
 
 
 def target_of(method: str, path: str, query: Mapping[str, str]) -> Target | None:
@@ -59,7 +62,10 @@ def target_of(method: str, path: str, query: Mapping[str, str]) -> Target | None
     plural, name, part = [*rest, "", ""][:3]
     if len(rest) > 3:
         raise no_such_path()
-    return Target(_verb(method, name, part, query), group, version, plural, namespace, name, part)
+    only = re.fullmatch(r"metadata\.name=([^,=]+)", query.get("fieldSelector", "")) if method == "GET" else None
+    return Target(
+        _verb(method, name, part, query), group, version, plural, namespace, name, part, only[1] if only else ""
+    )
 
 
 def _verb(method: str, name: str, part: str, query: Mapping[str, str]) -> str:

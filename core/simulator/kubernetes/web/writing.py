@@ -50,6 +50,7 @@ def create_object(backend: Backend, kind: Kind, target: Target, obj: Object, *, 
     fresh = complete(kind, fresh)
     validate(kind, fresh)
     admit(backend, kind, fresh, None)
+    _seal(backend, kind, metadata, dry_run=dry_run)
     with backend.objects.dry_run(dry_run):
         return backend.objects.create(kind.resource, fresh)
 
@@ -115,6 +116,7 @@ def _save(backend: Backend, kind: Kind, target: Target, obj: Object, live: Objec
         fresh = complete(kind, fresh | {"metadata": metadata | identity})
         admit(backend, kind, fresh, live)
         validate(kind, fresh, live)
+        _seal(backend, kind, metadata, dry_run=dry_run)
         return backend.objects.update(target.resource, fresh | {"metadata": metadata}, expected=expected)
 
 
@@ -138,3 +140,9 @@ def is_dry_run(request: web.Request) -> bool:
     if wanted and wanted != ["All"]:
         raise bad_request(f'Invalid value: "dryRun": Unsupported value: "{wanted[0]}": supported values: "All"')
     return bool(wanted)
+
+
+def _seal(backend: Backend, kind: Kind, metadata: Object, *, dry_run: bool) -> None:
+    """Note the key with which a Secret is written, also if nothing else changes."""
+    if kind.resource == "secrets" and not dry_run:
+        backend.objects.seals[metadata["namespace"], metadata["name"]] = backend.settings.sealing

@@ -1,0 +1,76 @@
+"""Finds out from an object's labels, annotations and owner what keeps it as it is declared.
+
+Like the guards, it only looks at rows that are already loaded.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from core.actions.live_guards import field
+from core.api.objects import Kind, Target
+from core.api.releases import RELEASE, Manager
+
+KUSTOMIZATION = Kind("Kustomization", "kustomizations", "kustomize.toolkit.fluxcd.io/v1", short=("ks",))
+HELM_RELEASE = Kind("HelmRelease", "helmreleases", "helm.toolkit.fluxcd.io/v2", short=("hr",))
+APPLICATION = Kind("Application", "applications", "argoproj.io/v1alpha1", short=("app",))
+
+
+def declared_managers(target: Target) -> Sequence[Manager]:
+    """What manages an object, the nearest first: its controller alone, otherwise what declared it.
+
+    A controller copies labels and annotations to the objects that it makes, so on those they say nothing.
+    """
+    owner = next((owner for owner in field(target, "metadata.owner_references") or () if owner.controller), None)
+    if owner is not None:
+        return (Manager(f"{owner.kind} {owner.name}"),)
+    found = [*_flux(target), *_argo(target)]
+    return found or [*_helm(target), *_gondolier(target)]
+
+
+def _flux(target: Target) -> Iterator[Manager]:
+    """Flux labels everything that it applies with the name of its own object.
+
+    fluxcd/pkg, ssa/manager.go `SetOwnerLabels`; fluxcd/helm-controller, internal/postrender/common_renderer.go.
+    """
+    labels = field(target, "metadata.labels") or {}
+    for kind in (KUSTOMIZATION, HELM_RELEASE):
+        name, namespace = labels.get(f"{kind.group}/name"), labels.get(f"{kind.group}/namespace", "")
+        if name:
+            yield Manager(f"Flux {kind.kind} {namespace}/{name}", target=Target(target.cluster, kind, name, namespace))
+
+
+def _argo(target: Target) -> Iterator[Manager]:
+    """Argo CD writes the application and the object's identity (argoproj/argo-cd, util/argo/resource_tracking.go).
+
+    An application outside of Argo CD's own namespace is called NAMESPACE_NAME (util/argo/argo.go `AppInstanceName`).
+    """
+    tracking = str(field(target, "metadata.annotations.tracking") or "")
+    application, _, identity = tracking.partition(":")
+    if f"/{target.kind.kind}:" in identity and identity.endswith(f"/{target.name}"):
+        namespace, _, name = application.rpartition("_")
+        found = Target(target.cluster, APPLICATION, name, namespace)
+        yield Manager(f"Argo CD Application {name}", target=found)
+
+
+def _helm(target: Target) -> Iterator[Manager]:
+    """Helm annotates the objects of releases (helm/helm, pkg/action/validate.go)."""
+    name = field(target, "metadata.annotations.release")
+    if name:
+        namespace = str(field(target, "metadata.annotations.release_namespace") or target.namespace)
+        release = Target(target.cluster, RELEASE, name, namespace)
+        yield Manager(f"Helm release {namespace}/{name}", "will revert this with its next upgrade", target=release)
+
+
+def _gondolier(target: Target) -> Iterator[Manager]:
+    if (field(target, "metadata.labels") or {}).get("app.kubernetes.io/managed-by") == "gondolier":
+        environment = target.cluster.environment
+        yield Manager("Gondolier", "will revert this with its next deployment", f"the document of {environment}")
+
+
+def require_owner(target: Target) -> str | None:
+    """Only an object with owner references, or one that something declared, has an owner to show."""
+    known = target.row is None or target.kind == RELEASE or field(target, "metadata.owner_references")
+    if known or any(manager.target for manager in declared_managers(target)):
+        return None
+    return f"{target.name} has no owner"

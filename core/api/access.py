@@ -1,0 +1,22 @@
+"""What the present user may do in a namespace."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True, slots=True)
+class AccessRule:
+    """The verbs that are allowed on a resource ("deployments.apps", "pods/log", "*"); `names` limit it to objects."""
+
+    resource: str
+    verbs: tuple[str, ...]
+    names: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class AccessRules:
+    """The rules of a namespace by resource; `incomplete` says why more may be allowed, "" if the list is complete."""
+
+    rules: tuple[AccessRule, ...]
+    incomplete: str = ""

@@ -1,0 +1,57 @@
+"""The contexts of the user's kubeconfigs: clusters that Gondolier did not create."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Protocol
+
+from core.api.objects import ClusterRef
+
+
+@dataclass(frozen=True, slots=True)
+class ContextStatus:
+    """A context; `cluster` is "@prod", or the cluster of an environment if the context leads to one.
+
+    `namespace` is "" if the context names none. `current` marks kubectl's current context. `message` is what its login
+    asks the user to do, and `trouble` the reason why the context cannot be used.
+    """
+
+    name: str
+    cluster: ClusterRef
+    server: str = ""
+    user: str = ""
+    namespace: str = ""
+    file: str = ""
+    current: bool = False
+    message: str = ""
+    trouble: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class ContextDetails:
+    """What a cluster says about itself; `limited` means that the user may not list its namespaces."""
+
+    version: str
+    namespaces: tuple[str, ...]
+    limited: bool = False
+
+
+class ContextsApi(Protocol):
+    """The contexts; none of them is connected before it is used."""
+
+    async def list(self) -> Sequence[ContextStatus]:
+        """All contexts in the order of their files, as these are now."""
+        ...
+
+    def errors(self) -> Sequence[str]:
+        """An error for each kubeconfig that cannot be read."""
+        ...
+
+    async def details(self, cluster: ClusterRef) -> ContextDetails:
+        """Connect to a context's cluster.
+
+        Raises:
+            Trouble: it does not answer, or the login failed.
+        """
+        ...

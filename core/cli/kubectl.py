@@ -1,0 +1,80 @@
+"""`gondolier kubectl` and `gondolier exec`: the user's own programs with access to a cluster."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shutil
+import signal
+import sys
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+import click
+
+from core.cli.prompts import at_terminal
+from core.cli.running import REFUSED, place_of, run, stop
+
+if TYPE_CHECKING:
+    from core.backend import Backend
+
+_OWN_WORDS = {"ignore_unknown_options": True, "allow_interspersed_args": False}
+"""Every option after the cluster belongs to the program."""
+
+
+@click.command("kubectl", context_settings=_OWN_WORDS)
+@click.argument("target", metavar="ENVIRONMENT/CLUSTER")
+@click.argument("words", metavar="ARGUMENT...", nargs=-1, type=click.UNPROCESSED)
+def kubectl(target: str, words: tuple[str, ...]) -> None:
+    """Run kubectl as the administrator of a cluster, also through a jump host.
+
+    For example `gondolier kubectl lab/alpha get pods`.
+    """
+    _run_program(target, ["kubectl", *words])
+
+
+@click.command("exec", context_settings=_OWN_WORDS)
+@click.argument("target", metavar="ENVIRONMENT/CLUSTER")
+@click.argument("program")
+@click.argument("words", metavar="ARGUMENT...", nargs=-1, type=click.UNPROCESSED)
+def exec_(target: str, program: str, words: tuple[str, ...]) -> None:
+    """Run any PROGRAM of this computer with KUBECONFIG set for a cluster.
+
+    For example `gondolier exec lab/alpha helm list`, or `gondolier exec lab/alpha bash` for a shell in which kubectl,
+    helm and others reach the cluster until you leave it.
+    """
+    _run_program(target, [program, *words])
+
+
+def _run_program(target: str, words: Sequence[str]) -> None:
+    """Exit with the program's status; the way to the cluster is open as long as it runs."""
+    environment, cluster = place_of(target)
+    found = shutil.which(words[0])
+    if found is None:
+        stop(REFUSED, f"refused: {words[0]} is not installed on this computer, or not in a directory of $PATH")
+
+    async def work(backend: Backend) -> int:
+        async with backend.clusters.kubeconfig_file(environment, cluster) as path:
+            return await _ended([found, *words[1:]], {**os.environ, "KUBECONFIG": str(path)})
+
+    sys.exit(run(work))
+
+
+async def _ended(command: Sequence[str], environment: dict[str, str]) -> int:
+    """Wait for a program that has our terminal, and pass signals on; its status as a shell reports it."""
+    loop, received = asyncio.get_running_loop(), asyncio.Queue[signal.Signals]()
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        loop.add_signal_handler(number, received.put_nowait, number)
+    process = await asyncio.create_subprocess_exec(*command, env=environment)
+    passing = asyncio.create_task(_pass_on(received, process))
+    status = await process.wait()
+    passing.cancel()
+    return 128 - status if status < 0 else status
+
+
+async def _pass_on(received: asyncio.Queue[signal.Signals], process: asyncio.subprocess.Process) -> None:
+    while True:
+        number = await received.get()
+        # The terminal sends Ctrl-C to the program as well.
+        if number != signal.SIGINT or not at_terminal():
+            process.send_signal(number)

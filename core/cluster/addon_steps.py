@@ -1,0 +1,133 @@
+"""Installs and removes a cluster's add-ons; what its users have for the same purpose takes precedence."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from core.cluster.addons import ADDONS, Addon, addon_objects
+from core.cluster.context import ClusterContext, single_change
+from core.cluster.objects import LABELS, Manifest
+from core.cluster.steps import get_live, object_changes, object_name
+from core.cluster.waiting import api_problem, wait_until_done
+from core.engine.step import Change, Report, Step
+from core.kube import paths
+from core.kube.access import Cluster
+from core.kube.rows import PodRow
+from core.kube.words import pod_ready, pod_summary
+from core.machines.steps import Unknown
+from core.model.addons import wanted_addons
+from core.model.declaration import Declaration
+from core.support.errors import Refusal, Trouble
+
+PATIENCE = 240.0
+"""Seconds for the first pod of an add-on to become ready."""
+
+
+def addon_steps(context: ClusterContext, declaration: Declaration) -> list[Step]:
+    """A step for each add-on. One that is wanted needs a node; the others are removed as soon as the API answers."""
+    wanted = wanted_addons(declaration, context.name)
+    declared = [thing for part in declaration.manifests(context.name) for thing in part.manifests]
+    # A new pod on a node that is about to be drained or changed would only have to move again.
+    planes = frozenset(
+        context.id("ready", node) for node in context.blueprint.layout.control_planes if context.met(node)
+    )
+    steps = []
+    for addon in ADDONS:
+        part = _Installation(context, addon, addon.name in wanted, declared)
+        requires = frozenset({context.id("ready", context.head) if part.wanted else context.id("access")})
+        step = context.step(addon.name, addon.title, part.probe, part.apply, requires=requires, deadline=PATIENCE + 60)
+        steps.append(replace(step, after=planes) if part.wanted else step)
+    return steps
+
+
+@dataclass(frozen=True, slots=True)
+class _Installation:
+    """Probe and apply of one add-on; `declared` are the document's own objects, which may not exist yet."""
+
+    context: ClusterContext
+    addon: Addon
+    wanted: bool
+    declared: Sequence[Manifest]
+
+    async def probe(self) -> Sequence[Change]:
+        try:
+            if not await api_problem(self.context):
+                desired, surplus = await self._compare(await self.context.api())
+                return await object_changes(self.context, desired) + [
+                    Change("delete", object_name(one)) for one in surplus
+                ]
+        except Unknown:
+            # A cluster of a former release gets the add-ons' certificate in this run.
+            pass
+        return single_change("create", self.addon.title) if self.wanted else []
+
+    async def apply(self, _: Sequence[Change], report: Report) -> None:
+        api = await self.context.api()
+        desired, surplus = await self._compare(api)
+        for thing in reversed(surplus):
+            await api.delete(await api.path_of(thing), uid=thing["metadata"]["uid"])
+        if desired:
+            await self._install(api, desired, report)
+        report(f"{self.addon.title}: {'installed' if desired else 'removed'}")
+
+    async def _compare(self, api: Cluster) -> tuple[list[Manifest], list[Manifest]]:
+        """The objects that should exist, and the existing ones that should not."""
+        objects = addon_objects(self.addon, self.context.blueprint)
+        others = await self._alternatives(api, objects[-1]) if self.wanted else []
+        if not self.wanted or object_name(objects[-1]) in map(object_name, others):
+            # The first object is made first and deleted last.
+            left = await _existing(api, objects) if await get_live(api, objects[0]) else []
+            return [], [thing for thing in left if self.addon.owns(thing)]
+        if any(map(self.addon.is_default, others)):
+            return addon_objects(self.addon, self.context.blueprint, default=False), []
+        return objects, []
+
+    async def _alternatives(self, api: Cluster, offer: Manifest) -> list[Manifest]:
+        """The users' objects of the kind that offers this add-on."""
+        live: Sequence[Manifest] = await api.list((await api.path_of(offer)).rpartition("/")[0], dict)
+        theirs = [thing | {"kind": offer["kind"]} for thing in live if not _is_gondoliers(thing)]
+        return theirs + [thing for thing in self.declared if thing["kind"] == offer["kind"]]
+
+    async def _install(self, api: Cluster, objects: Sequence[Manifest], report: Report) -> None:
+        """Offer it only once it has run: an API that nobody answers, for one, keeps namespaces from being deleted."""
+        *parts, offer = objects
+        if foreign := [object_name(one) for one in await _existing(api, parts) if not self.addon.owns(one)]:
+            raise Refusal(
+                f"not created by Gondolier: {', '.join(foreign)}", where=api.name, fix=self._or_off("delete it")
+            )
+        for manifest in parts:
+            await api.apply(manifest)
+        if await get_live(api, offer) is None:
+            await self._wait(api, parts[-1], report)
+        await api.apply(offer)
+
+    async def _wait(self, api: Cluster, deployment: Manifest, report: Report) -> None:
+        labels, state = paths.selector(deployment["spec"]["selector"]["matchLabels"]), ""
+
+        async def pending() -> Sequence[Change]:
+            nonlocal state
+            pods = await api.list(paths.pods("kube-system"), PodRow, labels=labels)
+            state = ", ".join(sorted({pod_summary(pod).status for pod in pods})) or "no pod"
+            return [] if any(map(pod_ready, pods)) else single_change("wait", self.addon.title, state)
+
+        try:
+            async with asyncio.timeout(PATIENCE):
+                await wait_until_done(pending, report)
+        except TimeoutError:
+            image = deployment["spec"]["template"]["spec"]["containers"][0]["image"]
+            fix = self._or_off(f"look at {object_name(deployment)} in kube-system, which needs the image {image}")
+            raise Trouble(f"{self.addon.title} did not start: {state}", where=api.name, fix=fix) from None
+
+    def _or_off(self, fix: str) -> str:
+        return f"{fix}, or set `addons.{self.addon.name}: false`"
+
+
+def _is_gondoliers(thing: Manifest) -> bool:
+    return LABELS.items() <= dict(thing["metadata"].get("labels") or {}).items()
+
+
+async def _existing(api: Cluster, manifests: Sequence[Manifest]) -> list[Manifest]:
+    found = await asyncio.gather(*(get_live(api, manifest) for manifest in manifests))
+    return [live for live in found if live is not None]

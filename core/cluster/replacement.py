@@ -1,0 +1,45 @@
+"""Steps that free the place of a machine whose node stays; the next deployment puts another one there."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from core.cluster import departure, voters
+from core.cluster.context import ClusterContext
+from core.cluster.layout import Node
+from core.cluster.membership import Member, Move
+from core.engine.step import Step
+
+
+def replacement_moves(nodes: Sequence[Node], members: Sequence[Member]) -> list[Move]:
+    """The members that leave etcd with these nodes, one after another."""
+    voting = [member.name for member in members if not member.learner]
+    leaving = [node.name for node in nodes if node.name in voting]
+    return [Move("leave", name, len(voting) - done, len(voting) - done - 1) for done, name in enumerate(leaving)]
+
+
+def replacement_steps(context: ClusterContext, nodes: Sequence[Node], members: Sequence[Member] | None) -> list[Step]:
+    """Drain each machine that lives, then remove everything that belongs to it, one machine after another.
+
+    `members` are etcd's, None if it was never up: then the machines have nothing to leave.
+    """
+    if members is None:
+        return [departure.machine_step(context, node, ()) for node in nodes]
+    moves = {move.name: move for move in replacement_moves(nodes, members)}
+    steps: list[Step] = []
+    for node in nodes:
+        before = [steps[-1].id] if steps else []
+        only = context.blueprint.layout.api_servers == (node,)
+        if not only:
+            steps.append(departure.drain_step(context, node, before))
+            before = [steps[-1].id]
+            if node.role == "control-plane" and context.exists(node):
+                steps.append(departure.stop_step(context, "stop-api", node, before))
+                before = [steps[-1].id]
+        steps.append(voters.leave_step(context, node, frozenset(before), moves.get(node.name)))
+        if not only:
+            # Without the only API server, nobody can be asked: the next machine takes over its node and its network.
+            steps.append(departure.node_step(context, node, [steps[-1].id]))
+            steps.append(departure.network_step(context, node, [steps[-1].id]))
+        steps.append(departure.machine_step(context, node, [steps[-1].id]))
+    return steps

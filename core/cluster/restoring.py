@@ -1,0 +1,259 @@
+"""Takes a cluster's etcd back to a snapshot, or starts it from one on new machines.
+
+One control plane gets the state; the other members join it anew, as learners, and their own data is set aside. The
+revision makes a leap, and all before it counts as compacted, so that whoever watches has to read again: etcd.io,
+"Disaster recovery", and kubernetes.io, "Restoring an etcd cluster", which also says what must not run meanwhile.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import json
+import os
+import secrets
+import time
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass, replace
+from pathlib import Path
+
+from core.cluster.context import ClusterContext, single_change
+from core.cluster.etcd import DATA, etcd_state, etcdctl, initial_file, peer_url
+from core.cluster.former_nodes import former_nodes_step
+from core.cluster.layout import Node
+from core.cluster.snapshots import LONGEST, ON_MACHINE, revision_of, snapshots_directory, taken_at
+from core.engine.step import Change, Report, Step
+from core.machines.apply_state import apply_state
+from core.machines.connection import Connection
+from core.machines.facts import gather
+from core.machines.state import DesiredState
+from core.machines.steps import Unknown
+from core.support.backoff import Backoff
+from core.support.errors import Refusal, Trouble, Unreachable
+
+PENDING = "etcd-restore"
+"""Key in the store: the snapshot that etcd is to go back to, until it has."""
+
+RESTORED = "etcd-restored"
+"""Key in the store: the snapshot that etcd went back to last."""
+
+LEAP = 1_000_000_000
+"""Added to the revision, as etcd's documentation has it: more than etcd can write in a week."""
+
+_STARTED = secrets.token_hex(4)
+"""Tells this process from a later one with the same number."""
+
+_API = "kube-apiserver.service kube-controller-manager.service kube-scheduler.service"
+_WATCHERS = "kubelet.service kube-proxy.service calico-node.service flanneld.service"
+"""Daemons on all nodes that remember what they have read."""
+
+
+@dataclass(frozen=True, slots=True)
+class Restore:
+    """A snapshot of the home, by its file's name, and the node that gets it; `token` makes the new etcd unique.
+
+    Only the process that it was ordered `by` may begin it: somebody has just agreed to what will be lost. As soon as it
+    has `begun`, or where no machine is left that could lose something, every later run goes on with it.
+    """
+
+    snapshot: str
+    node: str
+    token: str
+    by: str
+    begun: bool = False
+
+    @property
+    def aside(self) -> str:
+        """Where the node keeps the data that it had; it exists as soon as the new data is complete."""
+        return f"/var/lib/etcd/before-{self.token}"
+
+    @property
+    def fresh(self) -> str:
+        """Where the new data grows."""
+        return f"/var/lib/etcd/restored-{self.token}"
+
+    def command(self, peer: str) -> str:
+        """The command that makes the new data from the snapshot on the machine."""
+        return (
+            f"/usr/local/bin/etcdutl snapshot restore {ON_MACHINE} --data-dir {self.fresh} --name {self.node} "
+            f"--initial-cluster {self.node}={peer} --initial-cluster-token {self.token} "
+            f"--initial-advertise-peer-urls {peer} --bump-revision {LEAP} --mark-compacted"
+        )
+
+    def cluster_id(self, peer: str) -> int:
+        """The id that the new etcd has for ever (server/etcdserver/api/membership: computeMemberID, genID)."""
+        member = hashlib.sha1(f"{peer}{self.token}".encode(), usedforsecurity=False).digest()[:8]
+        return int.from_bytes(hashlib.sha1(member, usedforsecurity=False).digest()[:8], "big")
+
+
+def pending_restore(context: ClusterContext) -> Restore | None:
+    """What is to be restored, if anything."""
+    found = context.store.values.get(context.environment, context.name, PENDING)
+    restore = Restore(**found) if found else None
+    return restore if restore and (restore.begun or restore.by == _this_process()) else None
+
+
+def order_restore(context: ClusterContext, snapshot: Path) -> None:
+    """Let the next run of this process take etcd back to a snapshot of the home."""
+    nothing_there = not any(map(context.exists, context.blueprint.layout.nodes))
+    order = Restore(snapshot.name, context.head.name, secrets.token_hex(6), _this_process(), begun=nothing_there)
+    _store(context, order)
+
+
+def _this_process() -> str:
+    return f"{os.getpid()}-{_STARTED}"
+
+
+def _store(context: ClusterContext, restore: Restore) -> None:
+    context.store.values.set(context.environment, context.name, PENDING, asdict(restore))
+
+
+def cancel_restore(context: ClusterContext) -> None:
+    """Take an order back that no run has begun to carry out."""
+    context.store.values.delete(context.environment, context.name, PENDING)
+
+
+def with_restore(context: ClusterContext, steps: Sequence[Step]) -> list[Step]:
+    """The steps of a cluster, with a pending restore before all that need etcd."""
+    restore = pending_restore(context)
+    if restore is None:
+        former = context.store.values.get(context.environment, context.name, RESTORED)
+        return [*steps, former_nodes_step(context, [context.id("access")])] if former else list(steps)
+    before = _restore_step(context, context.blueprint.layout.node(restore.node), restore)
+    after = [
+        replace(step, requires=step.requires | {before.id}) if step.phase in ("etcd", "etcd-strays") else step
+        for step in steps
+    ]
+    record = _record_step(context, restore, [before.id])
+    return [before, *after, record, former_nodes_step(context, [context.id("access")])]
+
+
+def _restore_step(context: ClusterContext, node: Node, restore: Restore) -> Step:
+    """Start etcd on a node from the snapshot, with nothing else that could still serve the former state."""
+    snapshot = _file(context, restore)
+
+    async def probe() -> Sequence[Change]:
+        if context.exists(node) and await _serves(context, node, restore):
+            return []
+        return single_change("update", f"etcd on {node.name}", f"revision {revision_of(snapshot)} of {snapshot.name}")
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        connection = await context.connect(node)
+        desired = etcd_state(context.blueprint, node)
+        await _apply(context, connection, replace(desired, units=()), report)
+        if not await _exists(connection, restore.aside):
+            await _unpack(context, node, restore, report)
+        _store(context, replace(restore, begun=True))
+        await _stop_users(context, report)
+        await _on_all(context, _set_aside(restore), besides=node)
+        await _exchange(connection, restore)
+        await _apply(context, connection, desired, report)
+        await _wait_until_serving(context, node, restore)
+        await _on_all(context, f"systemctl try-restart {_WATCHERS}")
+        report(f"etcd on {node.name} has the state of {_moment(snapshot)}; what it had is in {restore.aside}")
+
+    requires = frozenset(context.id(phase, node) for phase in ("ssh", "system", "identity"))
+    title = f"restore etcd on {node.name}"
+    return context.step("etcd-restore", title, probe, apply, node=node, requires=requires, deadline=2 * LONGEST)
+
+
+def _record_step(context: ClusterContext, restore: Restore, requires: Sequence[str]) -> Step:
+    """Forget the order as soon as it is carried out: nothing may restore again."""
+
+    async def probe() -> Sequence[Change]:
+        return [Change("update", "record of etcd's restore")] if pending_restore(context) else []
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        context.store.values.set(context.environment, context.name, RESTORED, restore.snapshot)
+        context.store.values.delete(context.environment, context.name, PENDING)
+
+    title = "record that etcd is restored"
+    return context.step("etcd-restored", title, probe, apply, requires=frozenset(requires))
+
+
+async def _serves(context: ClusterContext, node: Node, restore: Restore) -> bool:
+    """Whether the node's etcd is the restored one."""
+    try:
+        expected = restore.cluster_id(peer_url(context.blueprint, node))
+        answer = json.loads(await etcdctl(await context.connect(node), "member list -w json"))
+    except (Trouble, Unknown):
+        return False
+    return bool(answer["header"]["cluster_id"] == expected)
+
+
+async def _wait_until_serving(context: ClusterContext, node: Node, restore: Restore) -> None:
+    pauses = Backoff()
+    while not await _serves(context, node, restore):
+        await pauses.wait()
+
+
+async def _apply(context: ClusterContext, connection: Connection, desired: DesiredState, report: Report) -> None:
+    await apply_state(connection, desired, await gather(connection, desired), context.artifacts, report)
+
+
+async def _stop_users(context: ClusterContext, report: Report) -> None:
+    """Stop API servers and controllers everywhere, then all of etcd."""
+    for units in (_API, "etcd.service"):
+        answers = await _on_all(context, f"systemctl stop {units}; systemctl is-active {units}")
+        for name, answer in answers.items():
+            if answer is None:
+                report(f"{name} does not answer: it must not serve the former state; switch it off", "warning")
+            elif "active" in answer.split():
+                raise Trouble(f"not everything of {units} stopped", where=name)
+
+
+def _set_aside(restore: Restore) -> str:
+    """The command that keeps a member's data where the member cannot start from it; the second time it does nothing."""
+    return f"test -d {restore.aside} || test ! -d {DATA} || mv -T {DATA} {restore.aside}"
+
+
+async def _on_all(context: ClusterContext, command: str, besides: Node | None = None) -> dict[str, str | None]:
+    """Run a command on all machines of the cluster but one; None for those that do not answer."""
+
+    async def one(node: Node) -> str | None:
+        try:
+            return (await (await context.connect(node)).run(command, check=False, timeout=120)).stdout
+        except (Unreachable, Refusal):
+            return None
+
+    layout = context.blueprint.layout
+    nodes = [node for node in (*layout.nodes, *layout.leaving) if node != besides and context.exists(node)]
+    answers = await asyncio.gather(*(one(node) for node in nodes))
+    return {node.name: answer for node, answer in zip(nodes, answers, strict=True)}
+
+
+async def _exchange(connection: Connection, restore: Restore) -> None:
+    """Put the new data in the place of the node's own, which is kept; each command can be the last one."""
+    if not await _exists(connection, restore.aside):
+        await connection.run(f"mkdir -p {DATA}")
+        await connection.run(f"mv -T {DATA} {restore.aside}")
+    if await _exists(connection, restore.fresh):
+        await connection.run(f"mv -T {restore.fresh} {DATA}")
+
+
+async def _unpack(context: ClusterContext, node: Node, restore: Restore, report: Report) -> None:
+    """Make the new data from the snapshot, while everything still runs."""
+    connection, peer = await context.connect(node), peer_url(context.blueprint, node)
+    snapshot = _file(context, restore)
+    if not snapshot.exists():
+        raise Refusal("the snapshot is missing", where=str(snapshot), fix="restore from a backup's file again")
+    report(f"etcd on {node.name}: going back to {_moment(snapshot)}")
+    await connection.put(initial_file({node.name: peer}, existing=False, token=restore.token))
+    await connection.upload(snapshot, f"{ON_MACHINE}.gz", 0o600, timeout=LONGEST)
+    await connection.run(f"gzip -dc < {ON_MACHINE}.gz > {ON_MACHINE}", timeout=LONGEST)
+    await connection.run(f"rm -rf {restore.fresh}")
+    await connection.run(restore.command(peer), timeout=LONGEST)
+    await connection.run(f"rm -f {ON_MACHINE} {ON_MACHINE}.gz")
+
+
+def _file(context: ClusterContext, restore: Restore) -> Path:
+    return snapshots_directory(context) / restore.snapshot
+
+
+async def _exists(connection: Connection, path: str) -> bool:
+    return (await connection.run(f"test -d {path}", check=False)).status == 0
+
+
+def _moment(snapshot: Path) -> str:
+    """When a snapshot was taken, in the user's time."""
+    return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(taken_at(snapshot)))

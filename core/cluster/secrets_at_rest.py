@@ -1,0 +1,54 @@
+"""Encrypts all Secrets anew, so that the former key can go."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+
+from core.cluster.context import ClusterContext
+from core.cluster.etcd import etcdctl
+from core.cluster.succession import EncryptionKey
+from core.engine.step import Change, Report, Step
+from core.kube import paths
+from core.kube.access import Cluster
+from core.kube.rows import AnyRow
+from core.machines.connection import Connection
+from core.support.errors import Trouble
+
+_PREFIX = "/registry/secrets/"
+
+
+def secrets_step(context: ClusterContext) -> Step:
+    """Write every Secret again until none is encrypted with another key than the first one."""
+    # Every value begins with the name of its key (k8s.io/apiserver, encryptionconfig/config.go).
+    sealed = f"^k8s:enc:secretbox:v1:{EncryptionKey(context.blueprint.pki).name}:"
+
+    async def count(member: Connection) -> int:
+        found = await etcdctl(member, f"get {_PREFIX} --prefix --keys-only | grep -c {_PREFIX} || true")
+        current = await etcdctl(member, f"get {_PREFIX} --prefix --print-value-only | grep -a -c '{sealed}' || true")
+        return int(found) - int(current)
+
+    async def probe() -> Sequence[Change]:
+        left = await context.ask_voter(count)
+        return [Change("update", "Secrets in etcd", after=f"{left} are encrypted with the former key")] if left else []
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        api = await context.api()
+        listed = await api.list("/api/v1/secrets", AnyRow)
+        await asyncio.gather(*(_write_again(api, secret) for secret in listed))
+        report(f"encrypted {len(listed)} Secrets with the new key")
+
+    return context.step("secrets", "encrypt all Secrets with the new key", probe, apply, deadline=1800)
+
+
+async def _write_again(api: Cluster, secret: AnyRow) -> None:
+    """Change nothing: the API server writes an object all the same if its value has another key than the first.
+
+    Source: k8s.io/apiserver, storage/etcd3/store.go, `origState.stale`.
+    """
+    path = paths.item("v1", "secrets", secret.metadata.namespace, secret.metadata.name)
+    try:
+        await api.patch(path, {})
+    except Trouble:
+        if await api.fetch(path) is not None:
+            raise

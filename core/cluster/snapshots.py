@@ -1,0 +1,157 @@
+"""Snapshots of a cluster's etcd: taken from any member that answers, checked, and kept in files of the home."""
+
+from __future__ import annotations
+
+import asyncio
+import gzip
+import hashlib
+import json
+import re
+import time
+from contextlib import aclosing
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from pathlib import Path
+
+from core.cluster.context import ClusterContext
+from core.cluster.etcd import etcdctl
+from core.engine.step import Report
+from core.machines.connection import Connection
+from core.store.keys import private_draft
+from core.support.errors import Transient
+
+ON_MACHINE = "/var/lib/etcd/snapshot.db"
+"""Where a machine has a snapshot for a moment; the next one replaces what a killed run has left there."""
+
+LONGEST = 1800
+"""Seconds for one command, because a database may have some GB."""
+
+_TIME = "%Y%m%dT%H%M%SZ"
+_NAME = re.compile(r"(?P<cluster>.+)-(?P<time>\d{8}T\d{6}Z)-(?P<revision>\d+)\.db\.gz")
+_PIECE = 1 << 20
+_DAY = 86400
+
+
+@dataclass(frozen=True, slots=True)
+class SnapshotStatus:
+    """What a snapshot contains; `size` is in bytes."""
+
+    revision: int
+    keys: int
+    size: int
+
+    def __str__(self) -> str:
+        return f"revision {self.revision}, {self.keys} keys, {self.size / 1e6:.1f} MB"
+
+
+async def take_snapshot(context: ClusterContext, report: Report) -> Path:
+    """Take a snapshot from any member that answers; its private file is named by cluster, time and revision.
+
+    Raises:
+        Trouble: no member answers, or what arrived is not what etcd saved.
+    """
+    member = await context.ask_voter(_answering)
+    await etcdctl(member, f"snapshot save {ON_MACHINE}", seconds=LONGEST)
+    return await fetch_snapshot(context, member, report)
+
+
+async def fetch_snapshot(context: ClusterContext, member: Connection, report: Report) -> Path:
+    """Check the snapshot that a machine has, and move it to the home.
+
+    Raises:
+        Trouble: it is damaged, or what arrived is not what etcd saved.
+    """
+    try:
+        status = await snapshot_status(member, ON_MACHINE)
+        moment = time.strftime(_TIME, time.gmtime())
+        target = snapshots_directory(context) / f"{context.name}-{moment}-{status.revision}.db.gz"
+        await _fetch(member, target)
+    finally:
+        await member.run(f"rm -f {ON_MACHINE}", check=False)
+    report(f"etcd: the snapshot from {member.name} is in {target}: {status}")
+    return target
+
+
+def snapshots_directory(context: ClusterContext) -> Path:
+    """The directory of an environment's snapshots."""
+    return context.store.home / "snapshots" / context.environment
+
+
+def list_snapshots(context: ClusterContext) -> list[Path]:
+    """The cluster's snapshots, the newest first."""
+    found = [path for path in snapshots_directory(context).glob("*.db.gz") if cluster_of(path) == context.name]
+    return sorted(found, reverse=True)
+
+
+def thin_out_snapshots(context: ClusterContext, *, count: int, days: float, now: float | None = None) -> list[Path]:
+    """Delete the cluster's snapshots beyond the newest `count` and those older than `days`, and return them.
+
+    The newest one always stays: a cluster that gives none any more needs it.
+    """
+    oldest = (time.time() if now is None else now) - days * _DAY
+    snapshots = list_snapshots(context)
+    surplus = [path for at, path in enumerate(snapshots) if at and (at >= count or taken_at(path) < oldest)]
+    for path in surplus:
+        path.unlink(missing_ok=True)
+    return surplus
+
+
+def taken_at(snapshot: Path) -> float:
+    """When a snapshot was taken, in seconds since 1970."""
+    return datetime.strptime(_part(snapshot, "time"), _TIME).replace(tzinfo=UTC).timestamp()
+
+
+def revision_of(snapshot: Path) -> int:
+    """etcd's revision in a snapshot."""
+    return int(_part(snapshot, "revision"))
+
+
+def cluster_of(snapshot: Path) -> str:
+    """The cluster that a snapshot is of; "" if this is no snapshot's name."""
+    found = _NAME.fullmatch(snapshot.name)
+    return found["cluster"] if found else ""
+
+
+def _part(snapshot: Path, part: str) -> str:
+    found = _NAME.fullmatch(snapshot.name)
+    if found is None:
+        raise ValueError(f"{snapshot.name} is not the name of a snapshot")
+    return found[part]
+
+
+async def snapshot_status(connection: Connection, path: str) -> SnapshotStatus:
+    """Check a snapshot on a machine page by page. Raises `Trouble` with etcd's message if it is damaged."""
+    done = await connection.run(f"/usr/local/bin/etcdutl snapshot status {path} -w json", timeout=LONGEST)
+    found = json.loads(done.stdout)
+    return SnapshotStatus(found["revision"], found["totalKey"], found["totalSize"])
+
+
+async def _answering(connection: Connection) -> Connection:
+    """The connection, if its member serves; a snapshot needs no quorum."""
+    await etcdctl(connection, "endpoint status -w json", seconds=3)
+    return connection
+
+
+async def _fetch(member: Connection, target: Path) -> None:
+    # Kubernetes' objects shrink to a fifth or less; the lowest priority, because etcd serves beside it.
+    with private_draft(target) as file:
+        async with aclosing(member.receive(f"nice -n 19 gzip -1 -c {ON_MACHINE}")) as pieces:
+            async for piece in pieces:
+                file.write(piece)
+    if not await asyncio.to_thread(is_whole, target):
+        target.unlink()
+        raise Transient("the snapshot did not arrive as etcd saved it", where=member.name)
+
+
+def is_whole(snapshot: Path) -> bool:
+    """Whether a snapshot ends with the SHA-256 of what comes before (etcdutl/snapshot/v3_snapshot.go)."""
+    digest, rest = hashlib.sha256(), b""
+    try:
+        with gzip.open(snapshot) as file:
+            while piece := file.read(_PIECE):
+                rest += piece
+                digest.update(rest[:-32])
+                rest = rest[-32:]
+    except (OSError, EOFError):
+        return False
+    return digest.digest() == rest

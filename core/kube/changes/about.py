@@ -1,0 +1,61 @@
+"""The object that a change is about, and the workload that it belongs to."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from typing import Any
+
+from core.api.changes import Change, What
+from core.api.objects import ClusterRef, Kind, Target
+from core.kube.rows import Metadata
+
+_RANDOM = "[bcdfghjklmnpqrstvwxz2456789]"
+"""The characters of generated names (k8s.io/apimachinery/pkg/util/rand/rand.go)."""
+
+_DEPLOYED = re.compile(rf"(?P<name>.+)-{_RANDOM}{{6,10}}-{_RANDOM}{{5}}")
+_HASH = "pod-template-hash"
+
+
+@dataclass(frozen=True, slots=True)
+class About:
+    """An object of a cluster, with the workload that it belongs to ("" if none)."""
+
+    target: Target
+    owner: str = ""
+
+    def change(self, what: What, time: float, text: str, *, part: str = "", **more: Any) -> Change:
+        """A change of this object; `part` tells changes of the same second apart."""
+        target = self.target
+        key = f"{target.cluster} {target.kind.kind} {target.namespace}/{target.name} {what} {int(time)} {part}"
+        return Change(key, time, what, target.cluster, subject(target), text, target, self.owner, **more)
+
+
+def subject(target: Target) -> str:
+    """The object in words: "Deployment web"."""
+    return f"{target.kind.kind} {target.name}"
+
+
+def about(ref: ClusterRef, kind: Kind, metadata: Metadata) -> About:
+    """The object with this metadata."""
+    return About(Target(ref, kind, metadata.name, metadata.namespace, metadata.uid), workload(metadata))
+
+
+def workload(metadata: Metadata) -> str:
+    """The workload at the top: the Deployment of a pod, whose ReplicaSet is named after it and the template's hash.
+
+    kubernetes/pkg/controller/deployment/sync.go, `generateReplicaSetName`.
+    """
+    owner = next((owner for owner in metadata.owner_references if owner.controller), None)
+    if owner is None:
+        return ""
+    hashed = metadata.labels.get(_HASH, "")
+    if owner.kind == "ReplicaSet" and hashed and owner.name.endswith(f"-{hashed}"):
+        return f"Deployment {owner.name.removesuffix(f'-{hashed}')}"
+    return f"{owner.kind} {owner.name}"
+
+
+def workload_by_name(kind: str, name: str) -> str:
+    """The Deployment of a pod that no longer exists, as far as its name tells; "" otherwise."""
+    found = _DEPLOYED.fullmatch(name) if kind == "Pod" else None
+    return f"Deployment {found['name']}" if found else ""

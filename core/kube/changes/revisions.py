@@ -1,0 +1,108 @@
+"""The rollouts of workloads, from the revisions that the cluster keeps."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from itertools import pairwise
+from math import inf
+from typing import Any
+
+import msgspec
+
+from core.api.changes import Change
+from core.api.objects import Kind
+from core.kube import paths
+from core.kube.access import Cluster
+from core.kube.changes.about import About
+from core.kube.changes.fields import differences
+from core.kube.changes.objects import fields_change
+from core.kube.changes.rows import ManagedMetadata
+from core.kube.rows import Part
+
+_HASH = "pod-template-hash"
+
+
+class _ReplicaSetSpec(Part, frozen=True):
+    template: msgspec.Raw = msgspec.Raw(b"{}")
+
+
+class _ReplicaSet(Part, frozen=True):
+    metadata: ManagedMetadata
+    spec: _ReplicaSetSpec = _ReplicaSetSpec()
+
+
+class _ControllerRevision(Part, frozen=True):
+    metadata: ManagedMetadata
+    revision: int = 0
+    data: msgspec.Raw = msgspec.Raw(b"{}")
+
+
+@dataclass(frozen=True, slots=True)
+class KeptRevision:
+    """A revision of a pod template, and when this template was first used."""
+
+    number: int
+    created: float
+    template: Any
+
+
+async def read_revisions(
+    cluster: Cluster, kind: Kind, namespace: str, uids: Collection[str]
+) -> Mapping[str, Sequence[KeptRevision]]:
+    """The revisions that still exist of these Deployments, StatefulSets or DaemonSets, by uid, oldest first."""
+    resource, row, read = _SETS if kind.kind == "Deployment" else _REVISIONS
+    found: dict[str, list[KeptRevision]] = {uid: [] for uid in uids}
+    for one in await cluster.list(paths.collection("apps/v1", resource, namespace), row):
+        uid = next((owner.uid for owner in one.metadata.owner_references if owner.controller), "")
+        if uid in found:
+            found[uid] += read(one)
+    return {uid: sorted(kept, key=lambda one: one.number) for uid, kept in found.items()}
+
+
+def rollouts(about: About, kept: Sequence[KeptRevision], since: float, edits: Sequence[float] = ()) -> Iterator[Change]:
+    """The rollouts since then, with the fields that each changed.
+
+    `edits` are the times at which the pod template may have been edited: one of them is when an old revision came back.
+    """
+    for number, (before, after) in enumerate(pairwise(kept), 1):
+        returned = after.created < before.created
+        time = _returned(kept, number, edits) if returned else after.created
+        if time >= since:
+            found = differences(before.template, after.template, "spec.template")
+            change = fields_change(about, found, time)
+            yield replace(change, text=f"rolled back: {change.text}") if returned else change
+
+
+def _returned(kept: Sequence[KeptRevision], number: int, edits: Sequence[float]) -> float:
+    """The last edit between the revision before this one and the next new one, 0 if there is none."""
+    earliest = max(one.created for one in kept[:number])
+    latest = min((one.created for one in kept[number + 1 :] if one.created > earliest), default=inf)
+    return max((time for time in edits if earliest <= time < latest), default=0.0)
+
+
+def _of_set(found: _ReplicaSet) -> list[KeptRevision]:
+    """The revisions that a ReplicaSet serves and served: after a roll back it has a new number."""
+    template = msgspec.json.decode(found.spec.template)
+    template.get("metadata", {}).get("labels", {}).pop(_HASH, None)
+    notes = found.metadata.annotations
+    numbers = [int(word) for word in f"{notes.earlier},{notes.revision}".split(",") if word.isdecimal()]
+    return [KeptRevision(number, _created(found.metadata), template) for number in numbers]
+
+
+def _of_revision(found: _ControllerRevision) -> list[KeptRevision]:
+    template = msgspec.json.decode(found.data).get("spec", {}).get("template", {})
+    template.pop("$patch", None)
+    return [KeptRevision(found.revision, _created(found.metadata), template)]
+
+
+def _created(metadata: ManagedMetadata) -> float:
+    return metadata.creation_timestamp.timestamp() if metadata.creation_timestamp else 0.0
+
+
+_SETS: tuple[str, type[Any], Callable[[Any], list[KeptRevision]]] = ("replicasets", _ReplicaSet, _of_set)
+_REVISIONS: tuple[str, type[Any], Callable[[Any], list[KeptRevision]]] = (
+    "controllerrevisions",
+    _ControllerRevision,
+    _of_revision,
+)

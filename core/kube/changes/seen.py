@@ -1,0 +1,35 @@
+"""What two versions of a table's row tell about the time between them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import msgspec
+
+from core.api.changes import Change
+from core.api.objects import ClusterRef, Kind
+from core.kube.changes.about import About, about
+from core.kube.changes.fields import differences
+from core.kube.changes.objects import cordoned, deleted, fields_change, restarted
+from core.kube.rows import PodRow
+
+
+def seen_changes(time: float, cluster: ClusterRef, kind: Kind, before: Any, after: Any) -> Iterator[Change]:
+    """The changes between two rows at this time; `after` is None if the object was deleted."""
+    this = about(cluster, kind, before.metadata)
+    if after is None:
+        yield deleted(this, time)
+    elif kind.kind == "Pod":
+        yield from _restarts(this, before, after)
+    elif kind.kind == "Node":
+        yield cordoned(this, after.spec.unschedulable, time)
+    elif found := differences(msgspec.to_builtins(before.spec), msgspec.to_builtins(after.spec), "spec"):
+        yield fields_change(this, found, time)
+
+
+def _restarts(this: About, before: PodRow, after: PodRow) -> Iterator[Change]:
+    counts = {status.name: status.restart_count for status in before.status.container_statuses}
+    for status in after.status.container_statuses:
+        if status.restart_count > counts.get(status.name, 0):
+            yield from restarted(this, status)

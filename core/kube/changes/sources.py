@@ -1,0 +1,148 @@
+"""The kinds whose changes a timeline shows, and how each is read."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from core.api.changes import Change, ChangesQuery
+from core.api.objects import ClusterRef, Kind
+from core.kube.changes.about import about
+from core.kube.changes.events import event_changes
+from core.kube.changes.objects import (
+    cordoned,
+    deleted,
+    is_calm,
+    node_changes,
+    object_changes,
+    pod_changes,
+    spec_change,
+)
+from core.kube.changes.releases import is_release, release_changes
+from core.kube.changes.rows import (
+    MetadataRows,
+    NodeTrace,
+    PodTrace,
+    Trace,
+    manifest_rows,
+    node_rows,
+    pod_rows,
+    workload_rows,
+)
+from core.kube.forms import RowFormat, TypedRows
+from core.kube.kinds import (
+    CLAIM,
+    CONFIG_MAP,
+    CRON_JOB,
+    DAEMON_SET,
+    DEPLOYMENT,
+    EVENT,
+    INGRESS,
+    JOB,
+    NAMESPACE,
+    NODE,
+    POD,
+    SECRET,
+    SERVICE,
+    STATEFUL_SET,
+)
+from core.kube.rows import EventRow
+
+ROLLED = (DEPLOYMENT, STATEFUL_SET, DAEMON_SET)
+"""The kinds that keep revisions."""
+
+_AUTOSCALER = Kind("HorizontalPodAutoscaler", "horizontalpodautoscalers", "autoscaling/v2", short=("hpa",))
+_POLICY = Kind("NetworkPolicy", "networkpolicies", "networking.k8s.io/v1", short=("netpol",))
+_BUDGET = Kind("PodDisruptionBudget", "poddisruptionbudgets", "policy/v1", short=("pdb",))
+_ROLE = Kind("Role", "roles", "rbac.authorization.k8s.io/v1")
+_BINDING = Kind("RoleBinding", "rolebindings", "rbac.authorization.k8s.io/v1")
+
+
+@dataclass(frozen=True, slots=True)
+class Moment:
+    """What a reader needs besides the object: its cluster and kind, the begin of the timeline, and the present time."""
+
+    cluster: ClusterRef
+    kind: Kind
+    since: float
+    now: float
+
+
+Reader = Callable[[Moment, Any, Any], Iterator[Change]]
+"""The changes that an object tells; `before` is the version before it, None if none was seen."""
+
+
+@dataclass(frozen=True, slots=True)
+class Source:
+    """A kind, the form of its rows, and the function that reads their changes."""
+
+    kind: Kind
+    rows: Callable[[float], RowFormat[Any]]
+    read: Reader
+
+
+def gone(moment: Moment, row: Any) -> Iterator[Change]:
+    """The deletion of an object; events only expire, and Helm removes its old revisions."""
+    if moment.kind != EVENT and not (isinstance(row, Trace) and is_release(row)):
+        yield deleted(about(moment.cluster, moment.kind, row.metadata), moment.now)
+
+
+def sources(query: ChangesQuery) -> Sequence[Source]:
+    """What to read for a query; kinds without a namespace only for whole clusters, or for a single object of theirs."""
+    target = query.target
+    if target is None:
+        return [source for source in _SOURCES if source.kind.namespaced or not query.namespaces]
+    wanted = [source for source in _SOURCES if source.kind == target.kind or source.kind in (EVENT, *_OWNED)]
+    if not target.kind.namespaced:
+        wanted = [source for source in wanted if source.kind in (EVENT, target.kind)]
+    known = any(source.kind == target.kind for source in wanted)
+    return wanted if known else [*wanted, Source(target.kind, MetadataRows, _read_metadata)]
+
+
+def _read_metadata(moment: Moment, before: Any, row: Trace) -> Iterator[Change]:
+    this = about(moment.cluster, moment.kind, row.metadata)
+    read = release_changes if is_release(row) else object_changes
+    yield from read(this, row, moment.since)
+
+
+def _read_manifest(moment: Moment, before: Trace | None, row: Trace) -> Iterator[Change]:
+    this = about(moment.cluster, moment.kind, row.metadata)
+    yield from object_changes(this, row, moment.since)
+    if before is not None and before.spec:
+        yield from spec_change(this, before.spec, row, moment.now)
+
+
+def _read_pod(moment: Moment, before: Any, row: PodTrace) -> Iterator[Change]:
+    if not is_calm(row, moment.since):
+        yield from pod_changes(about(moment.cluster, moment.kind, row.metadata), row, moment.since)
+
+
+def _read_node(moment: Moment, before: NodeTrace | None, row: NodeTrace) -> Iterator[Change]:
+    this = about(moment.cluster, moment.kind, row.metadata)
+    yield from node_changes(this, row, moment.since)
+    if before is not None and before.unschedulable != row.unschedulable:
+        yield cordoned(this, row.unschedulable, moment.now)
+
+
+def _read_event(moment: Moment, before: Any, row: EventRow) -> Iterator[Change]:
+    yield from event_changes(moment.cluster, row, moment.since)
+
+
+def _event_rows(since: float) -> TypedRows[Any]:
+    return TypedRows(EventRow)
+
+
+_SOURCES: tuple[Source, ...] = (
+    Source(EVENT, _event_rows, _read_event),
+    Source(NODE, node_rows, _read_node),
+    *(Source(kind, workload_rows, _read_manifest) for kind in ROLLED),
+    *(Source(kind, manifest_rows, _read_manifest) for kind in (SERVICE, INGRESS, CRON_JOB, _AUTOSCALER)),
+    *(Source(kind, MetadataRows, _read_metadata) for kind in (SECRET, CONFIG_MAP, NAMESPACE, JOB, CLAIM)),
+    *(Source(kind, MetadataRows, _read_metadata) for kind in (_POLICY, _BUDGET, _ROLE, _BINDING)),
+    Source(POD, pod_rows, _read_pod),
+)
+"""In the order in which they are asked: the first lines come from small answers, the many pods last."""
+
+_OWNED = (DEPLOYMENT, STATEFUL_SET, DAEMON_SET, JOB, POD)
+"""Kinds that other objects own."""

@@ -1,0 +1,1 @@
+"""Compares objects, without I/O."""

@@ -1,0 +1,245 @@
+"""Explains one object: reads it, applies the rules of its kind, and sums them up in one sentence."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from datetime import datetime
+from typing import Any
+
+from core.api.diagnosis import Diagnosis, Finding
+from core.api.objects import Target
+from core.kube import paths
+from core.kube.access import Cluster
+from core.kube.diagnosis.facts import Facts
+from core.kube.diagnosis.nodes import node_troubles
+from core.kube.diagnosis.objects import Autoscaler, Claim, Job, Namespace, Node, Pod, Workload
+from core.kube.diagnosis.others import (
+    autoscaler_troubles,
+    condition_troubles,
+    held_by_finalizers,
+    namespace_troubles,
+    warned,
+)
+from core.kube.diagnosis.phrases import amount
+from core.kube.diagnosis.pods import pod_troubles
+from core.kube.diagnosis.reading import Reader
+from core.kube.diagnosis.services import SERVICE_NAME, ingress_troubles, service_troubles, services_of
+from core.kube.diagnosis.volumes import claim_troubles
+from core.kube.diagnosis.workloads import (
+    cron_troubles,
+    examples,
+    job_troubles,
+    numbers,
+    pod_findings,
+    workload_troubles,
+)
+from core.kube.kinds import ENDPOINT_SLICE, JOB, SERVICE
+from core.kube.rows import CronJobRow, DaemonSetRow, EndpointSliceRow, IngressRow, ServiceRow
+from core.kube.selectors import selector_of
+from core.kube.words import pod_ready, pod_summary
+
+_BUILT_IN = frozenset({"", "apps", "batch", "networking.k8s.io", "autoscaling"})
+
+
+@dataclass(frozen=True, slots=True)
+class Explained:
+    """The findings about an object, and its sentence without any; `effect` is what the first finding causes."""
+
+    findings: Sequence[Finding]
+    healthy: str
+    effect: str = ""
+
+
+Explainer = Callable[[Reader, Target], Awaitable[Explained]]
+
+
+async def explain(cluster: Cluster, target: Target, now: datetime) -> Diagnosis:
+    """Why an object is not healthy.
+
+    Raises:
+        NotFound: it does not exist.
+        Trouble: the cluster does not answer.
+    """
+    reader = Reader(cluster, target.cluster, now)
+    explainer = EXPLAINERS.get(target.kind.kind, _anything) if target.kind.group in _BUILT_IN else _anything
+    found = await explainer(reader, target)
+    findings = tuple(found.findings)
+    if not findings:
+        return Diagnosis(target, "good", found.healthy, (), tuple(reader.notes), now.timestamp())
+    reason = f"{found.effect}, because {findings[0].text}" if found.effect else findings[0].text
+    return Diagnosis(target, findings[0].health, reason, findings, tuple(reader.notes), now.timestamp())
+
+
+async def _pod(reader: Reader, target: Target) -> Explained:
+    pod = await reader.read(target, Pod)
+    summary = pod_summary(pod)
+    facts = await reader.around([pod])
+    if summary.status in ("Succeeded", "Completed"):
+        healthy = f"{target.name} has done its work"
+    else:
+        healthy = f"{target.name} is healthy: {summary.ready} of {amount(summary.total, 'container')} ready"
+    return Explained(pod_troubles(pod, facts), healthy)
+
+
+async def _workload(reader: Reader, target: Target) -> Explained:
+    workload: Workload | DaemonSetRow
+    if target.kind.kind == "DaemonSet":
+        workload = await reader.read(target, DaemonSetRow)
+    else:
+        workload = await reader.read(target, Workload)
+    target = replace(target, uid=workload.metadata.uid, row=workload)
+    pods = await reader.pods(target.namespace, selector_of(workload.spec.selector))
+    facts, findings = await _of_pods(reader, pods, target, target)
+    own = [] if isinstance(workload, DaemonSetRow) else list(workload_troubles(target, workload, facts))
+    ready, wanted = numbers(workload)
+    effect = f"{target.name} has {f'only {ready} of {wanted} pods' if ready else 'no pod'} ready"
+    healthy = f"{target.name} is healthy: {ready} of {amount(wanted, 'pod')} ready"
+    found = _ordered(own, findings)
+    if ready < wanted and not found:
+        found = [Finding("incomplete", f"{effect}: the others are being made", "busy")]
+        effect = ""
+    return Explained(found, healthy, effect if ready < wanted else "")
+
+
+async def _job(reader: Reader, target: Target) -> Explained:
+    job = await reader.read(target, Job)
+    target = replace(target, uid=job.metadata.uid, row=job)
+    pods = await reader.pods(target.namespace, selector_of(job.spec.selector))
+    facts, findings = await _of_pods(reader, pods, None, target)
+    own = list(job_troubles(target, job, facts))
+    done = f"{target.name} has done its work" if job.status.completion_time else f"{target.name} is at work"
+    if not own and job.status.completion_time:
+        return Explained((), done)
+    effect = own[0].text if own and own[0].cause == "job-failed" and findings else ""
+    return Explained([*findings, *own] if effect else [*own, *findings], done, effect)
+
+
+async def _cron_job(reader: Reader, target: Target) -> Explained:
+    cron = await reader.read(target, CronJobRow)
+    target = replace(target, uid=cron.metadata.uid, row=cron)
+    path = paths.collection(JOB.version, JOB.resource, target.namespace)
+    jobs = await reader.attempt("the jobs", reader.cluster.list(path, Job), ())
+    mine = [job for job in jobs if any(owner.uid == target.uid for owner in job.metadata.owner_references)]
+    facts = await reader.around((), target)
+    findings = list(cron_troubles(target, cron, facts))
+    if mine:
+        newest = max(mine, key=lambda job: str(job.metadata.creation_timestamp))
+        last = Target(reader.ref, JOB, newest.metadata.name, newest.metadata.namespace, newest.metadata.uid)
+        findings += (await _job(reader, last)).findings
+    return Explained(findings, f"{target.name} is healthy: its last job did not fail")
+
+
+async def _service(reader: Reader, target: Target) -> Explained:
+    service = await reader.read(target, ServiceRow)
+    target = replace(target, uid=service.metadata.uid, row=service)
+    selector = service.spec.selector
+    pods = await reader.pods(target.namespace, paths.selector(selector)) if selector else ()
+    ready = sum(map(pod_ready, pods))
+    facts, findings = await _of_pods(reader, pods, None, target)
+    own = list(service_troubles(target, service, pods, facts))
+    effect = f"{target.name} leads nowhere" if pods and not ready and findings and not own else ""
+    healthy = f"{target.name} is healthy: it leads to {amount(ready, 'ready pod')}"
+    return Explained([*own, *findings], healthy if selector else _nothing(target), effect)
+
+
+async def _ingress(reader: Reader, target: Target) -> Explained:
+    ingress = await reader.read(target, IngressRow)
+    target = replace(target, uid=ingress.metadata.uid, row=ingress)
+    names = services_of(ingress)
+    read = (reader.cluster.read(paths.item(SERVICE.version, SERVICE.resource, target.namespace, name), ServiceRow)
+            for name in names)  # fmt: skip
+    path = paths.collection(ENDPOINT_SLICE.version, ENDPOINT_SLICE.resource, target.namespace)
+    labels = f"{SERVICE_NAME} in ({','.join(names)})" if names else SERVICE_NAME
+    slices = reader.attempt("the endpoints", reader.cluster.list(path, EndpointSliceRow, labels=labels), ())
+    facts, endpoints, services = await asyncio.gather(reader.around((), target), slices, asyncio.gather(*read))
+    behind = dict(zip(names, services, strict=True))
+    findings = list(ingress_troubles(target, ingress, behind, endpoints, facts))
+    return Explained(findings, f"{target.name} is healthy: it leads to {amount(len(names), 'Service')} with ready pods")
+
+
+async def _claim(reader: Reader, target: Target) -> Explained:
+    claim = await reader.read(target, Claim)
+    target = replace(target, uid=claim.metadata.uid)
+    facts = await reader.around((), target)
+    if claim.status.phase != "Bound":
+        facts = replace(facts, classes=await reader.classes())
+    healthy = f"{target.name} is healthy: bound to volume {claim.spec.volume_name}"
+    return Explained(list(claim_troubles(claim, facts)), healthy)
+
+
+async def _node(reader: Reader, target: Target) -> Explained:
+    node = await reader.read(target, Node)
+    facts = await reader.around((), replace(target, uid=node.metadata.uid))
+    return Explained(list(node_troubles(node, facts)), f"node {target.name} is healthy: it takes and runs pods")
+
+
+async def _autoscaler(reader: Reader, target: Target) -> Explained:
+    scaler = await reader.read(target, Autoscaler)
+    facts = Facts(reader.ref, reader.now)
+    aim = scaler.spec.scale_target_ref
+    return Explained(
+        list(autoscaler_troubles(target, scaler, facts)), f"{target.name} is healthy: it scales {aim.kind} {aim.name}"
+    )
+
+
+async def _namespace(reader: Reader, target: Target) -> Explained:
+    namespace = await reader.read(target, Namespace)
+    own = list(namespace_troubles(target, namespace, Facts(reader.ref, reader.now)))
+    if own:
+        return Explained(own, "")
+    pods = await reader.pods(target.name)
+    _, findings = await _of_pods(reader, pods, None)
+    return Explained(
+        findings, f"namespace {target.name} is healthy: nothing is wrong with its {amount(len(pods), 'pod')}"
+    )
+
+
+async def _anything(reader: Reader, target: Target) -> Explained:
+    """An object of any kind, by its conditions, finalizers and warnings."""
+    found = await reader.read(target, dict[str, Any])
+    target = replace(target, uid=found["metadata"].get("uid", ""))
+    facts = await reader.around((), target)
+    findings = [
+        *held_by_finalizers(target, found["metadata"], facts),
+        *condition_troubles(target, found.get("status"), facts),
+    ]
+    return Explained(findings or list(warned(target, facts)), _nothing(target))
+
+
+def _nothing(target: Target) -> str:
+    return f"nothing is known to be wrong with {target.kind.kind} {target.name}"
+
+
+async def _of_pods(
+    reader: Reader, pods: Sequence[Pod], controller: Target | None, *objects: Target
+) -> tuple[Facts, list[Finding]]:
+    """The troubles of many pods; the surroundings are read only for an example of each."""
+    found = examples(pods, Facts(reader.ref, reader.now))
+    facts = await reader.around([example.pod for example in found], *objects, controller=controller)
+    return facts, pod_findings(found, facts)
+
+
+def _ordered(own: Sequence[Finding], pods: Sequence[Finding]) -> list[Finding]:
+    """What keeps pods from being created comes first, then what they suffer from, then the state of the rollout."""
+    first = [finding for finding in own if finding.health == "bad"]
+    return [*first, *pods, *(finding for finding in own if finding not in first)]
+
+
+EXPLAINERS: Mapping[str, Explainer] = {
+    "Pod": _pod,
+    "Deployment": _workload,
+    "StatefulSet": _workload,
+    "ReplicaSet": _workload,
+    "DaemonSet": _workload,
+    "Job": _job,
+    "CronJob": _cron_job,
+    "Service": _service,
+    "Ingress": _ingress,
+    "PersistentVolumeClaim": _claim,
+    "Node": _node,
+    "HorizontalPodAutoscaler": _autoscaler,
+    "Namespace": _namespace,
+}
+"""By kind of the built-in groups; everything else is explained by its conditions."""

@@ -1,0 +1,88 @@
+"""What rules are given: an object's surroundings as they were read, and pieces for their findings."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import datetime
+from typing import Protocol
+
+from core.api.diagnosis import Evidence, Way
+from core.api.objects import ClusterRef, Kind, Target
+from core.kube.diagnosis.objects import Claim, Condition, Node, Pod, StorageClass
+from core.kube.diagnosis.phrases import one_line
+from core.kube.kinds import NODE, known_kind
+from core.kube.rows import EventRow
+from core.kube.tables.events import count
+from core.kube.words import event_time
+
+
+class Named(Protocol):
+    """A condition of any object."""
+
+    @property
+    def type(self) -> str: ...
+
+    @property
+    def status(self) -> str: ...
+
+
+@dataclass(frozen=True, slots=True)
+class Facts:
+    """The surroundings of an object; what was not needed or could not be read is missing.
+
+    `events` are newest first, by the uid of their object, because a pod may have the name of its predecessor.
+    `controllers` are the objects whose templates make the pods, by the uid of the pod: their images and limits are
+    changed there.
+    `claims` and `classes` are None if they are unknown.
+    """
+
+    cluster: ClusterRef
+    now: datetime
+    events: Mapping[str, Sequence[EventRow]] = field(default_factory=dict)
+    nodes: Mapping[str, Node] = field(default_factory=dict)
+    claims: Mapping[str, Claim] | None = None
+    classes: Sequence[StorageClass] | None = None
+    controllers: Mapping[str, Target] = field(default_factory=dict)
+
+    def event(self, uid: str, reasons: Collection[str], words: str = "") -> EventRow | None:
+        """The newest event about this object with one of these reasons, and with these words in its message."""
+        found = (event for event in self.events.get(uid, ()) if event.reason in reasons and words in event.message)
+        return next(found, None)
+
+    def target(self, kind: Kind, name: str, namespace: str = "", row: object = None) -> Target:
+        """An object of this cluster."""
+        return Target(self.cluster, kind, name, namespace if kind.namespaced else "", row=row)
+
+    def change(self, pod: Pod, action: str, container: str = "") -> tuple[Way, ...]:
+        """An action on the object whose template makes the pod; empty if it is unknown."""
+        controller = self.controllers.get(pod.metadata.uid)
+        return () if controller is None else (Way(action, replace(controller, container=container)),)
+
+    def open_node(self, name: str) -> Way:
+        """The way to a node."""
+        return Way("why", self.target(NODE, name, row=self.nodes.get(name)))
+
+
+def event_evidence(event: EventRow | None, cluster: ClusterRef) -> tuple[Evidence, ...]:
+    """An event as evidence, with the way to its object; empty if there is none."""
+    if event is None:
+        return ()
+    about, moment = event.involved_object, event_time(event)
+    kind = known_kind(about.kind)
+    way = None if kind is None else Way("describe", Target(cluster, kind, about.name, about.namespace))
+    text = f"{event.reason}: {one_line(event.message)}"
+    return (Evidence("event", text, moment.timestamp() if moment else None, count(event), way),)
+
+
+def condition_evidence(condition: Condition, way: Way | None = None) -> Evidence:
+    """A condition as evidence."""
+    said = ", ".join(filter(None, (condition.reason, one_line(condition.message))))
+    moment = condition.last_transition_time
+    text = f"{condition.type} is {condition.status}{': ' + said if said else ''}"
+    return Evidence("condition", text, moment.timestamp() if moment else None, way=way)
+
+
+def condition_of(conditions: Sequence[Condition], kind: str) -> Condition | None:
+    """The condition of this type, None if the object has none."""
+    return next((condition for condition in conditions if condition.type == kind), None)

@@ -1,0 +1,59 @@
+"""Why a node does not take or run pods.
+
+The conditions are set by the kubelet (kubernetes/pkg/kubelet/nodestatus/setters.go), or by the node's controller when
+the kubelet is silent (pkg/controller/nodelifecycle/node_lifecycle_controller.go).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from core.api.diagnosis import Finding, Way
+from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of
+from core.kube.diagnosis.objects import Node
+from core.kube.diagnosis.phrases import for_time, one_line
+from core.kube.kinds import NODE
+
+_PRESSURES = {
+    "MemoryPressure": ("memory", "little memory left, so it evicts pods"),
+    "DiskPressure": ("disk", "little disk space left, so it evicts pods and removes images"),
+    "PIDPressure": ("processes", "too many processes, so it takes no more pods"),
+    "NetworkUnavailable": ("network", "no network for pods yet"),
+}
+
+
+def node_troubles(node: Node, facts: Facts) -> Iterator[Finding]:
+    """What is wrong with a node, the worst first."""
+    yield from away(node, facts)
+    yield from under_pressure(node, facts)
+    yield from closed(node, facts)
+
+
+def away(node: Node, facts: Facts) -> Iterator[Finding]:
+    """The node is not ready."""
+    ready, name = condition_of(node.status.conditions, "Ready"), node.metadata.name
+    if ready is not None and ready.status != "True":
+        lasted = for_time(ready.last_transition_time, facts.now)
+        silent = ready.status == "Unknown"
+        why = f"has not answered{lasted}" if silent else f"is not ready{lasted}: {one_line(ready.message)}"
+        cause = "node-silent" if silent else "node-not-ready"
+        text = f"node {name} {why}"
+        yield Finding(cause, text, "bad", (condition_evidence(ready),), facts.open_node(name), node=name)
+
+
+def under_pressure(node: Node, facts: Facts) -> Iterator[Finding]:
+    """The node lacks something."""
+    for kind, (cause, words) in _PRESSURES.items():
+        found = condition_of(node.status.conditions, kind)
+        if found is not None and found.status == "True":
+            name = node.metadata.name
+            evidence = (condition_evidence(found),)
+            yield Finding(f"node-{cause}", f"node {name} has {words}", "bad", evidence, node=name)
+
+
+def closed(node: Node, facts: Facts) -> Iterator[Finding]:
+    """The node takes no new pods."""
+    if node.spec.unschedulable:
+        name = node.metadata.name
+        remedy = Way("uncordon", facts.target(NODE, name, row=node))
+        yield Finding("cordoned", f"node {name} is cordoned: it takes no new pods", "warn", remedies=(remedy,))

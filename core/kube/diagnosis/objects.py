@@ -1,0 +1,239 @@
+"""Objects with the fields that rules read, in addition to those of `core.kube.rows`, which tables hold by thousands."""
+
+from __future__ import annotations
+
+from datetime import datetime
+
+import msgspec
+
+from core.kube import rows
+from core.kube.rows import Part
+
+
+class Metadata(rows.Metadata, frozen=True):
+    """Metadata with finalizers."""
+
+    finalizers: tuple[str, ...] = ()
+
+
+class Condition(rows.Condition, frozen=True):
+    """A condition with the time of its last change."""
+
+    last_transition_time: datetime | None = None
+
+
+class Resources(Part, frozen=True):
+    """The requested and maximum amounts of a container."""
+
+    requests: dict[str, str] = msgspec.field(default_factory=dict)
+    limits: dict[str, str] = msgspec.field(default_factory=dict)
+
+
+class Port(Part, frozen=True):
+    """A declared port of a container."""
+
+    container_port: int = 0
+    name: str = ""
+
+
+class Container(rows.Container, frozen=True):
+    """A container with its resources and ports."""
+
+    resources: Resources = Resources()  # type: ignore[assignment]
+    ports: tuple[Port, ...] = ()
+
+
+class Terminated(rows.Terminated, frozen=True):
+    """How and when a container ended."""
+
+    finished_at: datetime | None = None
+
+
+class State(Part, frozen=True):
+    """The state of a container; at most one of the three fields is set."""
+
+    waiting: rows.Waiting | None = None
+    running: rows.Running | None = None
+    terminated: Terminated | None = None
+
+
+class ContainerStatus(rows.ContainerStatus, frozen=True):
+    """The status of a container with the time of its last end."""
+
+    state: State = State()  # type: ignore[assignment]
+    last_state: State = State()  # type: ignore[assignment]
+
+    @property
+    def ended(self) -> Terminated | None:
+        """How the container ended last, None if it never did."""
+        return self.state.terminated or self.last_state.terminated
+
+
+class ClaimSource(Part, frozen=True):
+    """The claim of a volume."""
+
+    claim_name: str = ""
+
+
+class Volume(Part, frozen=True):
+    """A volume with its claim."""
+
+    name: str
+    persistent_volume_claim: ClaimSource | None = None
+    ephemeral: dict[str, object] | None = None
+
+
+class PodSpec(rows.PodSpec, frozen=True):
+    """The specification of a pod."""
+
+    containers: tuple[Container, ...] = ()
+    init_containers: tuple[Container, ...] = ()
+    volumes: tuple[Volume, ...] = ()  # type: ignore[assignment]
+    restart_policy: str = "Always"
+    scheduler_name: str = ""
+    termination_grace_period_seconds: int | None = None
+
+
+class PodStatus(rows.PodStatus, frozen=True):
+    """The status of a pod."""
+
+    conditions: tuple[Condition, ...] = ()
+    container_statuses: tuple[ContainerStatus, ...] = ()
+    init_container_statuses: tuple[ContainerStatus, ...] = ()
+
+
+class Pod(rows.PodRow, frozen=True):
+    """A pod."""
+
+    metadata: Metadata
+    spec: PodSpec = PodSpec()
+    status: PodStatus = PodStatus()
+
+
+class NodeStatus(rows.NodeStatus, frozen=True):
+    """The status of a node."""
+
+    conditions: tuple[Condition, ...] = ()
+
+
+class Node(rows.NodeRow, frozen=True):
+    """A node."""
+
+    metadata: Metadata
+    status: NodeStatus = NodeStatus()
+
+
+class ClassName(Part, frozen=True):
+    """The specification of a claim; None means the default class, "" that there is none."""
+
+    volume_name: str = ""
+    storage_class_name: str | None = None
+
+
+class Claim(Part, frozen=True):
+    """A PersistentVolumeClaim."""
+
+    metadata: Metadata
+    spec: ClassName = ClassName()
+    status: rows.ClaimStatus = rows.ClaimStatus()
+
+
+class ClassAnnotations(Part, frozen=True):
+    """The annotation that marks the default class."""
+
+    default: str = msgspec.field(default="", name="storageclass.kubernetes.io/is-default-class")
+
+
+class ClassMetadata(rows.Metadata, frozen=True):
+    """The metadata of a class."""
+
+    annotations: ClassAnnotations = ClassAnnotations()  # type: ignore[assignment]
+
+
+class StorageClass(Part, frozen=True):
+    """A StorageClass."""
+
+    metadata: ClassMetadata
+    provisioner: str = ""
+
+
+class WorkloadStatus(rows.WorkloadStatus, frozen=True):
+    """The status of a Deployment, ReplicaSet or StatefulSet."""
+
+    conditions: tuple[Condition, ...] = ()
+
+
+class Revision(Part, frozen=True):
+    """The annotation with the number of a Deployment's revision."""
+
+    number: str = msgspec.field(default="", name="deployment.kubernetes.io/revision")
+
+
+class WorkloadMetadata(Metadata, frozen=True):
+    """The metadata of a workload."""
+
+    annotations: Revision = Revision()  # type: ignore[assignment]
+
+
+class Workload(rows.WorkloadRow, frozen=True):
+    """A Deployment, ReplicaSet or StatefulSet."""
+
+    metadata: WorkloadMetadata
+    status: WorkloadStatus = WorkloadStatus()
+
+
+class JobStatus(rows.JobStatus, frozen=True):
+    """The status of a job."""
+
+    conditions: tuple[Condition, ...] = ()
+
+
+class Job(rows.JobRow, frozen=True):
+    """A Job."""
+
+    metadata: Metadata
+    status: JobStatus = JobStatus()
+
+
+class ConditionsStatus(Part, frozen=True):
+    """A status with a phase and conditions."""
+
+    phase: str = ""
+    conditions: tuple[Condition, ...] = ()
+
+
+class Namespace(Part, frozen=True):
+    """A Namespace."""
+
+    metadata: Metadata
+    status: ConditionsStatus = ConditionsStatus()
+
+
+class ScaleTarget(Part, frozen=True):
+    """The object that an autoscaler scales."""
+
+    kind: str = ""
+    name: str = ""
+
+
+class AutoscalerSpec(Part, frozen=True):
+    """The limits of an autoscaler."""
+
+    scale_target_ref: ScaleTarget = ScaleTarget()
+    min_replicas: int = 1
+    max_replicas: int = 0
+
+
+class Autoscaler(Part, frozen=True):
+    """A HorizontalPodAutoscaler."""
+
+    metadata: Metadata
+    spec: AutoscalerSpec = AutoscalerSpec()
+    status: ConditionsStatus = ConditionsStatus()
+
+
+def was_changed(row: object) -> bool:
+    """Whether a workload has a former revision; scaling a Deployment makes none, but counts as a generation."""
+    if isinstance(row, Workload) and row.metadata.annotations.number:
+        return row.metadata.annotations.number != "1"
+    return isinstance(row, Workload | rows.DaemonSetRow) and row.metadata.generation > 1

@@ -1,0 +1,135 @@
+"""Why other objects are not as they should be: autoscalers, namespaces, and whatever has conditions."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from datetime import datetime
+from typing import Any
+
+from core.api.diagnosis import Evidence, Finding, Way
+from core.api.objects import Target
+from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
+from core.kube.diagnosis.objects import Autoscaler, Namespace
+from core.kube.diagnosis.phrases import duration, for_time, listed, one_line, since
+from core.kube.kinds import known_kind
+from core.kube.words import event_time
+
+_REMAINING = re.compile(r"(\S+?)\.? has (\d+) resource instances")
+_HOLDING = re.compile(r"(\S+) in \d+ resource instances")
+_RECENTLY = 3600.0
+_LATE = 30.0
+
+_NEGATIVE = ("Fail", "Stalled", "Degraded", "Error", "Pressure", "Unavailable", "Problem")
+"""Parts of the types that are true when something is wrong."""
+
+_TRANSITIONAL = frozenset({"Reconciling", "Progressing", "Issuing", "Updating", "Pending"})
+"""Types that are true while a controller is at work, and say nothing when they are false."""
+
+_ESSENTIAL = ("Ready", "Available", "Healthy", "Synced", "Succeeded", "Accepted", "Programmed", "Established")
+"""Types that sum up others, by importance."""
+
+
+def autoscaler_troubles(target: Target, scaler: Autoscaler, facts: Facts) -> Iterator[Finding]:
+    """Why an autoscaler does not scale (kubernetes/pkg/controller/podautoscaler/horizontal.go, `setCondition`)."""
+    aim = scaler.spec.scale_target_ref
+    kind = known_kind(aim.kind)
+    way = None if kind is None else Way("why", facts.target(kind, aim.name, target.namespace))
+    edit = (Way("edit", target),)
+    for name in ("AbleToScale", "ScalingActive"):
+        found = condition_of(scaler.status.conditions, name)
+        if found is not None and found.status == "False":
+            disabled = found.reason == "ScalingDisabled"
+            why = f"{aim.kind} {aim.name} is scaled to 0" if disabled else one_line(found.message)
+            text = f"{target.name} does not scale {aim.kind} {aim.name}: {why}"
+            yield Finding("not-scaling", text, "warn" if disabled else "bad", (condition_evidence(found),), way, edit)
+            return
+    limited = condition_of(scaler.status.conditions, "ScalingLimited")
+    if limited is not None and limited.reason == "TooManyReplicas":
+        text = f"{target.name} would start more pods than its maximum of {scaler.spec.max_replicas}"
+        yield Finding("limit", text, "warn", (condition_evidence(limited),), way, edit)
+
+
+def namespace_troubles(target: Target, namespace: Namespace, facts: Facts) -> Iterator[Finding]:
+    """Why a deleted namespace stays (kubernetes/pkg/controller/namespace/deletion/status_condition_utils.go)."""
+    if namespace.status.phase != "Terminating":
+        return
+    conditions = namespace.status.conditions
+    left, held = (
+        condition_of(conditions, "NamespaceContentRemaining"),
+        condition_of(conditions, "NamespaceFinalizersRemaining"),
+    )
+    away = condition_of(conditions, "NamespaceDeletionDiscoveryFailure")
+    lasted = for_time(namespace.metadata.deletion_timestamp, facts.now)
+    head = f"namespace {target.name} has been ending{lasted}"
+    evidence = tuple(condition_evidence(found) for found in (away, left, held) if found and found.status == "True")
+    if away is not None and away.status == "True":
+        text = f"{head}: a part of the API does not answer, so it is not known what is left: {one_line(away.message)}"
+        yield Finding("api-away", text, "bad", evidence)
+    elif left is not None and left.status == "True":
+        things = [f"{count} {kind}" for kind, count in _REMAINING.findall(left.message)]
+        holders = _HOLDING.findall(held.message) if held is not None and held.status == "True" else []
+        why = f", held by the finalizer {listed(holders)}" if holders else ""
+        text = f"{head}: {listed(things) or one_line(left.message)} left{why}"
+        yield Finding("finalizer" if holders else "ending", text, "bad" if holders else "busy", evidence)
+    else:
+        yield Finding("ending", head, "busy", evidence)
+
+
+def condition_troubles(target: Target, status: Any, facts: Facts) -> Iterator[Finding]:
+    """What the conditions of any object say, by the usual conventions (cli-utils, pkg/kstatus/README.md)."""
+    found = status.get("conditions") if isinstance(status, Mapping) else None
+    conditions = [one for one in found or () if isinstance(one, Mapping)] if isinstance(found, Sequence) else []
+    wrong = [one for one in conditions if _is_wrong(str(one.get("type")), str(one.get("status")))]
+    for one in sorted(wrong, key=lambda one: _rank(str(one.get("type")))):
+        kind, message = str(one.get("type")), one_line(str(one.get("message") or one.get("reason") or ""))
+        waits = one.get("status") == "Unknown"
+        verb = ("is" if kind.endswith("ed") else "reports") if _negative(kind) else "is not"
+        text = f"{target.name} {verb} {_words(kind)}{f': {message}' if message else ''}"
+        evidence = Evidence("condition", f"{kind} is {one.get('status')}: {one.get('reason', '')}", _time(one))
+        yield Finding("condition", text, "busy" if waits else "bad", (evidence,), Way("describe", target))
+
+
+def held_by_finalizers(target: Target, metadata: Mapping[str, Any], facts: Facts) -> Iterator[Finding]:
+    """The object was deleted, and a controller has not released it."""
+    deleted, finalizers = metadata.get("deletionTimestamp"), metadata.get("finalizers") or ()
+    if not deleted or not finalizers:
+        return
+    lasted = since(datetime.fromisoformat(str(deleted)), facts.now)
+    if lasted > _LATE:
+        text = f"{target.name} was deleted {duration(lasted)} ago, but {listed(finalizers)} must release it first"
+        yield Finding("finalizer", text, "bad", way=Way("yaml", target), remedies=(Way("edit", target),))
+
+
+def warned(target: Target, facts: Facts) -> Iterator[Finding]:
+    """The newest warning about the object, if it is recent."""
+    event = next((event for event in facts.events.get(target.uid, ()) if event.type == "Warning"), None)
+    if event is not None and since(event_time(event), facts.now) < _RECENTLY:
+        text = f"{target.name}: {one_line(event.message)}"
+        yield Finding("warning", text, "warn", event_evidence(event, facts.cluster), Way("describe", target))
+
+
+def _is_wrong(kind: str, status: str) -> bool:
+    if kind in _TRANSITIONAL:
+        return False
+    return status == "True" if _negative(kind) else status in ("False", "Unknown")
+
+
+def _negative(kind: str) -> bool:
+    return any(word in kind for word in _NEGATIVE)
+
+
+def _rank(kind: str) -> int:
+    return _ESSENTIAL.index(kind) if kind in _ESSENTIAL else len(_ESSENTIAL)
+
+
+def _words(kind: str) -> str:
+    """A type in words: "DiskPressure" → "disk pressure"."""
+    return re.sub(r"(?<=[a-z])(?=[A-Z])", " ", kind).lower()
+
+
+def _time(condition: Mapping[str, Any]) -> float | None:
+    try:
+        return datetime.fromisoformat(str(condition.get("lastTransitionTime"))).timestamp()
+    except ValueError:
+        return None

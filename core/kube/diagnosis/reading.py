@@ -1,0 +1,150 @@
+"""Reads what rules need: the object first, and its surroundings only where something is wrong."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Iterable, Sequence
+from datetime import UTC, datetime
+from typing import TypeVar
+
+from core.api.objects import ClusterRef, Target
+from core.kube import paths
+from core.kube.access import Cluster
+from core.kube.diagnosis.facts import Facts
+from core.kube.diagnosis.objects import Claim, Node, Pod, StorageClass, Workload
+from core.kube.diagnosis.volumes import claims_of
+from core.kube.kinds import CLAIM, DAEMON_SET, DEPLOYMENT, POD, REPLICA_SET, REPLICATION_CONTROLLER, STATEFUL_SET
+from core.kube.objects import path_of
+from core.kube.rows import DaemonSetRow, EventRow
+from core.kube.words import event_time, pod_ready
+from core.support.errors import NotFound, Trouble
+
+T = TypeVar("T")
+
+_HASH = "pod-template-hash"
+_LONG_AGO = datetime.min.replace(tzinfo=UTC)
+_CONTROLLERS = {kind.kind: kind for kind in (REPLICA_SET, STATEFUL_SET, DAEMON_SET, REPLICATION_CONTROLLER)}
+
+
+class Reader:
+    """Reads from one cluster; what cannot be read is missing in the facts, and `notes` say why."""
+
+    def __init__(self, cluster: Cluster, ref: ClusterRef, now: datetime) -> None:
+        self.cluster = cluster
+        self.ref = ref
+        self.now = now
+        self.notes: list[str] = []
+
+    async def read(self, target: Target, row: type[T]) -> T:
+        """The object itself.
+
+        Raises:
+            NotFound: it does not exist.
+        """
+        found = await self.cluster.read(path_of(target), row)
+        if found is None:
+            raise NotFound(f"{target} does not exist", where=self.cluster.name)
+        return found
+
+    async def pods(self, namespace: str, labels: str = "") -> Sequence[Pod]:
+        """The pods of a namespace that match the labels."""
+        return await self.attempt("the pods", self.cluster.list(paths.pods(namespace), Pod, labels=labels), ())
+
+    async def attempt(self, what: str, asked: Awaitable[T], otherwise: T) -> T:
+        """An answer, or a note that it cannot be read."""
+        try:
+            return await asked
+        except Trouble as trouble:
+            note = f"{what} cannot be read: {trouble.what}"
+            self.notes += [note] if note not in self.notes else []
+            return otherwise
+
+    async def around(self, pods: Iterable[Pod], *objects: Target, controller: Target | None = None) -> Facts:
+        """The surroundings of a few pods and other objects; `controller` makes all of them, if it is known."""
+        known = list(pods)
+        ailing = [pod for pod in known if not pod_ready(pod)]
+        waiting = [pod for pod in known if not pod.spec.node_name and pod.metadata.deletion_timestamp is None]
+        claims, classes = await self._claims(waiting)
+        targets = [*objects, *(self._target(pod) for pod in ailing)]
+        targets += [Target(self.ref, CLAIM, claim.metadata.name, claim.metadata.namespace, claim.metadata.uid)
+                    for claim in claims or () if claim.status.phase != "Bound"]  # fmt: skip
+        events, nodes, controllers = await asyncio.gather(
+            self.events(targets), self._nodes(known, waiting), self._controllers(ailing, controller)
+        )
+        named = None if claims is None else {claim.metadata.name: claim for claim in claims}
+        return Facts(
+            self.ref, self.now, events, {node.metadata.name: node for node in nodes}, named, classes, controllers
+        )
+
+    async def events(self, targets: Sequence[Target]) -> dict[str, Sequence[EventRow]]:
+        """The events about these objects by uid, newest first."""
+        found = await asyncio.gather(*map(self._events, targets))
+        return {target.uid: events for target, events in zip(targets, found, strict=True)}
+
+    async def classes(self) -> Sequence[StorageClass] | None:
+        """The storage classes, None if they are unknown."""
+        path = paths.collection("storage.k8s.io/v1", "storageclasses")
+        return await self.attempt("the StorageClasses", self.cluster.list(path, StorageClass), None)
+
+    async def _controllers(self, pods: Sequence[Pod], known: Target | None) -> dict[str, Target]:
+        """The object that makes each pod, by the uid of the pod; unknown ones are missing."""
+        if known is not None:
+            return {pod.metadata.uid: known for pod in pods}
+        found = await asyncio.gather(*map(self._controller, pods))
+        return {pod.metadata.uid: one for pod, one in zip(pods, found, strict=True) if one is not None}
+
+    async def _controller(self, pod: Pod) -> Target | None:
+        """The object whose template makes the pod: the pod itself if it has no controller, None if it is unknown."""
+        owner = next((owner for owner in pod.metadata.owner_references if owner.controller), None)
+        if owner is None:
+            return self._target(pod)
+        kind, name = _CONTROLLERS.get(owner.kind), owner.name
+        if kind is None:
+            return None
+        # A Deployment names its ReplicaSets after itself and this label (pkg/controller/deployment/sync.go).
+        suffix = f"-{pod.metadata.labels.get(_HASH, '')}"
+        if kind is REPLICA_SET and len(suffix) > 1 and name.endswith(suffix):
+            kind, name = DEPLOYMENT, name.removesuffix(suffix)
+        target = Target(self.ref, kind, name, pod.metadata.namespace)
+        row: type[Workload | DaemonSetRow] = DaemonSetRow if kind is DAEMON_SET else Workload
+        if kind is REPLICATION_CONTROLLER:
+            return target
+        found = await self.attempt(str(target), self.cluster.read(path_of(target), row), None)
+        return (
+            None
+            if found is None
+            else Target(self.ref, kind, name, pod.metadata.namespace, found.metadata.uid, row=found)
+        )
+
+    async def _events(self, target: Target) -> Sequence[EventRow]:
+        # Events about objects without a namespace are in "default" (client-go, tools/record/event.go).
+        path = paths.events(target.namespace or "default")
+        wanted = f"involvedObject.name={target.name},involvedObject.kind={target.kind.kind}"
+        found = await self.attempt("the events", self.cluster.list(path, EventRow, fields=wanted), ())
+        # The kubelet gives a node its name as uid.
+        mine = [event for event in found if event.involved_object.uid in ("", target.uid, target.name)]
+        return sorted(mine, key=lambda event: event_time(event) or _LONG_AGO, reverse=True)
+
+    async def _claims(self, pods: Sequence[Pod]) -> tuple[Sequence[Claim] | None, Sequence[StorageClass] | None]:
+        """The claims in the namespace of pods that wait for one, and the classes."""
+        if not any(map(claims_of, pods)):
+            return None, None
+        path = paths.collection(CLAIM.version, CLAIM.resource, pods[0].metadata.namespace)
+        asked = self.attempt("the claims", self.cluster.list(path, Claim), None)
+        return await asyncio.gather(asked, self.classes())
+
+    async def _nodes(self, pods: Sequence[Pod], waiting: Sequence[Pod]) -> Sequence[Node]:
+        """The nodes of the pods, and the cordoned ones if a pod has none."""
+        names = sorted({pod.spec.node_name for pod in pods} - {""})
+        found = await asyncio.gather(
+            *(self.attempt("the nodes", self.cluster.read(paths.node(name), Node), None) for name in names)
+        )
+        cordoned: Sequence[Node] = ()
+        if waiting:
+            listed = self.cluster.list(paths.collection("v1", "nodes"), Node, fields="spec.unschedulable=true")
+            cordoned = await self.attempt("the nodes", listed, ())
+        return [*filter(None, found), *cordoned]
+
+    def _target(self, pod: Pod) -> Target:
+        metadata = pod.metadata
+        return Target(self.ref, POD, metadata.name, metadata.namespace, metadata.uid, row=pod)

@@ -1,0 +1,80 @@
+"""Why a Service or an Ingress leads nowhere."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from core.api.diagnosis import Finding, Way
+from core.api.objects import Target
+from core.kube import paths
+from core.kube.diagnosis.facts import Facts, event_evidence
+from core.kube.diagnosis.objects import Pod
+from core.kube.diagnosis.phrases import for_time, listed
+from core.kube.kinds import SERVICE
+from core.kube.rows import EndpointSliceRow, IngressRow, ServiceRow
+
+SERVICE_NAME = "kubernetes.io/service-name"
+"""The label of an EndpointSlice with the name of its Service."""
+
+
+def service_troubles(target: Target, service: ServiceRow, pods: Sequence[Pod], facts: Facts) -> Iterator[Finding]:
+    """What is wrong with a Service, except with its pods."""
+    spec, name = service.spec, target.name
+    if spec.type == "ExternalName":
+        return
+    if spec.selector and not pods:
+        labels = paths.selector(spec.selector)
+        text = f"{name} leads nowhere: no pod has the labels {labels}"
+        yield Finding("no-pods", text, "bad", remedies=(Way("edit", target),))
+    yield from lacks_port(target, service, pods)
+    if spec.type == "LoadBalancer" and not service.status.load_balancer.ingress:
+        event = next(iter(facts.events.get(target.uid, ())), None)
+        lasted = for_time(service.metadata.creation_timestamp, facts.now)
+        text = f"{name} has had no external address{lasted}: nothing in the cluster provides one"
+        yield Finding("no-address", text, "warn", event_evidence(event, facts.cluster))
+
+
+def lacks_port(target: Target, service: ServiceRow, pods: Sequence[Pod]) -> Iterator[Finding]:
+    """It leads to a port by a name that its pods do not have."""
+    names = {port.name for pod in pods for container in pod.spec.containers for port in container.ports}
+    for port in service.spec.ports:
+        if pods and isinstance(port.target_port, str) and port.target_port not in names:
+            have = f" (they have {listed(sorted(filter(None, names)))})" if any(names) else ""
+            missing = f"no port of its pods is called {port.target_port}{have}"
+            text = f"port {port.port} of {target.name} leads nowhere: {missing}"
+            yield Finding("no-port", text, "bad", remedies=(Way("edit", target),))
+
+
+def ingress_troubles(
+    target: Target,
+    ingress: IngressRow,
+    services: Mapping[str, ServiceRow | None],
+    slices: Sequence[EndpointSliceRow],
+    facts: Facts,
+) -> Iterator[Finding]:
+    """What is wrong with an Ingress; `services` are those behind it, None for one that does not exist."""
+    ready = {one.metadata.labels.get(SERVICE_NAME) for one in slices if _serves(one)}
+    for name, service in services.items():
+        way = Way("why", facts.target(SERVICE, name, target.namespace, service))
+        if service is None:
+            text = f"{target.name} leads nowhere: its Service {name} does not exist"
+            yield Finding("service-missing", text, "bad", remedies=(Way("edit", target),))
+        elif name not in ready and service.spec.type != "ExternalName":
+            text = f"{target.name} leads nowhere: its Service {name} has no ready pod"
+            yield Finding("no-ready-pod", text, "bad", way=way)
+    if not ingress.status.load_balancer.ingress:
+        controller = ingress.spec.ingress_class_name or "the default class"
+        text = f"{target.name} has no address yet: no controller of {controller} has taken it up"
+        event = next(iter(facts.events.get(target.uid, ())), None)
+        yield Finding("no-address", text, "warn", event_evidence(event, facts.cluster))
+
+
+def services_of(ingress: IngressRow) -> list[str]:
+    """The names of the Services behind an Ingress."""
+    backends = [path.backend for rule in ingress.spec.rules for path in rule.http.paths]
+    backends += [ingress.spec.default_backend] if ingress.spec.default_backend else []
+    return list(dict.fromkeys(backend.service.name for backend in backends if backend.service))
+
+
+def _serves(found: EndpointSliceRow) -> bool:
+    return any(endpoint.conditions.ready is not False for endpoint in found.endpoints or ())

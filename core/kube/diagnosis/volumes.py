@@ -1,0 +1,122 @@
+"""Why a volume is not there: claims without one, and volumes that cannot be mounted.
+
+The events are those of kubernetes/pkg/controller/volume/persistentvolume/pv_controller.go and of the kubelet
+(pkg/kubelet/events/event.go, pkg/volume/util/operationexecutor/operation_generator.go).
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+
+from core.api.diagnosis import Evidence, Finding, Way
+from core.api.tables import Health
+from core.kube.diagnosis.facts import Facts, event_evidence
+from core.kube.diagnosis.objects import Claim, Pod, StorageClass
+from core.kube.diagnosis.phrases import for_time, one_line
+from core.kube.kinds import CLAIM
+
+_MISSING = re.compile(r'(configmap|secret|persistentvolumeclaim) "([^"]+)" not found')
+_VOLUME = re.compile(r'volume "([^"]+)"')
+_KEY = re.compile(r"references non-existent (?:config|secret) key: (\S+)")
+_KINDS = {"configmap": "ConfigMap", "secret": "Secret", "persistentvolumeclaim": "PersistentVolumeClaim"}
+
+
+def claim_troubles(claim: Claim, facts: Facts) -> Iterator[Finding]:
+    """The claim has no volume, or has lost it."""
+    name = claim.metadata.name
+    if claim.status.phase == "Lost":
+        text = f"the volume {claim.spec.volume_name} of claim {name} no longer exists, and its data with it"
+        yield Finding("volume-lost", text, "bad", way=_open(claim, facts))
+    elif claim.status.phase == "Pending":
+        cause, health, why = _without_volume(claim, facts)
+        text = f"claim {name} has no volume{for_time(claim.metadata.creation_timestamp, facts.now)}: {why}"
+        yield Finding(cause, text, health, _events(claim, facts), _open(claim, facts))
+
+
+def missing_volumes(pod: Pod, facts: Facts) -> Iterator[Finding]:
+    """The pod waits for a claim that does not exist or has no volume."""
+    if pod.spec.node_name or facts.claims is None:
+        return
+    name, namespace = pod.metadata.name, pod.metadata.namespace
+    for volume, claim_name in claims_of(pod):
+        claim = facts.claims.get(claim_name)
+        if claim is None:
+            text = f"{name} cannot start: its claim {claim_name} does not exist"
+            yield Finding("claim-missing", text, "bad", way=Way("describe", facts.target(CLAIM, claim_name, namespace)))
+        elif claim.status.phase == "Pending":
+            cause, health, why = _without_volume(claim, facts)
+            if cause != "volume-later":
+                text = f"{name} waits for the volume {volume}: {why}"
+                yield Finding(cause, text, health, _events(claim, facts), _open(claim, facts))
+
+
+def claims_of(pod: Pod) -> list[tuple[str, str]]:
+    """The volumes of a pod that have a claim, with its name.
+
+    The claim of an ephemeral volume is named after both (component-helpers/storage/ephemeral/ephemeral.go).
+    """
+    found = []
+    for volume in pod.spec.volumes:
+        if volume.persistent_volume_claim is not None:
+            found.append((volume.name, volume.persistent_volume_claim.claim_name))
+        elif volume.ephemeral is not None:
+            found.append((volume.name, f"{pod.metadata.name}-{volume.name}"))
+    return found
+
+
+def cannot_mount(pod: Pod, facts: Facts) -> Iterator[Finding]:
+    """The node cannot attach or mount a volume of the pod."""
+    event = facts.event(pod.metadata.uid, ("FailedMount", "FailedAttachVolume", "FailedMapVolume"))
+    if event is None or pod.status.phase != "Pending":
+        return
+    cause, why = _mount_fault(event.message)
+    text = f"{pod.metadata.name} cannot start: {why}"
+    # A missing reference is no matter of the machine.
+    node = pod.spec.node_name if cause in ("mount", "volume-used") else ""
+    evidence = event_evidence(event, facts.cluster)
+    yield Finding(cause, text, "bad", evidence, remedies=facts.change(pod, "edit"), node=node)
+
+
+def _mount_fault(message: str) -> tuple[str, str]:
+    volume = _VOLUME.search(message)
+    name = f" {volume[1]}" if volume else ""
+    if found := _MISSING.search(message):
+        return "reference-missing", f"its {_KINDS[found[1]]} {found[2]} does not exist"
+    if found := _KEY.search(message):
+        return "key-missing", f"its volume{name} asks for the key {found[1]}, which does not exist"
+    if "Multi-Attach" in message:
+        return "volume-used", f"its volume{name} is still attached to another node"
+    return "mount", f"its volume{name} cannot be mounted: {one_line(message.rpartition(' : ')[2])}"
+
+
+def _without_volume(claim: Claim, facts: Facts) -> tuple[str, Health, str]:
+    """The name of the cause, how bad it is, and the sentence."""
+    wanted, classes = claim.spec.storage_class_name, facts.classes
+    if wanted and classes is not None and wanted not in {found.metadata.name for found in classes}:
+        return "class-missing", "bad", f"its StorageClass {wanted} does not exist{_offer(classes)}"
+    if not wanted and classes is not None and not classes:
+        return "class-missing", "bad", "no StorageClass exists that could make one"
+    if wanted is None and classes and not any(found.metadata.annotations.default == "true" for found in classes):
+        return "class-missing", "bad", f"it names no StorageClass, and none is the default{_offer(classes)}"
+    failed = facts.event(claim.metadata.uid, ("ProvisioningFailed", "FailedBinding", "VolumeMismatch"))
+    if failed is not None:
+        return "provisioning", "bad", one_line(failed.message)
+    if facts.event(claim.metadata.uid, ("WaitForFirstConsumer", "WaitForPodScheduled")):
+        return "volume-later", "busy", "it is made as soon as a pod that uses it has a node"
+    provisioner = next((found.provisioner for found in classes or () if found.metadata.name == wanted), "")
+    return "provisioning", "busy", f"waiting for {provisioner or 'its provisioner'} to make it"
+
+
+def _offer(classes: Sequence[StorageClass]) -> str:
+    names = ", ".join(found.metadata.name for found in classes[:5])
+    return f" (there is {names})" if names else ""
+
+
+def _events(claim: Claim, facts: Facts) -> tuple[Evidence, ...]:
+    found = next(iter(facts.events.get(claim.metadata.uid, ())), None)
+    return event_evidence(found, facts.cluster)
+
+
+def _open(claim: Claim, facts: Facts) -> Way:
+    return Way("describe", facts.target(CLAIM, claim.metadata.name, claim.metadata.namespace))

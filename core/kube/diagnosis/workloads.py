@@ -1,0 +1,159 @@
+"""Why a workload has fewer pods than it should: what its controller says, then what its pods suffer from."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from core.api.diagnosis import Evidence, Finding, Way
+from core.api.objects import Target
+from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
+from core.kube.diagnosis.objects import Condition, Job, Pod, Workload
+from core.kube.diagnosis.phrases import amount, for_time, one_line
+from core.kube.diagnosis.pods import pod_troubles
+from core.kube.kinds import POD
+from core.kube.rows import CronJobRow, DaemonSetRow
+
+_LEVELS = ("bad", "warn", "busy")
+_FORBIDDEN = re.compile(r"(?:is forbidden|error looking up service account [^:]+): (.*)", re.DOTALL)
+_QUOTA = re.compile(r"exceeded quota: ([^,]+), (.*)", re.DOTALL)
+
+_JOB_ENDS = {
+    "BackoffLimitExceeded": "gave up: too many of its pods failed",
+    "DeadlineExceeded": "was ended because it ran longer than its deadline",
+    "PodFailurePolicy": "gave up, as its failure policy asks after such a failure",
+    "MaxFailedIndexesExceeded": "gave up: too many of its indexes failed",
+    "FailedIndexes": "ended, but some of its indexes failed",
+}
+"""The reasons of a failed job (k8s.io/api/batch/v1/types.go)."""
+
+
+@dataclass(frozen=True, slots=True)
+class Example:
+    """A pod that stands for several with the same trouble."""
+
+    pod: Pod
+    count: int = 1
+
+
+def examples(pods: Iterable[Pod], facts: Facts, most: int = 3) -> list[Example]:
+    """One pod for each kind of trouble, the worst and most frequent first.
+
+    Its events and its node are read only then, so that a thousand broken pods need no more requests than one.
+    """
+    found: dict[tuple[str, str], tuple[int, Example]] = {}
+    for pod in pods:
+        troubles = pod_troubles(pod, facts)
+        if troubles:
+            owner = next((owner.uid for owner in pod.metadata.owner_references if owner.controller), pod.metadata.uid)
+            level, example = found.get((owner, troubles[0].cause), (_level(troubles[0]), Example(pod, 0)))
+            found[owner, troubles[0].cause] = level, replace(example, count=example.count + 1)
+    return [example for _, example in sorted(found.values(), key=lambda one: (one[0], -one[1].count))][:most]
+
+
+def pod_findings(found: Sequence[Example], facts: Facts) -> list[Finding]:
+    """What is wrong with these pods; each leads to its pod."""
+    findings: list[Finding] = []
+    for example in found:
+        metadata = example.pod.metadata
+        for finding in pod_troubles(example.pod, facts):
+            others = f" (and {amount(example.count - 1, 'other pod')})" if example.count > 1 else ""
+            way = Way("why", facts.target(POD, metadata.name, metadata.namespace, example.pod))
+            findings.append(replace(finding, text=finding.text + others, way=way))
+    return sorted(findings, key=_level)
+
+
+def workload_troubles(target: Target, workload: Workload, facts: Facts) -> Iterator[Finding]:
+    """What is wrong with a Deployment, ReplicaSet or StatefulSet itself."""
+    name = workload.metadata.name
+    yield from cannot_create(target, workload.status.conditions, facts)
+    if workload.spec.replicas == 0:
+        yield Finding("scaled-to-zero", f"{name} is scaled to 0", "warn", remedies=(Way("scale", target),))
+    outdated = workload.status.updated_replicas < workload.spec.replicas
+    if workload.spec.paused and outdated:
+        text = f"the rollout of {name} is paused, so its last change does not reach all pods"
+        yield Finding("paused", text, "warn", remedies=(Way("hold", target),))
+    yield from stuck(target, workload.status.conditions, facts)
+
+
+def cannot_create(target: Target, conditions: Sequence[Condition], facts: Facts) -> Iterator[Finding]:
+    """The API server refuses its pods (kubernetes/pkg/controller/controller_utils.go, `FailedCreatePodReason`).
+
+    A ReplicaSet says so in a condition, which its Deployment repeats; the others say so only in events.
+    """
+    condition = condition_of(conditions, "ReplicaFailure")
+    event = facts.event(target.uid, ("FailedCreate",))
+    evidence: tuple[Evidence, ...]
+    if condition is not None and condition.status == "True":
+        message, evidence = condition.message, (condition_evidence(condition, Way("describe", target)),)
+    elif event is not None and not conditions:
+        message, evidence = event.message, event_evidence(event, facts.cluster)
+    else:
+        return
+    remedies = (Way("edit", target),)
+    yield Finding(
+        "refused", f"no pod of {target.name} can be created: {_refusal(message)}", "bad", evidence, None, remedies
+    )
+
+
+def stuck(target: Target, conditions: Sequence[Condition], facts: Facts) -> Iterator[Finding]:
+    """Its rollout made no progress before the deadline (kubernetes/pkg/controller/deployment/progress.go)."""
+    found = condition_of(conditions, "Progressing")
+    if found is not None and found.reason == "ProgressDeadlineExceeded":
+        text = f"the rollout of {target.name} makes no progress{for_time(found.last_transition_time, facts.now)}"
+        evidence = (condition_evidence(found, Way("history", target)),)
+        yield Finding("stuck", text, "warn", evidence, Way("history", target), (Way("undo", target),))
+
+
+def job_troubles(target: Target, job: Job, facts: Facts) -> Iterator[Finding]:
+    """What is wrong with a job itself."""
+    yield from cannot_create(target, (), facts)
+    failed = condition_of(job.status.conditions, "Failed")
+    if failed is not None and failed.status == "True":
+        words = _JOB_ENDS.get(failed.reason, f"failed: {one_line(failed.message)}")
+        yield Finding(
+            "job-failed", f"{target.name} {words}", "bad", (condition_evidence(failed),), Way("describe", target)
+        )
+    elif job.spec.suspend:
+        yield Finding(
+            "suspended", f"{target.name} is suspended, so it starts no pods", "warn", remedies=(Way("edit", target),)
+        )
+
+
+def cron_troubles(target: Target, cron: CronJobRow, facts: Facts) -> Iterator[Finding]:
+    """What is wrong with a CronJob itself (kubernetes/pkg/controller/cronjob/cronjob_controllerv2.go)."""
+    if cron.spec.suspend:
+        text = f"{target.name} is suspended, so it starts no jobs"
+        yield Finding("suspended", text, "warn", remedies=(Way("suspend", target),))
+    reasons = (
+        "UnparseableSchedule",
+        "InvalidSchedule",
+        "UnknownTimeZone",
+        "FailedCreate",
+        "MissSchedule",
+        "TooManyMissedTimes",
+    )
+    event = facts.event(target.uid, reasons)
+    if event is not None:
+        text = f"{target.name} did not start a job: {one_line(event.message)}"
+        yield Finding("schedule", text, "bad", event_evidence(event, facts.cluster), remedies=(Way("edit", target),))
+
+
+def numbers(workload: Workload | DaemonSetRow) -> tuple[int, int]:
+    """The ready and the desired pods of a workload."""
+    if isinstance(workload, DaemonSetRow):
+        return workload.status.number_ready, workload.status.desired_number_scheduled
+    return workload.status.ready_replicas, workload.spec.replicas
+
+
+def _refusal(message: str) -> str:
+    found = _FORBIDDEN.search(message)
+    text = found[1] if found else message
+    if quota := _QUOTA.search(text):
+        return f"it would exceed the quota {quota[1]} ({one_line(quota[2])})"
+    return one_line(text)
+
+
+def _level(finding: Finding) -> int:
+    return _LEVELS.index(finding.health) if finding.health in _LEVELS else len(_LEVELS)

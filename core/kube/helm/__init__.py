@@ -1,0 +1,1 @@
+"""Helm's releases, read from where Helm itself keeps them."""

@@ -1,0 +1,171 @@
+"""The manifests of a release: read as Kubernetes' tools do, written without secrets, and compared with live objects.
+
+Pure functions.
+"""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
+
+import yaml
+
+from core.kube.access import Object
+from core.kube.helm.storage import Hook, Release
+from core.kube.helm.values import hide_secrets
+from core.kube.objects import to_yaml
+from core.kube.quantities import parse_quantity
+from core.model.scalars import object_scalar
+
+Identity = tuple[str, str, str, str]
+"""The API version, kind, namespace and name of an object."""
+
+_Loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+
+
+def read_manifests(text: str, namespace: str) -> list[Object]:
+    """The objects in a text with several documents; those without a namespace get this one."""
+    found = (found for found in _documents(text) if isinstance(found, dict) and found.get("kind"))
+    return [_placed(one, namespace) for item in found for one in _items(item)]
+
+
+def identity(manifest: Mapping[str, Any]) -> Identity:
+    """What tells an object from all others."""
+    metadata = manifest.get("metadata") or {}
+    return (
+        str(manifest.get("apiVersion")),
+        str(manifest["kind"]),
+        str(metadata.get("namespace", "")),
+        str(metadata.get("name")),
+    )
+
+
+def manifest_text(text: str, *, reveal: bool) -> str:
+    """The text as Helm keeps it; documents with secrets are written anew without them."""
+    if reveal:
+        return text
+    return "\n---".join(_hidden_document(part) for part in _split(text))
+
+
+def hooks_text(hooks: Sequence[Hook], *, reveal: bool) -> str:
+    """All hooks, each with its moments."""
+    texts = (manifest_text(hook.manifest, reveal=reveal).strip() for hook in hooks)
+    return "---\n".join(f"# {', '.join(hook.events or ())}\n{text}\n" for hook, text in zip(hooks, texts, strict=True))
+
+
+def release_text(release: Release, other: Release, *, reveal: bool) -> str:
+    """The given values and the manifests; secrets that differ from those of the other revision are marked."""
+    values = release.config or {}
+    shown = values if reveal else hide_secrets(values, other.config or {})
+    before = read_manifests(other.manifest, release.namespace)
+    return "\n".join(
+        [
+            "# values",
+            to_yaml(shown) if shown else "",
+            objects_text(read_manifests(release.manifest, release.namespace), before, reveal=reveal),
+        ]
+    )
+
+
+def objects_text(objects: Iterable[Object], others: Iterable[Object], *, reveal: bool) -> str:
+    """These objects as YAML; secrets that differ from those in the same one of the others are marked."""
+    known = {identity(other): other for other in others}
+    shown = (one if reveal else _hidden(one, known.get(identity(one), one)) for one in objects)
+    return "---\n".join(f"# {one['kind']} {one['metadata'].get('name')}\n{to_yaml(one)}" for one in shown)
+
+
+def live_part(wanted: Any, live: Any) -> Any:
+    """The live values of the fields that a manifest sets.
+
+    The server omits what is empty and writes quantities in its own way: both count as equal.
+    """
+    if isinstance(wanted, dict) and isinstance(live, dict):
+        return {key: live_part(value, live.get(key)) for key, value in wanted.items() if key in live or not value}
+    if isinstance(wanted, list) and isinstance(live, list):
+        return _live_items(wanted, live)
+    if live is None and not wanted:
+        return wanted
+    return wanted if wanted == live or _same_quantity(wanted, live) else live
+
+
+def stored_form(manifest: Object) -> Object:
+    """A manifest as the server keeps it: the texts of a Secret become data."""
+    if manifest["kind"] != "Secret" or not manifest.get("stringData"):
+        return manifest
+    texts = {key: base64.b64encode(str(value).encode()).decode() for key, value in manifest["stringData"].items()}
+    others = {key: value for key, value in manifest.items() if key != "stringData"}
+    return others | {"data": (manifest.get("data") or {}) | texts}
+
+
+def _live_items(wanted: list[Any], live: list[Any]) -> list[Any]:
+    """The items of a list, paired by name where they have one; what only the cluster has is a difference."""
+    if not all(isinstance(one, dict) and "name" in one for one in (*wanted, *live)):
+        paired = [live_part(one, other) for one, other in zip(wanted, live, strict=False)]
+        return paired + live[len(wanted) :]
+    by_name, names = {one["name"]: one for one in live}, {one["name"] for one in wanted}
+    found = [live_part(one, by_name[one["name"]]) for one in wanted if one["name"] in by_name]
+    return found + [one for one in live if one["name"] not in names]
+
+
+def _same_quantity(wanted: Any, live: Any) -> bool:
+    """Whether both are the same amount, such as 0.5 and "500m"."""
+    try:
+        return parse_quantity(str(wanted)) == parse_quantity(str(live))
+    except ValueError:
+        return False
+
+
+def _hidden(manifest: Object, other: Object) -> Object:
+    """A manifest without secrets, that is without all values of a Secret."""
+    shown = {**hide_secrets(manifest, other), "metadata": manifest["metadata"]}
+    parts = ("data", "stringData") if manifest["kind"] == "Secret" else ()
+    return shown | {
+        part: hide_secrets(manifest[part], other.get(part), secret=True) for part in parts if manifest.get(part)
+    }
+
+
+def _hidden_document(part: str) -> str:
+    """A document without its secrets; unchanged if it has none."""
+    found = next(_documents(part), None)
+    if not isinstance(found, dict) or "kind" not in found or not isinstance(found.get("metadata"), dict):
+        return part
+    shown = _hidden(found, found)
+    if shown == found:
+        return part
+    comments = [line for line in part.splitlines() if line.startswith("#")]
+    return "\n".join(["", *comments, to_yaml(shown).rstrip()])
+
+
+def _split(text: str) -> list[str]:
+    """The documents of a text, with their comments."""
+    return f"\n{text}".split("\n---")
+
+
+def _documents(text: str) -> Iterator[Any]:
+    loader = _Loader(text)
+    try:
+        while loader.check_node():
+            yield _value(loader, loader.get_node(), ())
+    finally:
+        loader.dispose()
+
+
+def _value(loader: Any, node: yaml.Node, path: tuple[str | int, ...]) -> Any:
+    """A node with the values that Kubernetes' tools read, which know no dates and no numbers such as `22:22`."""
+    if isinstance(node, yaml.MappingNode):
+        loader.flatten_mapping(node)
+        return {key.value: _value(loader, value, (*path, key.value)) for key, value in node.value}
+    if isinstance(node, yaml.SequenceNode):
+        return [_value(loader, value, (*path, number)) for number, value in enumerate(node.value)]
+    return node.value if getattr(node, "style", None) else object_scalar(str(node.value), path)
+
+
+def _items(manifest: Object) -> Sequence[Object]:
+    """The objects of a list, or the object itself."""
+    return manifest.get("items") or () if manifest["kind"].endswith("List") and "items" in manifest else (manifest,)
+
+
+def _placed(manifest: Object, namespace: str) -> Object:
+    metadata = manifest.get("metadata") or {}
+    return manifest | {"metadata": {**metadata, "namespace": metadata.get("namespace") or namespace}}

@@ -1,0 +1,78 @@
+"""Finds the revisions of a release, and reads them."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from core.api.objects import Kind
+from core.api.releases import Revision
+from core.kube import paths
+from core.kube.access import Cluster
+from core.kube.forms import TableRows
+from core.kube.helm.storage import OWNED, STORES, Release, read_head, read_release, revision_of
+from core.kube.problems import Forbidden
+from core.support.errors import Trouble
+
+
+@dataclass(frozen=True, slots=True)
+class StoredRevision:
+    """The Secret or ConfigMap with a revision."""
+
+    number: int
+    status: str
+    store: Kind
+    path: str
+
+
+async def find_revisions(cluster: Cluster, namespace: str, name: str) -> Sequence[StoredRevision]:
+    """The revisions that Helm has kept, newest first.
+
+    Raises:
+        Trouble: there are none.
+    """
+    answers = await asyncio.gather(
+        *(_stored(cluster, kind, namespace, name) for kind in STORES), return_exceptions=True
+    )
+    found = [one for answer in answers if not isinstance(answer, BaseException) for one in answer]
+    if found:
+        return sorted(found, key=lambda one: -one.number)
+    # Helm itself needs only one of the two kinds.
+    for answer in answers:
+        if isinstance(answer, BaseException) and (answer is answers[0] or not isinstance(answer, Forbidden)):
+            raise answer
+    raise Trouble(f"release {namespace}/{name} no longer exists", where=cluster.name)
+
+
+async def read_history(cluster: Cluster, namespace: str, name: str) -> list[Revision]:
+    """The history, newest first; of each revision only the beginning is read."""
+    found = await find_revisions(cluster, namespace, name)
+    heads = await asyncio.gather(*(read_head(cluster, one.store, one.path) for one in found))
+    return [revision_of(one.number, head) for one, head in zip(found, heads, strict=True)]
+
+
+async def read_revision(cluster: Cluster, namespace: str, name: str, number: int = 0) -> Release:
+    """A revision, 0 for the latest.
+
+    Raises:
+        Trouble: it does not exist.
+    """
+    found = await find_revisions(cluster, namespace, name)
+    wanted = next((one for one in found if number in (0, one.number)), None)
+    release = await read_release(cluster, wanted.store, wanted.path) if wanted is not None else None
+    if release is None:
+        kept = ", ".join(str(one.number) for one in found)
+        raise Trouble(f"release {namespace}/{name} has no revision {number}; Helm has kept {kept}", where=cluster.name)
+    return release
+
+
+async def _stored(cluster: Cluster, kind: Kind, namespace: str, name: str) -> list[StoredRevision]:
+    collection = paths.collection(kind.version, kind.resource, namespace)
+    found = []
+    async for rows, _ in cluster.pages(collection, TableRows(), f"{OWNED},name={name}"):
+        for row in rows:
+            labels, path = row.metadata.labels, f"{collection}/{row.metadata.name}"
+            if (version := labels.get("version", "")).isdecimal():
+                found.append(StoredRevision(int(version), labels.get("status", "unknown"), kind, path))
+    return found

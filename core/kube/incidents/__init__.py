@@ -1,0 +1,1 @@
+"""The parts of incident reports, and what hides secrets in them."""

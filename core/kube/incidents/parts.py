@@ -1,0 +1,84 @@
+"""Reads the parts of an incident report; each is a list of lines."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import UTC, datetime
+
+from core.kube import paths
+from core.kube.access import Cluster
+from core.kube.describe.describing import event_lines
+from core.kube.describe.words import table
+from core.kube.log_lines import LogLine, LogLost
+from core.kube.logs import history, sources
+from core.kube.rows import EventRow, PodRow
+from core.kube.words import pod_summary
+
+LINES = 100
+"""The last lines of each log."""
+
+LONGEST_LINE = 1000
+MOST_PODS = 10
+_LONGEST_LOG = 200_000
+"""Characters of one log, at most: a few lines can have megabytes."""
+
+
+async def read_pods(cluster: Cluster, namespace: str, labels: str = "", name: str = "") -> Sequence[PodRow]:
+    """The pods that match, those that are not ready first."""
+    fields = f"metadata.name={name}" if name else ""
+    found = await cluster.list(paths.pods(namespace), PodRow, labels=labels, fields=fields)
+    return sorted(found, key=lambda pod: (is_healthy(pod), pod.metadata.name))
+
+
+def is_healthy(pod: PodRow) -> bool:
+    """Whether all containers of a pod are ready, or it has finished successfully, without restarts."""
+    words = pod_summary(pod)
+    return pod.status.phase == "Succeeded" or (words.ready == words.total > 0 and not _restarts(pod))
+
+
+def pod_lines(pods: Sequence[PodRow]) -> list[str]:
+    """The pods as a table, with the way in which their containers ended last."""
+    rows = []
+    for pod in pods:
+        words = pod_summary(pod)
+        ready = f"{words.ready}/{words.total}"
+        rows.append([pod.metadata.name, ready, words.status, str(_restarts(pod)), pod.spec.node_name, _endings(pod)])
+    return table(["Pod", "Ready", "Status", "Restarts", "Node", "Ended last"], rows) if rows else ["none"]
+
+
+async def events(cluster: Cluster, namespace: str, names: Sequence[str]) -> list[str]:
+    """The latest events about objects with these names, or about all."""
+    path = paths.events(namespace) if namespace else paths.collection("v1", "events")
+    found = await cluster.list(path, EventRow)
+    return event_lines(
+        [event for event in found if not names or event.involved_object.name in names], datetime.now(UTC)
+    )
+
+
+async def log(cluster: Cluster, pod: PodRow, container: str, *, previous: bool) -> list[str]:
+    """The last lines of a container's log, in full."""
+    lines: list[str] = []
+    size = 0
+    async for item in history(cluster, sources(pod, container, tail=LINES), previous=previous):
+        if isinstance(item, LogLost):
+            lines.append(f"the log cannot be read: {item.reason}")
+        elif isinstance(item, LogLine):
+            size += len(item.text)
+            lines.append(item.text)
+        if size > _LONGEST_LOG:
+            lines.append("the log is cut here")
+            break
+    return lines
+
+
+def _restarts(pod: PodRow) -> int:
+    return sum(status.restart_count for status in pod.status.container_statuses)
+
+
+def _endings(pod: PodRow) -> str:
+    ended = [
+        (status.name, end)
+        for status in pod.status.container_statuses
+        if (end := status.last_state.terminated or status.state.terminated) is not None
+    ]
+    return ", ".join(f"{name}: exit {end.exit_code} {end.reason}".strip() for name, end in ended)

@@ -1,0 +1,1 @@
+"""Trees of live objects; `core.api.trees` says what they hold."""

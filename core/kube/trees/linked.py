@@ -1,0 +1,61 @@
+"""Rows that know, besides the columns of their table, what their pods refer to and which labels these have."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import msgspec
+
+from core.api.objects import Kind
+from core.kube.access import Object
+from core.kube.forms import TypedRows
+from core.kube.kinds import CLAIM, CONFIG_MAP, SECRET
+from core.kube.namespace_objects import GIVEN
+from core.kube.relations import Reference, references
+from core.kube.rows import Metadata
+
+SERVICE_ACCOUNT = Kind("ServiceAccount", "serviceaccounts", "v1", short=("sa",))
+
+REFERENCED: Mapping[str, Kind] = {kind.kind: kind for kind in (CONFIG_MAP, SECRET, CLAIM, SERVICE_ACCOUNT)}
+"""The kinds of objects that pods use."""
+
+References = frozenset[Reference]
+
+
+class Linked(msgspec.Struct, frozen=True, gc=False):
+    """A typed row, the references of its pods, and their labels."""
+
+    metadata: Metadata
+    row: Any
+    references: References = frozenset()
+    labels: dict[str, str] = {}
+
+
+class LinkedRows(TypedRows[Any]):
+    """Rows of pods, or of kinds with a pod template; equal references of thousands of pods are kept once."""
+
+    def __init__(self, row: type[Any]) -> None:
+        super().__init__(row)
+        self._known: dict[References, References] = {}
+
+    def event(self, body: msgspec.Raw) -> Linked:
+        row = super().event(body)
+        pod = _pod_of(msgspec.json.decode(body, type=dict[str, Any]))
+        found = frozenset(one for one in references(pod) if _is_shown(one))
+        labels = (pod.get("metadata") or {}).get("labels") or {}
+        return Linked(row.metadata, row, self._known.setdefault(found, found), labels)
+
+
+def _pod_of(found: Object) -> Object:
+    """The pod itself, or the template of its pods."""
+    spec: Object = found.get("spec") or {}
+    spec = spec.get("jobTemplate", {}).get("spec", spec)
+    template: Object = spec.get("template", found)
+    return template
+
+
+def _is_shown(reference: Reference) -> bool:
+    """Whether the object is worth a line: not what every pod gets by itself."""
+    kind = REFERENCED.get(reference.kind)
+    return kind is not None and (kind.resource, reference.name) not in GIVEN

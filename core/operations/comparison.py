@@ -1,0 +1,160 @@
+"""The implementation of comparisons."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from core.api.comparison import NamespaceProgress, ObjectComparison, ObjectPair, Place
+from core.api.objects import Kind, Target
+from core.api.search import Unread
+from core.kube.comparison.applied import last_applied
+from core.kube.comparison.comparing import Sides
+from core.kube.comparison.fields import most_important
+from core.kube.declared_kinds import importance, is_record
+from core.kube.discovery import serves
+from core.kube.kinds import NAMESPACE
+from core.kube.namespace_objects import declared_names, read_objects
+from core.kube.objects import path_of, read
+from core.kube.problems import Forbidden
+from core.operations.connections import ClusterClient, ClusterConnections
+from core.support.errors import NotFound, Trouble
+
+_FIELDS = 5
+"""The number of differing fields that a pair names."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Side:
+    """A namespace with the API of its cluster."""
+
+    place: Place
+    client: ClusterClient
+
+    def target(self, kind: Kind, name: str) -> Target:
+        return Target(self.place.cluster, kind, name, self.place.namespace)
+
+
+class Comparison:
+    """Implements `core.api.comparison.ComparisonApi`."""
+
+    def __init__(self, connections: ClusterConnections) -> None:
+        self._connections = connections
+
+    async def objects(self, left: Target, right: Target, *, status: bool = False) -> ObjectComparison:
+        clients = await asyncio.gather(*(self._connections.client(target.cluster) for target in (left, right)))
+        targets = (left, replace(right, kind=await _same_version(left.kind, right.kind, clients[1])))
+        found = await asyncio.gather(
+            *(read(client.cluster, target) for client, target in zip(clients, targets, strict=True))
+        )
+        sides = await asyncio.to_thread(Sides.of, *found, status=status)
+        return await asyncio.to_thread(sides.described, *_titles(left, right))
+
+    async def applied(self, target: Target) -> ObjectComparison:
+        found = await read((await self._connections.client(target.cluster)).cluster, target)
+        before, now, manager = last_applied(found, target)
+        return Sides.of(before, now).described(f"applied by {manager}", f"now in {target.cluster}")
+
+    async def namespaces(self, left: Place, right: Place) -> AsyncGenerator[NamespaceProgress, None]:
+        sides = await asyncio.gather(self._open(left), self._open(right))
+        served = await asyncio.gather(*(_compared_kinds(side.client) for side in sides))
+        kinds = sorted({**served[0], **served[1]}.values(), key=importance)
+        tasks = [
+            asyncio.create_task(_compare_kind(*sides, served[0].get(kind.id), served[1].get(kind.id))) for kind in kinds
+        ]
+        try:
+            for done, task in enumerate(asyncio.as_completed(tasks), 1):
+                pairs, unread = await task
+                yield NamespaceProgress(tuple(pairs), done, len(tasks), tuple(unread))
+        finally:
+            for one in tasks:
+                one.cancel()
+            await asyncio.gather(*tasks, return_exceptions=True)
+
+    async def _open(self, place: Place) -> _Side:
+        client = await self._connections.client(place.cluster)
+        try:
+            found = await client.cluster.get(path_of(Target(place.cluster, NAMESPACE, place.namespace)))
+        except Forbidden:
+            # Users with rights in one namespace may not read the namespace itself.
+            return _Side(place, client)
+        if found is None:
+            raise NotFound(f"namespace {place.namespace} does not exist", where=str(place.cluster))
+        return _Side(place, client)
+
+
+def _titles(left: Target, right: Target) -> tuple[str, str]:
+    """The words in which the two objects differ: their clusters, else their names."""
+    if (left.namespace, left.name) == (right.namespace, right.name):
+        return str(left.cluster), str(right.cluster)
+    first, second = (
+        f"{target.namespace}/{target.name}" if target.namespace else target.name for target in (left, right)
+    )
+    if left.cluster == right.cluster:
+        return first, second
+    return f"{left.cluster} {first}", f"{right.cluster} {second}"
+
+
+async def _compared_kinds(client: ClusterClient) -> Mapping[str, Kind]:
+    """The kinds of a namespace's objects, by id."""
+    return {kind.id: kind for kind in await client.kinds.all() if kind.namespaced and not is_record(kind)}
+
+
+async def _same_version(wanted: Kind, kind: Kind, client: ClusterClient) -> Kind:
+    """The kind in the version of another cluster, if this one serves it, too."""
+    if wanted.version == kind.version or not await serves(client.cluster, kind.resource, wanted.version):
+        return kind
+    return replace(kind, version=wanted.version)
+
+
+async def _compare_kind(
+    left: _Side, right: _Side, left_kind: Kind | None, right_kind: Kind | None
+) -> tuple[Sequence[ObjectPair], Sequence[Unread]]:
+    """The pairs of a kind, which may be served by only one of the clusters."""
+    if left_kind is not None and right_kind is not None:
+        right_kind = await _same_version(left_kind, right_kind, right.client)
+    sides = ((left, left_kind), (right, right_kind))
+    found = await asyncio.gather(*(_names(side, kind) for side, kind in sides))
+    unread = [answer for answer in found if isinstance(answer, Unread)]
+    if unread:
+        return [], unread
+    mine, theirs = (answer for answer in found if not isinstance(answer, Unread))
+    pairs = [ObjectPair(left.target(left_kind, name), None) for name in sorted(mine - theirs) if left_kind]
+    pairs += [ObjectPair(None, right.target(right_kind, name)) for name in sorted(theirs - mine) if right_kind]
+    if left_kind is None or right_kind is None or not mine & theirs:
+        return pairs, []
+    try:
+        return pairs + await _compare_objects(left, right, (left_kind, right_kind), mine & theirs), []
+    except Trouble as trouble:
+        return pairs, [Unread(left.place.cluster, left_kind.id, str(trouble))]
+
+
+async def _names(side: _Side, kind: Kind | None) -> frozenset[str] | Unread:
+    """The objects on one side; none if its cluster does not serve the kind."""
+    if kind is None:
+        return frozenset()
+    try:
+        return await declared_names(side.client.cluster, kind, side.place.namespace)
+    except Trouble as trouble:
+        return Unread(side.place.cluster, kind.id, str(trouble))
+
+
+async def _compare_objects(
+    left: _Side, right: _Side, kinds: tuple[Kind, Kind], names: frozenset[str]
+) -> list[ObjectPair]:
+    """Compare the objects that exist on both sides."""
+    mine, theirs = await asyncio.gather(
+        *(
+            read_objects(side.client.cluster, kind, side.place.namespace, names)
+            for side, kind in zip((left, right), kinds, strict=True)
+        )
+    )
+    pairs = []
+    for name in sorted(mine.keys() & theirs.keys()):
+        differences = Sides.of(mine[name], theirs[name]).differences
+        fields = most_important(differences, _FIELDS)
+        pairs.append(ObjectPair(left.target(kinds[0], name), right.target(kinds[1], name), len(differences), fields))
+        # One object takes about a millisecond.
+        await asyncio.sleep(0)
+    return pairs

@@ -1,0 +1,120 @@
+"""Diagnoses of live objects: what the cluster says, the last lines of logs, and where it is ours the machine."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from datetime import UTC, datetime
+
+from core.actions import action, subjects_of
+from core.api.diagnosis import Diagnosis, Evidence, Finding, Way
+from core.api.objects import Target
+from core.kube import paths
+from core.kube.access import Cluster
+from core.kube.diagnosis.explaining import explain
+from core.kube.diagnosis.phrases import one_line, without_colours
+from core.kube.rows import AnyRow, EventRow
+from core.kube.watch import Added, Modified, watch
+from core.operations.connections import ClusterConnections
+from core.operations.machine_evidence import ask_machine
+from core.support.errors import Trouble
+
+_LOGS = {"instance-logs": False, "previous-logs": True}
+"""The actions that show a container's log, and whether it is that of the previous run."""
+
+_LINES = 5
+_MOST_BYTES = 1 << 16
+_PAUSE = 1.0
+"""Seconds for which changes are collected before the object is looked at again."""
+
+_REFRESH = 15.0
+"""Seconds after which the ages in sentences are renewed though nothing changed."""
+
+
+class Diagnoses:
+    """Implements `core.api.diagnosis.DiagnosisApi`."""
+
+    def __init__(self, connections: ClusterConnections) -> None:
+        self._connections = connections
+
+    async def explain(self, target: Target) -> Diagnosis:
+        cluster = (await self._connections.client(target.cluster)).cluster
+        found = await explain(cluster, target, datetime.now(UTC))
+        findings = [replace(finding, remedies=_possible(finding.remedies)) for finding in found.findings]
+        if findings:
+            findings[0] = await _with_log(cluster, findings[0])
+        return await ask_machine(self._connections, replace(found, findings=tuple(findings)))
+
+    async def follow(self, target: Target) -> AsyncGenerator[Diagnosis, None]:
+        cluster = (await self._connections.client(target.cluster)).cluster
+        changed = asyncio.Event()
+        watches = [
+            asyncio.create_task(_note_changes(cluster, target, changed)),
+            asyncio.create_task(_note_warnings(cluster, target, changed)),
+        ]
+        try:
+            while True:
+                changed.clear()
+                yield await self.explain(target)
+                await asyncio.sleep(_PAUSE)
+                with suppress(TimeoutError):
+                    await asyncio.wait_for(changed.wait(), _REFRESH)
+        finally:
+            for task in watches:
+                task.cancel()
+            await asyncio.gather(*watches, return_exceptions=True)
+
+
+async def _note_changes(cluster: Cluster, target: Target, changed: asyncio.Event) -> None:
+    """Note each change of the object."""
+    path = paths.collection(target.kind.version, target.kind.resource, target.namespace or None)
+    async for _ in watch(cluster, path, AnyRow, fields=f"metadata.name={target.name}"):
+        changed.set()
+
+
+async def _note_warnings(cluster: Cluster, target: Target, changed: asyncio.Event) -> None:
+    """Note each warning about the object, and about others that are named after it, such as its pods."""
+    path = paths.events(target.namespace or "default")
+    async for delta in watch(cluster, path, EventRow, fields="type=Warning"):
+        if isinstance(delta, Added | Modified) and delta.row.involved_object.name.startswith(target.name):
+            changed.set()
+
+
+def _possible(remedies: Sequence[Way]) -> tuple[Way, ...]:
+    """The remedies that the registry offers on the kind of their object."""
+    return tuple(way for way in remedies if action(way.action).subjects & set(subjects_of(way.target.kind.kind)))
+
+
+async def _with_log(cluster: Cluster, finding: Finding) -> Finding:
+    """Add the last lines of the log that the finding leads to; a log that cannot be read is left out."""
+    ways = [finding.way, *(evidence.way for evidence in finding.evidence)]
+    way = next((way for way in ways if way is not None and way.action in _LOGS), None)
+    if way is None:
+        return finding
+    first = _LOGS[way.action]
+    # The container may have been started or have ended again since its status was read.
+    lines = await _last_lines(cluster, way, finding.container, first) or await _last_lines(
+        cluster, way, finding.container, not first
+    )
+    return replace(finding, evidence=(*finding.evidence, *lines))
+
+
+async def _last_lines(cluster: Cluster, way: Way, container: str, previous: bool) -> Sequence[Evidence]:
+    """The last lines of a container's log; empty if it cannot be read: logs of former runs do not stay for ever."""
+    query = [("tailLines", str(_LINES)), ("limitBytes", str(_MOST_BYTES)), ("timestamps", "true")]
+    query += [("container", container), ("previous", str(previous).lower())]
+    try:
+        body = await cluster.fetch(paths.pod(way.target.namespace, way.target.name, "log"), query)
+    except Trouble:
+        return ()
+    lines = (_logged(line, way) for line in (body or b"").decode(errors="replace").splitlines())
+    return [line for line in lines if line is not None]
+
+
+def _logged(line: str, way: Way) -> Evidence | None:
+    """A line of a log, which begins with its time."""
+    stamp, _, text = line.partition(" ")
+    shown = one_line(without_colours(text))
+    return Evidence("log", shown, datetime.fromisoformat(stamp).timestamp(), way=way) if shown else None

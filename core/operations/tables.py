@@ -1,0 +1,113 @@
+"""Tables of live objects, and what the console needs beside them. Opened first, so this module imports little."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator, AsyncIterator, Sequence
+from contextlib import aclosing, asynccontextmanager
+from dataclasses import replace
+from functools import partial
+
+from core.api.objects import ClusterRef, Kind, Right, Rights
+from core.api.releases import RELEASE, RELEASE_OBJECTS
+from core.api.tables import TableQuery
+from core.api.trees import TREE
+from core.api.views import Usage
+from core.kube.access import Cluster
+from core.kube.kinds import NAMESPACE, known_kind, names
+from core.kube.listing import Listing, Witness
+from core.kube.metrics import watch_usage
+from core.kube.paths import collection
+from core.kube.problems import Forbidden
+from core.kube.rows import AnyRow
+from core.operations.connections import ClusterConnections
+from core.support.errors import Refusal, Trouble
+
+
+class LiveTables:
+    """Implements `core.api.live.TablesApi`; connects on first use. `witness` sees what changes in its tables."""
+
+    def __init__(self, connections: ClusterConnections, witness: Witness | None = None) -> None:
+        self._connections = connections
+        self._witness = witness
+
+    async def clusters(self) -> Sequence[ClusterRef]:
+        return self._connections.clusters()
+
+    async def kinds(self, cluster: ClusterRef) -> Sequence[Kind]:
+        return await (await self._connections.client(cluster)).kinds.all()
+
+    async def namespaces(self, cluster: ClusterRef) -> Sequence[str]:
+        path = collection(NAMESPACE.version, NAMESPACE.resource)
+        client = (await self._connections.client(cluster)).cluster
+        try:
+            rows = await client.list(path, AnyRow)
+        except Forbidden:
+            return (client.namespace,)
+        return sorted(row.metadata.name for row in rows)
+
+    @asynccontextmanager
+    async def listing(self, query: TableQuery) -> AsyncIterator[Listing]:
+        async with (await self._listing(query)).running() as listing:
+            yield listing
+
+    async def _listing(self, query: TableQuery) -> Listing:
+        if query.resource in names(RELEASE) | names(RELEASE_OBJECTS):
+            from core.operations.release_tables import release_listing
+
+            return await release_listing(query, self._connections)
+        word, _, name = query.resource.partition(" ")
+        if word == TREE:
+            return await self._tree(query, name)
+        if known := known_kind(query.resource):
+            return Listing(query, known, self._open_cluster, self._witness)
+        kind_of = partial(self._kind_in, name=query.resource)
+        return Listing(query, await self._find_kind(query), self._open_cluster, self._witness, kind_of=kind_of)
+
+    async def _tree(self, query: TableQuery, name: str) -> Listing:
+        """The tree of all workloads, or of the objects of one kind."""
+        from core.kube.trees.listing import WORKLOADS, TreeListing
+
+        roots = (known_kind(name) or await self._find_kind(replace(query, resource=name)),) if name else WORKLOADS
+        return TreeListing(query, roots, self._open_cluster)
+
+    async def rights(self, wanted: Sequence[tuple[ClusterRef, Right]]) -> Rights:
+        return await review_rights(self._connections, wanted)
+
+    async def usage(self, cluster: ClusterRef) -> AsyncGenerator[Usage, None]:
+        client = await self._connections.client(cluster)
+        async with aclosing(watch_usage(client.cluster)) as values:
+            async for usage in values:
+                yield usage
+
+    async def _open_cluster(self, ref: ClusterRef) -> Cluster:
+        return (await self._connections.client(ref)).cluster
+
+    async def _find_kind(self, query: TableQuery) -> Kind:
+        """Find a custom kind: the first cluster that serves it decides, and unreachable clusters are ignored."""
+        answers = await asyncio.gather(
+            *(self._kind_in(ref, query.resource) for ref in query.clusters), return_exceptions=True
+        )
+        found = next((answer for answer in answers if isinstance(answer, Kind)), None)
+        if found is not None:
+            return found
+        trouble = next((answer for answer in answers if isinstance(answer, BaseException)), None)
+        raise trouble or Refusal(f"no cluster is selected in which to look up {query.resource}")
+
+    async def _kind_in(self, ref: ClusterRef, name: str) -> Kind:
+        return await (await self._connections.client(ref)).kinds.find(name)
+
+
+async def review_rights(connections: ClusterConnections, wanted: Sequence[tuple[ClusterRef, Right]]) -> Rights:
+    """The results of access reviews, without those of unreachable clusters."""
+    by_cluster: dict[ClusterRef, list[Right]] = {}
+    for ref, right in wanted:
+        by_cluster.setdefault(ref, []).append(right)
+    found: dict[tuple[ClusterRef, Right], str | None] = {}
+    for ref, rights in by_cluster.items():
+        try:
+            answers = await (await connections.client(ref)).reviews.answers(rights)
+        except Trouble:
+            continue
+        found |= {(ref, right): answer for right, answer in answers.items()}
+    return Rights(found)

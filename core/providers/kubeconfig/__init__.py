@@ -1,0 +1,1 @@
+"""The provider `kubeconfig`: a cluster that somebody else created, without machines."""

@@ -1,0 +1,39 @@
+"""An HTTP proxy for what a machine downloads: packages and images."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from core.engine.step import Step
+from core.machines.state import DesiredState, File
+from core.providers.machines import MachineContext, Node
+
+APT_PROXY = "/etc/apt/apt.conf.d/90gondolier-proxy"
+
+
+def proxy_settings(proxy: str | None, exceptions: Sequence[str]) -> list[str]:
+    """The lines of a unit whose daemon is written in Go (golang.org/x/net/http/httpproxy)."""
+    variables = {"HTTP_PROXY": proxy, "HTTPS_PROXY": proxy, "NO_PROXY": ",".join(exceptions)}
+    return [f"Environment={name}={value}" for name, value in variables.items()] if proxy else []
+
+
+def apt_proxy(proxy: str, exceptions: Sequence[str]) -> File:
+    """apt's configuration, in which only single hosts can be exceptions (apt-transport-http(1))."""
+    hosts = [name for name in exceptions if not name.startswith(".") and not {"/", ":"} & set(name)]
+    values = {"": proxy} | {f"::{host}": "DIRECT" for host in hosts}
+    lines = (
+        f'Acquire::{scheme}::Proxy{key} "{value}";\n' for scheme in ("http", "https") for key, value in values.items()
+    )
+    return File(APT_PROXY, "".join(lines).encode())
+
+
+def behind_proxy(
+    context: MachineContext, node: Node, packages: Step, proxy: str | None, exceptions: Sequence[str]
+) -> list[Step]:
+    """The step that installs a machine's first packages, after one that tells apt of the proxy."""
+    if proxy is None:
+        return [packages]
+    state = DesiredState(files=(apt_proxy(proxy, exceptions),))
+    step = context.state_step("proxy", f"HTTP proxy on {node.name}", node, lambda: state, requires=packages.requires)
+    return [step, replace(packages, requires=packages.requires | {step.id})]

@@ -1,0 +1,21 @@
+"""The script that saves the state of a member without a quorum."""
+
+from __future__ import annotations
+
+from core.simulator.etcd.bootstrap import key_of
+from core.simulator.etcd.clusters import read_identity
+from core.simulator.etcd.snapshots import save
+from core.simulator.shell.calls import Call
+from core.simulator.shell.scripts import script
+
+
+@script(r"#!/bin/sh\n# Saves the state of a member whose etcd has lost its quorum")
+async def rescue(call: Call, text: str) -> int:
+    """Writes the snapshot to the first argument."""
+    found = read_identity(call.machine)
+    ensemble = call.world.ensembles.get(key_of(found.cluster)) if found else None
+    if ensemble is None:
+        call.err("cp: cannot stat '/var/lib/etcd/data/member': No such file or directory\n")
+        return 1
+    call.machine.files.write(call.environ["1"], save(ensemble), 0o600)
+    return 0

@@ -1,0 +1,85 @@
+"""Where an environment's objects are in a cluster, and the labels by which they are known as its own."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+
+from core.kube.paths import selector
+
+ID = "id"
+MANAGED_BY = "app.kubernetes.io/managed-by"
+MANAGER = "gondolier"
+APPLICATION = "gondolier.io/application"
+
+MANIFEST = "gondolier.io/manifest"
+"""Label of objects from a KubernetesManifest; its value is the component's name."""
+
+ENVIRONMENT = "gondolier.io/environment"
+"""Label of all objects of an environment in a cluster that others use, too."""
+
+SCOPE = "gondolier.io/scope"
+"""Label of the objects that publish ports in a cluster without gateways."""
+
+Marks = Mapping[str, str]
+OwnershipCheck = Callable[[Marks], bool]
+"""Whether an object with these labels may be changed."""
+
+
+@dataclass(frozen=True, slots=True)
+class Place:
+    """The namespace of an environment's objects, and the labels that make them its own.
+
+    A cluster that Gondolier created belongs to one environment, whose objects need no further label. In a cluster that
+    others use, too, `environment` is the value of a label that distinguishes them from those of other environments.
+    """
+
+    namespace: str = "default"
+    environment: str = ""
+
+    @property
+    def shared(self) -> bool:
+        """Whether others use the cluster, too."""
+        return bool(self.environment)
+
+    @property
+    def ours(self) -> str:
+        """The label selector of all objects from KubernetesPods."""
+        return f"{MANAGED_BY}={MANAGER},{ID},!{MANIFEST},{self._environment_selector}"
+
+    @property
+    def manifests(self) -> str:
+        """The label selector of all objects from KubernetesManifests."""
+        return f"{MANAGED_BY}={MANAGER},{MANIFEST},{self._environment_selector}"
+
+    @property
+    def _environment_selector(self) -> str:
+        return f"{ENVIRONMENT}={self.environment}" if self.environment else f"!{ENVIRONMENT}"
+
+    def labels(self, component: str) -> dict[str, str]:
+        """The labels of all objects of a component."""
+        return self.replicas(component) | {MANAGED_BY: MANAGER}
+
+    def replicas(self, pod: str) -> dict[str, str]:
+        """The labels by which controllers and services find a pod's replicas."""
+        return {ID: pod} | ({ENVIRONMENT: self.environment} if self.environment else {})
+
+    def selector(self, component: str) -> str:
+        """The label selector of a component's objects."""
+        return selector(self.labels(component))
+
+    def owns(self, marks: Marks) -> bool:
+        """Whether an object was created for this environment, for any component."""
+        return marks.get(MANAGED_BY) == MANAGER and marks.get(ENVIRONMENT, "") == self.environment
+
+    def owned_by(self, component: str) -> OwnershipCheck:
+        """A check whether an object was created for this component."""
+        return lambda marks: self.owns(marks) and marks.get(ID) == component
+
+    def owned_by_manifest(self, component: str) -> OwnershipCheck:
+        """A check whether an object was created for this KubernetesManifest."""
+        return lambda marks: self.owned_by(component)(marks) and marks.get(MANIFEST) == component
+
+
+OWN = Place()
+"""The place in a cluster that belongs to its environment."""

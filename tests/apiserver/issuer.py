@@ -1,0 +1,91 @@
+"""An OpenID Connect issuer on the loopback interface: its discovery document, its keys, and tokens for anybody."""
+
+from __future__ import annotations
+
+import base64
+import json
+import ssl
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
+
+from core.cluster.pki import Leaf, Pki
+
+ADDRESS = "127.0.0.1"
+
+
+class Issuer:
+    """Issues tokens for the client `kubernetes`; `ca` is the file with its certificate authority."""
+
+    def __init__(self, url: str, ca: Path) -> None:
+        self.url = url
+        self.ca = ca
+        self._key = ec.generate_private_key(ec.SECP256R1())
+
+    def token(self, **claims: object) -> str:
+        now = int(time.time())
+        known = {"iss": self.url, "aud": "kubernetes", "iat": now, "exp": now + 600}
+        signed = f"{_json({'alg': 'ES256', 'kid': 'one'})}.{_json(known | claims)}"
+        halves = decode_dss_signature(self._key.sign(signed.encode(), ec.ECDSA(hashes.SHA256())))
+        return f"{signed}.{_text(b''.join(_bytes(half) for half in halves))}"
+
+    def answer(self, path: str) -> object:
+        """What is public: where the keys are, and the keys."""
+        if path == "/.well-known/openid-configuration":
+            supported = {"id_token_signing_alg_values_supported": ["ES256"], "response_types_supported": ["id_token"]}
+            return {"issuer": self.url, "jwks_uri": f"{self.url}/keys", **supported}
+        place = self._key.public_key().public_numbers()
+        point = {"x": _text(_bytes(place.x)), "y": _text(_bytes(place.y))}
+        return {"keys": [{"kty": "EC", "crv": "P-256", "alg": "ES256", "use": "sig", "kid": "one", **point}]}
+
+
+def _bytes(number: int) -> bytes:
+    return number.to_bytes(32, "big")
+
+
+def _text(content: bytes) -> str:
+    return base64.urlsafe_b64encode(content).decode().rstrip("=")
+
+
+def _json(value: object) -> str:
+    return _text(json.dumps(value).encode())
+
+
+@contextmanager
+def issuing(directory: Path) -> Iterator[Issuer]:
+    """An issuer until the end of the block."""
+    pki = Pki(directory)
+    pki.make_authority("issuer-ca", "issuer")
+    pki.issue(Leaf("issuer", "issuer-ca", "issuer", uses=("server",), names=(ADDRESS,)))
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            body = json.dumps(issuer.answer(self.path)).encode()
+            self.send_response(200)
+            self.send_header("Content-Type", "application/json")
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
+
+        def log_message(self, format: str, *args: object) -> None:
+            pass
+
+    server = ThreadingHTTPServer((ADDRESS, 0), Handler)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(directory / "issuer.crt", directory / "issuer.key")
+    server.socket = context.wrap_socket(server.socket, server_side=True)
+    issuer = Issuer(f"https://{ADDRESS}:{server.server_port}", directory / "issuer-ca.crt")
+    thread = threading.Thread(target=server.serve_forever, daemon=True)
+    thread.start()
+    try:
+        yield issuer
+    finally:
+        server.shutdown()
+        server.server_close()

@@ -1,0 +1,33 @@
+"""A real API server tells which deprecated APIs are used, and its objects by whom."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from core.kube.access import Cluster
+from core.kube.deprecated import describe_users, requested_apis
+from tests.apiserver.servers import running
+
+OLD = "networking.k8s.io/v1beta1"
+"""Kubernetes 1.36 still serves it if it is told to; 1.37 does not."""
+
+
+@pytest.fixture
+def old(tmp_path: Path) -> Iterator[dict[str, Any]]:
+    """A kubeconfig for a server with such an API."""
+    with running(tmp_path, flags=[f"--runtime-config={OLD}=true"]) as config:
+        yield config
+
+
+async def test_an_api_that_ends_with_the_next_minor_is_found_with_its_user(old: dict[str, Any]) -> None:
+    async with Cluster(old, "real") as cluster:
+        spec = {"cidrs": ["10.33.0.0/24"]}
+        await cluster.apply({"apiVersion": OLD, "kind": "ServiceCIDR", "metadata": {"name": "more"}, "spec": spec})
+        (metrics,) = await cluster.fetch_from_all("/metrics")
+        (api,) = [one for one in requested_apis(metrics.decode()) if one.ends_with("1.37")]
+        assert (api.api_version, api.resource, api.removed) == (OLD, "servicecidrs", "1.37")
+        assert "more by gondolier" in await describe_users(cluster, api)

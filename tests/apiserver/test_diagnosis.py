@@ -1,0 +1,73 @@
+"""Why pods have no node, in the words of the real scheduler and volume controller."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from core.api.diagnosis import Diagnosis
+from core.api.objects import Target
+from core.kube import paths
+from core.kube.access import Cluster
+from core.kube.kinds import CLAIM, POD
+from core.operations.diagnosis import Diagnoses
+from tests.apiserver.servers import scheduling
+from tests.simulator.live.world import ALPHA, SingleConnection
+
+NAMESPACE = "why"
+
+
+@pytest.fixture
+async def why(cluster: Cluster, place: Path) -> AsyncIterator[Diagnoses]:
+    """A node with 1 GiB that is ready for pods, and a scheduler."""
+    room = {"cpu": "2", "memory": "1Gi", "pods": "10"}
+    await cluster.create("/api/v1/namespaces", {"metadata": {"name": NAMESPACE}})
+    await cluster.create("/api/v1/nodes", {"metadata": {"name": "small"}})
+    await cluster.patch("/api/v1/nodes/small", {"spec": {"taints": None}})
+    await cluster.patch("/api/v1/nodes/small/status", {"status": {"capacity": room, "allocatable": room}})
+    with scheduling(place):
+        yield Diagnoses(SingleConnection(cluster))
+    await cluster.delete("/api/v1/nodes/small")
+    await cluster.delete(f"/api/v1/namespaces/{NAMESPACE}")
+
+
+async def create_pod(cluster: Cluster, name: str, memory: str = "10Mi", **spec: Any) -> Target:
+    container = {"name": "main", "image": "nginx:1.29", "resources": {"requests": {"memory": memory}}}
+    manifest = {"metadata": {"name": name}, "spec": {"containers": [container], **spec}}
+    await cluster.create(paths.pods(NAMESPACE), manifest)
+    return Target(ALPHA, POD, name, NAMESPACE)
+
+
+async def told(why: Diagnoses, target: Target, cause: str) -> Diagnosis:
+    """The diagnosis as soon as the controllers have looked at the object."""
+    async with asyncio.timeout(60):
+        while True:
+            found = await why.explain(target)
+            if found.findings and found.findings[0].cause == cause:
+                return found
+            await asyncio.sleep(0.2)
+
+
+async def test_pods_without_a_node_and_claims_without_a_volume(cluster: Cluster, why: Diagnoses) -> None:
+    big = await create_pod(cluster, "big", "2Gi")
+    found = await told(why, big, "unschedulable")
+    assert found.reason.startswith("no node fits big: ")
+    assert "too little memory (needs 2Gi)" in found.reason
+
+    volumes = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
+    lost = await create_pod(cluster, "lost", volumes=volumes)
+    found = await told(why, lost, "claim-missing")
+    assert found.reason == "lost cannot start: its claim data does not exist"
+
+    claim = {"accessModes": ["ReadWriteOnce"], "storageClassName": "fast"}
+    claim["resources"] = {"requests": {"storage": "1Gi"}}  # type: ignore[assignment]
+    path = paths.collection("v1", "persistentvolumeclaims", NAMESPACE)
+    await cluster.create(path, {"metadata": {"name": "data"}, "spec": claim})
+    found = await told(why, lost, "class-missing")
+    assert found.reason == "lost waits for the volume data: its StorageClass fast does not exist"
+    found = await told(why, Target(ALPHA, CLAIM, "data", NAMESPACE), "class-missing")
+    assert "its StorageClass fast does not exist" in found.reason

@@ -1,0 +1,78 @@
+"""Debug containers, access rules and incident reports, as a real API server takes and answers them."""
+
+from __future__ import annotations
+
+import base64
+import random
+from typing import Any
+
+import pytest
+
+from core.api.objects import ClusterRef, Target
+from core.kube import paths
+from core.kube.access import Cluster
+from core.kube.access_rules import read_access_rules
+from core.kube.debugging import add_container, debug_container, node_pod
+from core.kube.kinds import POD
+from core.kube.problems import Forbidden
+from core.operations.incidents import Incidents
+from core.support.errors import Refusal
+from tests.simulator.live.world import SingleConnection
+
+REAL = ClusterRef("lab", "alpha")
+PROFILES = ("general", "baseline", "restricted", "netadmin")
+"""All but the privileged one, which this server refuses for lack of `--allow-privileged`."""
+
+
+async def _pod(cluster: Cluster, name: str, **container: Any) -> Target:
+    spec = {"containers": [{"name": "main", "image": "app", **container}]}
+    body = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
+    await cluster.create(paths.pods("default"), body)
+    return Target(REAL, POD, name, "default")
+
+
+async def test_ephemeral_containers_of_every_profile_are_accepted(cluster: Cluster) -> None:
+    pod = await _pod(cluster, "debugged")
+    for profile in PROFILES:
+        await add_container(cluster, pod, debug_container("busybox", profile, "main"))  # type: ignore[arg-type]
+    found = await cluster.get(paths.pod("default", "debugged"))
+    assert found is not None
+    added = found["spec"]["ephemeralContainers"]
+    assert len(added) == len(PROFILES), "an earlier one stays"
+    assert {one["targetContainerName"] for one in added} == {"main"}
+    with pytest.raises(Refusal, match="privileged: Forbidden"):
+        await add_container(cluster, pod, debug_container("busybox", "sysadmin", "main"))
+    with pytest.raises(Refusal, match="targetContainerName"):
+        await add_container(cluster, pod, debug_container("busybox", "general", "other"))
+
+
+async def test_debug_pods_of_every_profile_are_accepted(cluster: Cluster) -> None:
+    for profile in PROFILES:
+        made = await cluster.create(paths.pods("default"), node_pod("kube-1", "busybox", profile))  # type: ignore[arg-type]
+        assert made["spec"]["nodeName"] == "kube-1"
+        await cluster.delete(paths.pod("default", made["metadata"]["name"]), grace=0)
+
+
+async def test_a_stranger_may_only_review_himself(cluster: Cluster, stranger: Cluster) -> None:
+    everything = await read_access_rules(cluster, "default")
+    assert ("*", ("*",)) in [(rule.resource, rule.verbs) for rule in everything.rules]
+    mine = {rule.resource: rule.verbs for rule in (await read_access_rules(stranger, "default")).rules}
+    assert mine["selfsubjectaccessreviews.authorization.k8s.io"] == ("create",)
+    assert "pods" not in mine
+
+
+async def test_a_report_has_no_secret_and_says_what_could_not_be_read(cluster: Cluster, stranger: Cluster) -> None:
+    chance = random.Random(13)
+    values = ["".join(chance.choices("abcdefghij0123456789/+: ", k=30)).strip() for _ in range(20)]
+    data = {f"v{number}": base64.b64encode(value.encode()).decode() for number, value in enumerate(values)}
+    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "many"}, "data": data}
+    await cluster.create(paths.collection("v1", "secrets", "default"), secret)
+    env = [{"name": f"V{number}", "value": f"x{value}"} for number, value in enumerate(values)]
+    pod = await _pod(cluster, "reported", env=env, args=["--password", "hunter2"])
+    text = await Incidents(SingleConnection(cluster)).report(pod)
+    assert [value for value in [*values, *data.values(), "hunter2"] if value in text] == []
+    assert "name: reported" in text
+    text = await Incidents(SingleConnection(stranger)).report(pod)
+    assert "The Secrets of the namespace could not be read" in text
+    with pytest.raises(Forbidden):
+        await stranger.get(paths.pod("default", "reported"))

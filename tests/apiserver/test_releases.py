@@ -1,0 +1,86 @@
+"""Helm releases made by the real program `helm`: listed, compared with the cluster, rolled back and uninstalled."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import AsyncIterator
+from contextlib import aclosing
+from pathlib import Path
+
+import pytest
+
+from core.api.objects import ClusterRef, Target
+from core.api.releases import RELEASE
+from core.api.tables import TableQuery
+from core.kube.access import Cluster
+from core.kube.helm.listing import ReleaseListing
+from core.kube.helm.revisions import read_history
+from core.operations.handlers import HANDLERS, Operation
+from core.operations.journal import Journal
+from core.operations.releases import Releases
+from core.store.store import Store
+from core.support.programs import run as run_program
+from tests.simulator.live.world import SingleConnection
+
+ALPHA = ClusterRef("lab", "alpha")
+SITE = Target(ALPHA, RELEASE, "site", "default")
+CHART = {
+    "Chart.yaml": "{apiVersion: v2, name: site, version: 1.0.0, appVersion: '7'}",
+    "values.yaml": "{greeting: Hello, password: hunter2}",
+    "templates/all.yaml": (
+        "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: site}\ndata: {greeting: {{ .Values.greeting }}}\n"
+    ),
+}
+
+pytestmark = pytest.mark.skipif(shutil.which("helm") is None, reason="the program `helm` is not installed")
+
+
+@pytest.fixture
+async def connection(cluster: Cluster, place: Path, tmp_path: Path) -> AsyncIterator[SingleConnection]:
+    """The API server with a release in its second revision."""
+    for name, text in CHART.items():
+        path = tmp_path / name
+        path.parent.mkdir(exist_ok=True)
+        path.write_text(text)
+    helm = ("helm", f"--kubeconfig={place / 'kubeconfig'}")
+    await run_program(*helm, "install", "site", str(tmp_path))
+    await run_program(*helm, "upgrade", "site", str(tmp_path), "--set=greeting=Ahoy")
+    yield SingleConnection(cluster)
+    await run_program(*helm, "uninstall", "site", "--ignore-not-found")
+
+
+async def run(connection: SingleConnection, action: str, **arguments: int) -> str:
+    cluster = connection.opened.cluster
+    return await HANDLERS[action](Operation(cluster, connection, SITE, arguments, lambda text, level: None))
+
+
+async def test_a_release_is_listed_compared_rolled_back_and_uninstalled(
+    connection: SingleConnection, tmp_path: Path
+) -> None:
+    cluster = connection.opened.cluster
+
+    async def opened(ref: ClusterRef) -> Cluster:
+        return cluster
+
+    listing = ReleaseListing(TableQuery((ALPHA,), "releases"), opened)
+    async with listing.running(), aclosing(listing.changes()) as changes:
+        async for _ in changes:
+            found = {row.name: (row.row.revision, row.row.chart) for row in listing.rows.values()}
+            if found.get("site") == (2, "site-1.0.0"):
+                break
+    with Store(tmp_path) as store:
+        releases = Releases(connection, Journal(store))
+        before, after = await releases.compare(SITE, 1, 2)
+        assert "greeting: Hello" in before
+        assert "greeting: Ahoy" in after
+        wanted, live = await releases.compare_live(SITE, 2)
+        assert wanted == live
+        assert "password: '[hidden]'" in await releases.text(SITE, 2, "computed")
+    await run(connection, "rollback-release", revision=1)
+    newest, *_ = await read_history(cluster, "default", "site")
+    assert newest.description == "Rollback to 1"
+    site = await cluster.get("/api/v1/namespaces/default/configmaps/site")
+    assert site is not None
+    assert site["data"] == {"greeting": "Hello"}
+    await run(connection, "uninstall")
+    assert await cluster.get("/api/v1/namespaces/default/configmaps/site") is None

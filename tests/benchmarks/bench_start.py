@@ -1,0 +1,163 @@
+"""From the start of a console to a cluster's pods, beside k9s and sofka: `python -m tests.benchmarks.bench_start`.
+
+Options: `[PODS] [RUNS]`, by default 2000 and 5. All consoles run in tmux, one after another in each round, on the same
+real API server (`tests.mirror.build` builds it). A console has started when the screen shows the number of pods; then a
+filter that fits one pod is typed and cleared, and a first table of Deployments opened. k9s and sofka take part if they
+are in $PATH. The method is that of sofka's own benchmark (docs/benchmark-k9s.md there).
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from statistics import median
+from typing import Any
+
+import yaml
+
+from core.kube.access import Cluster
+from tests.apiserver.servers import obstacle, running
+
+_DEADLINE = 60.0
+_SESSION = "bench"
+_FIRST = "web-00001"
+_RESTING = 2.0
+"""Seconds between the start and the first key, in which a console loads what it loads later."""
+
+COMMANDS: Mapping[str, Sequence[str]] = {
+    "gondolier": (sys.executable, "-m", "tui", "-A", "pods"),
+    "k9s": ("k9s", "--readonly", "-A", "-c", "pods", "--splashless", "--logoless"),
+    "sofka": ("sofka", "--readonly", "-A", "pods"),
+}
+
+
+def main() -> None:
+    """Print the medians of each console, or why it does not take part."""
+    count = int(sys.argv[1]) if len(sys.argv) > 1 else 2000
+    rounds = int(sys.argv[2]) if len(sys.argv) > 2 else 5
+    if reason := obstacle() or ("" if shutil.which("tmux") else "tmux is not installed"):
+        print(f"not measured: {reason}")
+        return
+    present = {name: words for name, words in COMMANDS.items() if shutil.which(words[0])}
+    for name in COMMANDS.keys() - present.keys():
+        print(f"{name} is not in $PATH, so it does not take part")
+    with tempfile.TemporaryDirectory(prefix="gondolier-bench-") as place, running(Path(place)) as config:
+        asyncio.run(_fill(config, count))
+        results: dict[str, list[Mapping[str, float]]] = {name: [] for name in present}
+        for number in range(rounds):
+            for name in sorted(present, reverse=bool(number % 2)):
+                results[name].append(_measure(present[name], Path(place), count))
+    _print(results, count)
+
+
+def _print(results: Mapping[str, Sequence[Mapping[str, float]]], count: int) -> None:
+    print(f"{count} pods, medians of {min(map(len, results.values()))} starts, 160x45, load {os.getloadavg()[0]:.1f}")
+    titles = ("start", "filter", "clear", "deployments")
+    print(f"{'':<12}" + "".join(f"{title:>16}" for title in (*titles, "memory")))
+    for name, runs in results.items():
+        times = "".join(f"{median(run[title] for run in runs) * 1000:>13.0f} ms" for title in titles)
+        print(f"{name:<12}{times}{median(run['memory'] for run in runs):>13.0f} MB")
+    print(f"a look at the screen takes {median(_look_time() for _ in range(20)) * 1000:.1f} ms")
+
+
+async def _fill(config: dict[str, Any], count: int) -> None:
+    """Make the pods and a Deployment; no kubelet runs here, so the pods stay pending."""
+    async with Cluster(config, "bench") as cluster:
+        spec = {"containers": [{"name": "app", "image": "nginx:1.29"}]}
+
+        async def make(number: int) -> None:
+            metadata = {"name": f"web-{number:05}", "labels": {"app": "web"}}
+            await cluster.create("/api/v1/namespaces/default/pods", {"metadata": metadata, "spec": spec})
+
+        for start in range(0, count, 200):
+            await asyncio.gather(*(make(number) for number in range(start, min(start + 200, count))))
+        labels = {"app": "idle"}
+        template = {"metadata": {"labels": labels}, "spec": spec}
+        idle = {"replicas": 0, "selector": {"matchLabels": labels}, "template": template}
+        path = "/apis/apps/v1/namespaces/default/deployments"
+        await cluster.create(path, {"metadata": {"name": "idle-deployment"}, "spec": idle})
+
+
+def _measure(command: Sequence[str], place: Path, count: int) -> Mapping[str, float]:
+    """Seconds for each step of one fresh start, and megabytes after it."""
+    name = f"web-{count // 2:05}"
+    all_there = re.compile(rf"\b{count // 1000},?{count % 1000:03}\b" if count >= 1000 else rf"\b{count}\b")
+    with _console(command, place) as terminal:
+        found = {"start": terminal.until(lambda screen: bool(all_there.search(screen)), terminal.began)}
+        time.sleep(_RESTING)
+        found["filter"] = terminal.press(
+            [f"/{name}", "Enter"], lambda screen: name in screen and "web-00001" not in screen
+        )
+        found["clear"] = terminal.press(
+            ["Escape"], lambda screen: "web-00001" in screen or bool(all_there.search(screen))
+        )
+        found["deployments"] = terminal.press([":deployments", "Enter"], lambda screen: "idle-deployment" in screen)
+        found["memory"] = _resident(int(terminal.run("display", "-p", "#{pane_pid}")))
+    return found
+
+
+class _Terminal:
+    """A server of tmux for one start: one that ends just now would refuse the next console."""
+
+    def __init__(self, own: Path) -> None:
+        self._socket = own / "tmux"
+        self.began = 0.0
+
+    def run(self, *words: str) -> str:
+        command = ["tmux", "-S", str(self._socket), "-f", "/dev/null", *words]
+        return subprocess.run(command, capture_output=True, text=True, check=True).stdout
+
+    def press(self, keys: Sequence[str], arrived: Callable[[str], bool]) -> float:
+        """Seconds from the first key until the screen shows what it should."""
+        began = time.perf_counter()
+        for key in keys:
+            self.run("send-keys", "-t", _SESSION, key)
+        return self.until(arrived, began)
+
+    def until(self, arrived: Callable[[str], bool], began: float) -> float:
+        """Seconds from `began` until the screen shows what it should."""
+        while not arrived(screen := self.run("capture-pane", "-p", "-t", _SESSION)):
+            if time.perf_counter() - began > _DEADLINE:
+                raise RuntimeError(f"not on the screen after {_DEADLINE:.0f} s:\n{screen}")
+            time.sleep(0.005)
+        return time.perf_counter() - began
+
+
+@contextmanager
+def _console(command: Sequence[str], place: Path) -> Iterator[_Terminal]:
+    """A console in a terminal of its own, with empty settings."""
+    own = Path(tempfile.mkdtemp(dir=place))
+    terminal = _Terminal(own)
+    variables = {"KUBECONFIG": str(place / "kubeconfig"), "GONDOLIER_HOME": f"{own}/home", "TERM": "xterm-256color"}
+    variables |= {f"XDG_{kind}_HOME": f"{own}/{kind}" for kind in ("CONFIG", "DATA", "STATE", "CACHE")}
+    words = ["env", *(f"{key}={value}" for key, value in variables.items()), *command]
+    terminal.began = time.perf_counter()
+    terminal.run("new-session", "-d", "-s", _SESSION, "-x", "160", "-y", "45", "exec " + " ".join(words))
+    try:
+        yield terminal
+    finally:
+        terminal.run("kill-server")
+
+
+def _look_time() -> float:
+    began = time.perf_counter()
+    subprocess.run(["tmux", "-V"], capture_output=True, check=True)
+    return time.perf_counter() - began
+
+
+def _resident(process: int) -> float:
+    status = yaml.safe_load(Path(f"/proc/{process}/status").read_text(encoding="utf-8").replace("\t", " "))
+    return int(str(status["VmRSS"]).split()[0]) / 1024
+
+
+if __name__ == "__main__":
+    main()

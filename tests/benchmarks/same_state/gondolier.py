@@ -1,0 +1,78 @@
+"""The state by Gondolier's own engine, one step for each machine. Its argument is the folder with the contents."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import sys
+from pathlib import Path
+
+from core.engine.run import Order, Run
+from core.engine.step import Graph, Report
+from core.machines.access import Access
+from core.machines.artifacts import Artifacts
+from core.machines.artifacts.table import Source, VersionTable
+from core.machines.connections import Connections
+from core.machines.state import Binary, DesiredState, Directory, File, Unit
+from core.machines.steps import machine_step
+from core.store import Store
+from tests.benchmarks.same_state import wanted
+
+
+def state(folder: Path) -> DesiredState:
+    """The wanted state in Gondolier's own words."""
+    paths = {item.name: item.path for item in wanted.items()}
+    files = [File(one.path, (folder / one.name).read_bytes(), int(one.mode, 8), one.owner) for one in wanted.items()]
+    units = {unit: f"/etc/systemd/system/{unit}.service" for unit in wanted.UNITS}
+    files += [File(path, (folder / f"{unit}.service").read_bytes()) for unit, path in units.items()]
+    return DesiredState(
+        packages=("curl",),
+        sysctls=wanted.SYSCTLS,
+        directories=tuple(Directory(path, int(mode, 8), owner) for path, mode, owner in wanted.DIRECTORIES),
+        binaries=(Binary(wanted.PROGRAM, "program", "1"),),
+        files=tuple(files),
+        units=tuple(
+            Unit(f"{unit}.service", (path, *(paths[name] for name in wanted.UNITS[unit])))
+            for unit, path in units.items()
+        ),
+    )
+
+
+async def main(folder: Path) -> int:
+    """Run once; 0 where every machine is as it should be."""
+    given = json.loads((folder / "machines.json").read_text())
+    pool = Connections(
+        lambda name: Access(name, given["machines"][name], 22, "root", given["host"], Path(given["login"]))
+    )
+    source = Source("https://bench.invalid/{version}/{arch}/program")
+    table = VersionTable({}, {"program": source}, {("program", "1", "amd64"): given["digest"]})
+    artifacts, desired = Artifacts(folder / "cache", [f"file://{folder}/mirror"], table), state(folder)
+    steps = [
+        machine_step(
+            id=f"bench/{name}",
+            component="bench",
+            machine=name,
+            phase="set-up",
+            title="set up",
+            requires=frozenset(),
+            desired=lambda: desired,
+            machines=pool,
+            artifacts=artifacts,
+            exists=lambda: True,
+        )
+        for name in given["machines"]
+    ]
+
+    async def stage(report: Report) -> Graph:
+        return Graph.of(steps)
+
+    with Store(folder / "store") as store:
+        store.environments.ensure("bench")
+        result = await Run(store, Order("bench", "deploy", "document"), [stage]).execute()
+    await pool.close()
+    await artifacts.close()
+    return 0 if result.state == "succeeded" else 1
+
+
+if __name__ == "__main__":
+    sys.exit(asyncio.run(main(Path(sys.argv[1]))))

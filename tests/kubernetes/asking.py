@@ -1,0 +1,33 @@
+"""Steady requests to a published application, beside whatever a test does."""
+
+from __future__ import annotations
+
+import threading
+import time
+import urllib.request
+
+
+class Requests(threading.Thread):
+    """Asks a published application steadily, and keeps when it did not answer."""
+
+    def __init__(self, url: str) -> None:
+        super().__init__(daemon=True)
+        self._url = url
+        self._done = threading.Event()
+        self.count = 0
+        self.failures: list[str] = []
+
+    def run(self) -> None:
+        while not self._done.wait(0.1):
+            self.count += 1
+            try:
+                with urllib.request.urlopen(self._url, timeout=5) as answer:
+                    answer.read()
+            except OSError as error:
+                self.failures.append(f"{time.strftime('%T')} {error}")
+
+    def finish(self) -> None:
+        """Stop, and print what was seen."""
+        self._done.set()
+        self.join(10)
+        print(f"{self.count} requests, {len(self.failures)} failed: {self.failures[:20]}")

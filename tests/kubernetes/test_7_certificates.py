@@ -1,0 +1,77 @@
+"""A cluster after a year without a deployment: every certificate has expired. Then it gets new keys while it serves."""
+
+from __future__ import annotations
+
+import asyncio
+from datetime import timedelta
+
+import pytest
+
+from core.cluster import pki
+from core.store.store import Store
+from tests.kubernetes.lab import Lab, document, public_url
+from tests.kubernetes.test_1_deployed import fetch
+from tests.simulator.operated import OperatedLab
+
+pytestmark = pytest.mark.long
+
+DAEMONS = "etcd kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy calico-node gondolier-gateway"
+
+
+@pytest.fixture(scope="module")
+def aged(lab: Lab) -> Lab:
+    """One control plane, one worker and one gateway, which all vote in etcd."""
+    file = lab.home / "aged.yaml"
+    file.write_text(document(lab.registry, workers={"count": 1, "max": 1}, gateways={"count": 1, "max": 1}))
+    lab.run("apply", str(file))
+    lab.run("deploy", "lab")
+    return lab
+
+
+async def _expire(lab: Lab) -> None:
+    with Store(lab.home) as store:
+        operated = OperatedLab(lab.home, store, (lab.home / "aged.yaml").read_text())
+        await operated.expire()
+        for name in ("kube-1", "kube-2", "gateway-1"):
+            # Connections outlive certificates, so that the end would come bit by bit.
+            await (await operated.link(name)).run(f"systemctl --no-block try-restart {DAEMONS}")
+        await operated.close()
+
+
+def _certificates(lab: Lab) -> tuple[str, str]:
+    found = lab.component("lab", "alpha")["conditions"]
+    return next((each["status"], each["message"]) for each in found if each["type"] == "CertificatesValid")
+
+
+def test_expired_certificates_are_repaired_by_a_deployment(aged: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+    for name, value in aged.environment.items():
+        monkeypatch.setenv(name, value)
+    with monkeypatch.context() as patched:
+        patched.setattr(pki, "LEAF_LIFE", timedelta(seconds=-1))
+        asyncio.run(_expire(aged))
+    status, message = _certificates(aged)
+    assert status == "False"
+    assert "expired on" in message
+    aged.run("deploy", "lab")
+    assert _certificates(aged)[0] == "True"
+    assert aged.plan("lab") == []
+    assert "web-" in fetch(public_url(aged.json("endpoints", "lab")))
+
+
+def test_secrets_are_encrypted_with_a_new_key(aged: Lab) -> None:
+    aged.run("rotate", "lab", "encryption-key")
+    pki_files = "--cacert=/etc/etcd/pki/ca.crt --cert=/etc/etcd/pki/operator.crt --key=/etc/etcd/pki/operator.key"
+    values = f"etcdctl {pki_files} get /registry/secrets/ --prefix --print-value-only"
+    address = aged.component("lab", "alpha")["nodes"][0]["address"]
+    found = aged.ssh("lab", address, f"{values} | grep -a -o '^k8s:enc:secretbox:v1:key-[0-9]*:' | sort -u")
+    assert found.split() == ["k8s:enc:secretbox:v1:key-2:"]
+
+
+def test_new_authorities_leave_pods_as_they_are(aged: Lab) -> None:
+    before = aged.component("lab", "web")["instances"]
+    aged.run("rotate", "lab", "authorities")
+    assert {one["name"]: one["restarts"] for one in aged.component("lab", "web")["instances"]} == {
+        one["name"]: one["restarts"] for one in before
+    }
+    aged.run("maintain", "lab")
+    assert aged.plan("lab") == []

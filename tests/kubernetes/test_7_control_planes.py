@@ -1,0 +1,184 @@
+"""Three control planes, each killed in turn while the API and an application are asked all the time; then one."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import signal
+import threading
+import time
+import urllib.request
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from itertools import pairwise
+
+import pytest
+
+from core.api.objects import ClusterRef
+from core.kube import paths
+from core.operations.stored_connections import StoredConnections
+from core.providers.nspawn import machine
+from core.providers.nspawn.processes import send_signal
+from core.providers.nspawn.provider import NspawnCloud
+from core.store.store import Store
+from core.support.errors import Trouble
+from tests.kubernetes.lab import Lab, document, public_url
+
+pytestmark = pytest.mark.long
+
+SUBNET = "10.83.0.0/24"
+PLANES = ("kube-1", "control-2", "control-3")
+LONGEST = 5.0
+"""How long the API may be away for its clients, in seconds."""
+
+_BEFORE, _AFTER = 2.0, 12.0
+"""Seconds of steady requests around a death."""
+
+_OVER = "/run/asked-enough"
+_ASK = f"""\
+url=$(sed -n 's/^ *server: //p' /etc/kubernetes/kubelet.kubeconfig)/api/v1/nodes/$(hostname)
+keys=/etc/gondolier/balancer
+while [ ! -e {_OVER} ]; do
+    change="{{\\"metadata\\":{{\\"annotations\\":{{\\"asked\\":\\"$(date +%s%N)\\"}}}}}}"
+    if curl -sf -m 2 -o /dev/null --cacert $keys/ca.crt --cert $keys/client.pem "$url" &&
+        curl -sf -m 2 -o /dev/null --cacert $keys/ca.crt --cert $keys/client.pem -X PATCH \\
+            -H 'Content-Type: application/merge-patch+json' -d "$change" "$url"; then date +%s.%N; fi
+    sleep 0.1
+done
+date +%s.%N
+"""
+"""Reads and writes a machine's own Node through its balancer, as its kubelet does; prints when that was answered.
+
+The last line is the end.
+"""
+
+
+def _deploy(lab: Lab, planes: int) -> None:
+    wish = json.loads(
+        document(lab.registry, name="gamma", workers={"count": 2, "max": 2}, gateways={"count": 1, "max": 1})
+    )
+    wish["environment"] = "planes"
+    wish["provider"]["subnet"] = SUBNET
+    wish["components"][0]["control_plane"] = {"count": planes}
+    wish["components"][1] |= {"cluster": "gamma"}
+    file = lab.home / "planes.yaml"
+    file.write_text(json.dumps(wish))
+    lab.run("apply", str(file))
+    started = time.monotonic()
+    lab.run("deploy", "planes")
+    print(f"{planes} + 2 + 1 deployed in {time.monotonic() - started:.1f} s")
+    gamma = lab.component("planes", "gamma")
+    assert all(condition["status"] == "True" for condition in gamma["conditions"])
+    assert lab.plan("planes") == []
+
+
+@pytest.fixture(scope="module")
+def planes(lab: Lab) -> Iterator[Lab]:
+    """Three control planes, two workers, a gateway, and an application with two replicas."""
+    _deploy(lab, 3)
+    yield lab
+    lab.run("destroy", "planes", "--yes", code=None)
+
+
+def _voters(lab: Lab) -> set[str]:
+    return {member["name"] for member in lab.component("planes", "gamma")["etcd"]["members"]}
+
+
+def _longest(answered: list[float]) -> float:
+    """The longest time between two answers, or after the last one."""
+    assert len(answered) > 10, "hardly anything was answered"
+    return max(later - earlier for earlier, later in pairwise(answered))
+
+
+@contextmanager
+def _alongside(work: Callable[[threading.Event], None]) -> Iterator[None]:
+    """Run something in a thread until the end of the block."""
+    over = threading.Event()
+    thread = threading.Thread(target=work, args=(over,), daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        over.set()
+        thread.join(60)
+
+
+def _ask_from_outside(lab: Lab, answered: list[float], over: threading.Event) -> None:
+    """Read and write through the connection that the console has."""
+
+    async def ask() -> None:
+        with Store(lab.home) as store:
+            connections = StoredConnections(store)
+            cluster = (await connections.client(ClusterRef("planes", "gamma"))).cluster
+            while not over.is_set():
+                try:
+                    await cluster.get(paths.node("kube-3"))
+                    await cluster.patch(paths.node("kube-3"), {"metadata": {"annotations": {"seen": str(time.time())}}})
+                    answered.append(time.monotonic())
+                except Trouble as trouble:
+                    print(f"from outside: {trouble}")
+                await asyncio.sleep(0.1)
+            answered.append(time.monotonic())
+            await connections.close()
+
+    asyncio.run(ask())
+
+
+def _ask_application(url: str, answers: list[str], over: threading.Event) -> None:
+    while not over.wait(0.05):
+        try:
+            with urllib.request.urlopen(url, timeout=10) as answer:
+                answers.append("" if answer.status == 200 else f"status {answer.status}")
+        except OSError as error:
+            answers.append(str(error))
+
+
+def _cut_power(lab: Lab, name: str) -> None:
+    """Kill everything that runs on a machine at once; its disk stays."""
+    place = NspawnCloud("planes", lab.home, SUBNET)._paths(name)
+
+    async def cut() -> None:
+        running = await machine.current_processes(place)
+        send_signal((*running.supervisors, *running.containers), signal.SIGKILL)
+        await machine.halt(place, 0)
+
+    asyncio.run(cut())
+
+
+@pytest.mark.parametrize("name", PLANES)
+def test_a_control_plane_dies_and_nobody_waits_for_long(planes: Lab, name: str) -> None:
+    worker = next(node["address"] for node in planes.component("planes", "gamma")["nodes"] if node["name"] == "kube-2")
+    url = public_url(planes.json("endpoints", "planes"))
+    inside: list[float] = []
+    outside: list[float] = []
+    pages: list[str] = []
+
+    def ask_inside(over: threading.Event) -> None:
+        inside.extend(map(float, planes.ssh("planes", worker, f"rm -f {_OVER}; {_ASK}").split()))
+
+    with (
+        _alongside(ask_inside),
+        _alongside(lambda over: _ask_from_outside(planes, outside, over)),
+        _alongside(lambda over: _ask_application(url, pages, over)),
+    ):
+        time.sleep(_BEFORE)
+        _cut_power(planes, name)
+        time.sleep(_AFTER)
+        planes.ssh("planes", worker, f"touch {_OVER}")
+    failed = [page for page in pages if page]
+    print(
+        f"{name} without power: the API was away for {_longest(inside):.1f} s on a node and {_longest(outside):.1f} s "
+        f"outside; {len(failed)} of {len(pages)} requests to the application failed"
+    )
+    assert max(_longest(inside), _longest(outside)) <= LONGEST
+    assert not failed
+    started = time.monotonic()
+    planes.run("deploy", "planes")
+    print(f"{name} is back after {time.monotonic() - started:.1f} s")
+    assert _voters(planes) == set(PLANES)
+
+
+def test_three_become_one(planes: Lab) -> None:
+    _deploy(planes, 1)
+    assert _voters(planes) == {"kube-1", "kube-2", "kube-3"}
+    assert planes.machines("planes") == {"kube-1", "kube-2", "kube-3", "gateway-1"}

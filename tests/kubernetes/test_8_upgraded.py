@@ -1,0 +1,132 @@
+"""A cluster in use is upgraded from Kubernetes 1.35 to 1.37 with real programs, past a kill and a broken node.
+
+It takes a quarter of an hour, and the programs of the other minors as long to build: `.ci/run` says when it is due.
+"""
+
+from __future__ import annotations
+
+import json
+import random
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from core.machines.artifacts import version_table
+from tests.kubernetes.asking import Requests
+from tests.kubernetes.lab import Lab, Wire, document, public_url
+from tests.mirror import images, registry, store
+from tests.mirror.build import BY_HAND, programs_of
+
+MISSING = [name for name in sorted(BY_HAND) if not programs_of(name).exists()]
+
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.skipif(bool(MISSING), reason=f"by hand: python -m tests.mirror.build {' '.join(MISSING)}"),
+]
+
+PATIENCE = 800
+BROKEN = "/run/systemd/system/kubelet.service.d/broken.conf"
+
+
+def declare(lab: Lab, version: str) -> None:
+    """Apply the document with a Kubernetes version."""
+    wish = json.loads(document(lab.registry, name="gamma", version=version))
+    wish["environment"] = "years"
+    wish["provider"]["subnet"] = "10.80.0.0/24"
+    wish["components"][1]["cluster"] = "gamma"
+    file = lab.home / "years.yaml"
+    file.write_text(json.dumps(wish))
+    lab.run("apply", str(file))
+
+
+@pytest.fixture(scope="module")
+def years(lab: Lab) -> Iterator[Lab]:
+    """Environment years, with Kubernetes 1.35."""
+    wire = Wire()
+    for name in sorted(set(images.IMAGES) - set(images.USUAL)):
+        with store.exclusive():
+            images.ensure(name)
+        registry.push(name, f"{wire.registry_address}:5000", wire.namespace)
+    declare(lab, "1.35")
+    lab.run("deploy", "years", timeout=PATIENCE)
+    yield lab
+    lab.run("destroy", "years", "--yes", code=None)
+
+
+@pytest.fixture
+def kubeconfig(years: Lab) -> Path:
+    """An administrator's kubeconfig in a file of its own."""
+    path = years.home / "years.kubeconfig"
+    path.write_text(years.run("kubeconfig", "years/gamma"))
+    return path
+
+
+@pytest.fixture
+def requests(years: Lab) -> Iterator[Requests]:
+    """Steady requests to the published application."""
+    asking = Requests(public_url(years.json("endpoints", "years")))
+    asking.start()
+    yield asking
+    asking.finish()
+
+
+def kubelets(lab: Lab, kubeconfig: Path) -> dict[str, str]:
+    """The version of each node's kubelet."""
+    found: dict[str, Any] = json.loads(lab.kubectl(kubeconfig, "get", "nodes", "-o", "json"))
+    return {node["metadata"]["name"]: node["status"]["nodeInfo"]["kubeletVersion"][1:] for node in found["items"]}
+
+
+def check(lab: Lab, kubeconfig: Path, version: str) -> None:
+    """Everything has the new version, every condition holds, and nothing is left to do."""
+    assert set(kubelets(lab, kubeconfig).values()) == {version}
+    gamma = lab.component("years", "gamma")
+    assert gamma["version"] == version
+    assert all(condition["status"] == "True" for condition in gamma["conditions"]), gamma["conditions"]
+    assert lab.kubectl(kubeconfig, "get", "configmap", "kept", "-o", "jsonpath={.data.since}") == "1.35"
+    assert lab.plan("years") == []
+
+
+def test_a_minor_version_with_a_kill_on_the_way(years: Lab, kubeconfig: Path, requests: Requests) -> None:
+    years.kubectl(kubeconfig, "create", "configmap", "kept", "--from-literal=since=1.35")
+    before, after = (version_table().versions(minor)["kubernetes"] for minor in ("1.35", "1.36"))
+    declare(years, "1.36")
+    upgrade = next(step for step in years.plan("years") if step["phase"] == "upgrade")
+    assert upgrade["changes"][0]["subject"] == f"kubernetes {before} → {after}"
+
+    seed = random.randrange(10**6)
+    seconds = random.Random(seed).uniform(2, 90)
+    process = years.start("deploy", "years")
+    time.sleep(seconds)
+    process.kill()
+    print(f"seed {seed}: killed after {seconds:.1f} s, kubelets {kubelets(years, kubeconfig)}")
+    assert process.stdout is not None
+    print("".join(process.stdout.readlines()[-3:]))
+
+    started = time.monotonic()
+    years.run("deploy", "years", timeout=PATIENCE)
+    print(f"taken up and finished in {time.monotonic() - started:.0f} s")
+    check(years, kubeconfig, after)
+    assert requests.failures == []
+
+
+def test_a_node_that_does_not_come_back_stops_the_upgrade(years: Lab, kubeconfig: Path, requests: Requests) -> None:
+    before, after = (version_table().versions(minor)["kubernetes"] for minor in ("1.36", "1.37"))
+    worker = next(node for node in years.component("years", "gamma")["nodes"] if node["name"] == "kube-2")
+    unit = "printf '[Service]\\nExecStartPre=/bin/false\\n'"
+    years.ssh(
+        "years", worker["address"], f"mkdir -p {Path(BROKEN).parent} && {unit} >{BROKEN} && systemctl daemon-reload"
+    )
+    declare(years, "1.37")
+    report = years.run("deploy", "years", code=1, timeout=PATIENCE)
+    print("\n".join(report.splitlines()[-5:]))
+    assert "kube-2" in report.splitlines()[-1]
+    assert kubelets(years, kubeconfig)["kube-3"] == before
+
+    years.ssh("years", worker["address"], f"rm {BROKEN} && systemctl daemon-reload")
+    years.run("deploy", "years", timeout=PATIENCE)
+    check(years, kubeconfig, after)
+    assert requests.failures == []
+    assert len(list((years.home / "snapshots" / "years").iterdir())) >= 2

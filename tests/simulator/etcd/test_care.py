@@ -1,0 +1,68 @@
+"""etcd's space is looked after: unused space is given back, and an alarm for lack of it ends."""
+
+from __future__ import annotations
+
+from types import SimpleNamespace
+from typing import Any, cast
+
+import pytest
+
+from core.cluster.context import ClusterContext
+from core.cluster.etcd import etcdctl
+from core.cluster.etcd_care import Database, cure, list_alarms, tidy_etcd
+from core.support.errors import Trouble
+from tests.simulator.etcd.lab import World
+
+FULL, CORRUPT = 1, 2
+
+
+class Asked(World):
+    """Three members; `context` is the product's, with nothing but a voter."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.cluster = self.bootstrapped("a", "b", "c")
+        self.context = cast(ClusterContext, SimpleNamespace(voter=self.voter))
+
+    async def voter(self) -> Any:
+        return self.machine("a")
+
+
+async def test_only_databases_with_much_unused_space_are_rewritten() -> None:
+    world = Asked()
+    assert await tidy_etcd(world.context) == "etcd's databases: 0.0 MB, nothing to reclaim"
+    next(iter(world.cluster.members.values())).unused = 300_000_000
+    assert await tidy_etcd(world.context) == "etcd's databases: 0.0 MB; 1 rewritten, 300.0 MB reclaimed"
+    assert Database("", 200 << 20, 150 << 20, leader=False).wasteful is False
+
+
+async def test_no_member_pauses_while_another_one_is_down() -> None:
+    world = Asked()
+    for member in world.cluster.members.values():
+        member.unused = 300_000_000
+    world.machine("c").powered = False
+    with pytest.raises(Trouble, match="while members are down: c"):
+        await tidy_etcd(world.context)
+
+
+async def test_a_full_etcd_accepts_changes_again() -> None:
+    world = Asked()
+    world.cluster.alarms.add((next(iter(world.cluster.members)), FULL))
+    machine = cast(Any, world.machine("a"))
+    with pytest.raises(Trouble, match="database space exceeded"):
+        await etcdctl(machine, "put /x y")
+    [alarm] = await list_alarms(machine)
+    assert cure(alarm, "a", "lab").endswith("delete what is not needed, then `gondolier maintain lab`")
+    assert "3 rewritten" in await tidy_etcd(world.context)
+    await etcdctl(machine, "put /x y")
+
+
+async def test_a_member_with_other_data_keeps_its_alarm_until_it_is_gone() -> None:
+    world = Asked()
+    damaged = next(member.id for member in world.cluster.members.values() if member.name == "c")
+    world.cluster.alarms.add((damaged, CORRUPT))
+    await tidy_etcd(world.context)
+    assert world.cluster.alarms
+    del world.cluster.members[damaged]
+    await tidy_etcd(world.context)
+    assert not world.cluster.alarms

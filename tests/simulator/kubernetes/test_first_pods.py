@@ -1,0 +1,78 @@
+"""What a console has imported when it shows the first pods of a kubeconfig: only what they need.
+
+A process of its own opens the real console headless, so the imports of the tests do not matter.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import os
+import sys
+from pathlib import Path
+
+import yaml
+
+from core.simulator.kubernetes.load import populate
+from core.simulator.kubernetes.objects import Objects
+from tests.simulator.kubernetes.serving import serving
+
+_PODS = 1200
+"""More than fit in two pages of a list."""
+
+_SCRIPT = """
+import json, sys, threading
+
+class Witness:
+    blocking = []
+
+    def find_spec(self, name, path=None, target=None):
+        if threading.current_thread() is threading.main_thread():
+            self.blocking.append(name)
+
+sys.meta_path.insert(0, Witness())
+from tui.__main__ import connect
+from tui.app import GondolierApp
+from tui.main import contexts
+from tui.state.opening import Opening
+
+contexts._LONGEST_WAIT = 50.0
+
+async def shown(backend):
+    rows = app.main.pane.content.lines.table.total
+    print(json.dumps({"rows": rows, "loaded": list(sys.modules), "blocking": Witness.blocking}))
+    app.exit()
+
+app = GondolierApp(connect, environ={}, first_view=shown, opening=Opening(namespace="all", words=("pods",)))
+app.run(headless=True, size=(160, 45))
+"""
+
+_LATER = (
+    "pydantic",
+    "cryptography",
+    "jinja2",
+    "asyncssh",
+    "core.model.document",
+    "core.engine",
+    "core.environment",
+    "core.cluster",
+    "core.operations.service",
+    "tui.actions",
+    "tui.logs",
+)
+
+
+async def test_the_first_pods_wait_for_nothing_that_they_do_not_need(tmp_path: Path) -> None:
+    objects = Objects()
+    populate(objects, nodes=10, pods=_PODS)
+    async with serving(tmp_path / "server", objects) as served:
+        (tmp_path / "kubeconfig").write_text(yaml.safe_dump(served.kubeconfig()))
+        variables = {"KUBECONFIG": str(tmp_path / "kubeconfig"), "GONDOLIER_HOME": str(tmp_path / "home")}
+        process = await asyncio.create_subprocess_exec(
+            *(sys.executable, "-c", _SCRIPT), stdout=asyncio.subprocess.PIPE, env={**os.environ, **variables}
+        )
+        output, _ = await asyncio.wait_for(process.communicate(), 60)
+    found = json.loads(output)
+    assert found["rows"] == _PODS
+    assert not [name for name in found["loaded"] if name.startswith(_LATER)]
+    assert not {"aiohttp", "core.backend", "yaml"} & set(found["blocking"])

@@ -1,0 +1,71 @@
+"""The timeline of a simulated cluster, whose containers really restart."""
+
+from __future__ import annotations
+
+from contextlib import aclosing
+
+import pytest
+
+from core.api.changes import ChangesQuery
+from core.api.tables import TableQuery
+from core.operations import change_session
+from core.operations.changes import Changes
+from core.operations.table_witness import TableWitness
+from core.operations.tables import LiveTables
+from core.support.user import current_user
+from tests.simulator.kubernetes.made import template
+from tests.simulator.live.world import ALPHA, World, metadata
+
+
+async def test_crashes_are_told_and_rollouts_with_the_user(alpha: World) -> None:
+    web = await alpha.deploy(replicas=1)
+    await alpha.perform("set-image", web, container="main", image="nginx:1.30")
+    crashing = template(image="busybox", labels={"app": "bad"}, container={"command": ["sh", "-c", "exit 3"]})
+    body = {"replicas": 2, "selector": {"matchLabels": {"app": "bad"}}, "template": crashing}
+    alpha.running.objects.create("deployments.apps", {"metadata": metadata("bad"), "spec": body})
+    changes = Changes(alpha.store, alpha.live._connections)
+    async with aclosing(changes.timeline(ChangesQuery((ALPHA,), ("default",)))) as timelines:
+        async for timeline in timelines:
+            told = {change.what: change for change in timeline.changes}
+            if timeline.complete and "restart" in told and len(told["restart"].details) == 2:
+                break
+    assert (told["restart"].owner, told["restart"].text) == ("Deployment bad", "main: exit 3")
+    assert (told["rollout"].text, told["rollout"].who) == ("main image nginx:1.29 → 1.30", current_user())
+    changes.close()
+
+
+async def test_what_a_table_saw_is_known_later(alpha: World) -> None:
+    web = await alpha.deploy(replicas=1)
+    witness = TableWitness(alpha.store.home)
+    tables = LiveTables(alpha.live._connections, witness.note)
+    async with tables.listing(TableQuery((ALPHA,), "deployments")) as listing, aclosing(listing.changes()) as seen:
+        async for _ in seen:
+            if listing.rows:
+                break
+        await alpha.perform("scale", web, replicas=3)
+        await alpha.perform("delete", web)
+        async for _ in seen:
+            if not listing.rows:
+                break
+    await witness.close()
+    changes = Changes(alpha.store, alpha.live._connections)
+    timeline = await changes.read(ChangesQuery((ALPHA,), ("default",)))
+    told = {(change.what, change.text) for change in timeline.changes if change.subject == "Deployment web"}
+    assert {("scale", "1 → 3 replicas"), ("delete", "deleted")} <= told
+    changes.close()
+
+
+async def test_many_clusters_are_read_again_instead_of_watched(alpha: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(change_session, "_MOST_WATCHED", 0)
+    monkeypatch.setattr(change_session, "_REREAD_SECONDS", 0.1)
+    web = await alpha.deploy(replicas=1)
+    changes = Changes(alpha.store, alpha.live._connections)
+    async with aclosing(changes.timeline(ChangesQuery((ALPHA,)))) as timelines:
+        async for timeline in timelines:
+            if timeline.complete:
+                break
+        await alpha.perform("delete", web)
+        async for timeline in timelines:
+            if any((change.what, change.subject) == ("delete", "Deployment web") for change in timeline.changes):
+                break
+    changes.close()

@@ -1,0 +1,127 @@
+"""Two simulated clusters: a search over both, and the differences of an object and of a namespace."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Mapping
+from contextlib import AsyncExitStack
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from core.api.comparison import NamespaceProgress, ObjectPair, Place
+from core.api.objects import ClusterRef, Target
+from core.api.search import Found, SearchQuery, Unread
+from core.kube.discovery import Kinds
+from core.kube.kinds import DEPLOYMENT
+from core.kube.reviews import Reviews
+from core.operations.comparison import Comparison
+from core.operations.connections import ClusterClient
+from core.operations.search import Search
+from core.simulator.kubernetes.objects import Objects
+from core.support.errors import NotFound, Unreachable
+from tests.simulator.kubernetes.made import template
+from tests.simulator.kubernetes.serving import serving
+from tests.simulator.live.world import SingleConnection
+
+ONE, TWO, AWAY = ClusterRef("lab", "one"), ClusterRef.of_context("two"), ClusterRef.of_context("away")
+
+
+class Clusters(SingleConnection):
+    """Two clusters, and a third one that does not answer."""
+
+    def __init__(self) -> None:
+        self.clients: dict[ClusterRef, ClusterClient] = {}
+        self.objects: dict[ClusterRef, Objects] = {}
+
+    async def client(self, ref: ClusterRef) -> ClusterClient:
+        if ref not in self.clients:
+            raise Unreachable("the API server does not answer", where=str(ref))
+        return self.clients[ref]
+
+    def make(self, ref: ClusterRef, resource: str, name: str, **fields: Any) -> None:
+        """Create an object in the namespace "shop"."""
+        self.objects[ref].create(resource, {"metadata": {"name": name, "namespace": "shop"}, **fields})
+
+    def deploy(self, ref: ClusterRef, name: str, image: str, replicas: int = 1) -> None:
+        """Create a Deployment."""
+        body = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}}
+        self.make(ref, "deployments.apps", name, spec=body | {"template": template(image=image, labels={"app": name})})
+
+
+@pytest.fixture
+async def clusters(tmp_path: Path) -> AsyncIterator[Clusters]:
+    found = Clusters()
+    async with AsyncExitStack() as stack:
+        for ref in (ONE, TWO):
+            served = await stack.enter_async_context(serving(tmp_path / str(ref).replace("/", "-")))
+            cluster = await stack.enter_async_context(served.cluster())
+            found.clients[ref] = ClusterClient(cluster, Kinds(cluster), Reviews(cluster))
+            found.objects[ref] = served.objects
+            served.objects.create("namespaces", {"metadata": {"name": "shop"}})
+        yield found
+
+
+async def _search(clusters: Clusters, text: str, *namespaces: str) -> tuple[list[Found], list[Unread]]:
+    progress = [one async for one in Search(clusters).find(SearchQuery(text, (ONE, TWO, AWAY), namespaces))]
+    assert progress[-1].answered == progress[-1].asked > 20
+    found = sorted((found for one in progress for found in one.found), key=lambda one: one.rank)
+    return found, [unread for one in progress for unread in one.unread]
+
+
+async def test_a_name_is_found_over_all_kinds_and_clusters_the_best_match_first(clusters: Clusters) -> None:
+    clusters.make(ONE, "configmaps", "my-web", data={"a": "1"})
+    clusters.deploy(TWO, "web", "nginx:1.29")
+    clusters.make(TWO, "services", "website", spec={"ports": [{"port": 80}], "clusterIP": "10.96.0.77"})
+    found, unread = await _search(clusters, "WEB")
+    assert [(str(one.target), one.target.cluster) for one in found] == [
+        ("Deployment shop/web", TWO),
+        ("Service shop/website", TWO),
+        ("ConfigMap shop/my-web", ONE),
+    ]
+    assert unread == [Unread(AWAY, "", "@away: the API server does not answer")]
+    found, _ = await _search(clusters, "10.96.0.77", "shop")
+    assert [(one.target.name, one.match) for one in found] == [("website", "IP 10.96.0.77")]
+    found, _ = await _search(clusters, "*", "shop")
+    assert {one.target.name for one in found} >= {"my-web", "web", "website"}
+
+
+async def _compared(clusters: Clusters) -> Mapping[str, ObjectPair]:
+    left, right = Place(ONE, "shop"), Place(TWO, "shop")
+    progress: list[NamespaceProgress] = [one async for one in Comparison(clusters).namespaces(left, right)]
+    assert progress[-1].compared == progress[-1].kinds
+    assert not [unread for one in progress for unread in one.unread]
+    return {str(pair.target): pair for one in progress for pair in one.pairs}
+
+
+async def test_a_namespace_is_compared_between_two_clusters(clusters: Clusters) -> None:
+    for ref, image in ((ONE, "nginx:1.29"), (TWO, "nginx:1.30")):
+        clusters.deploy(ref, "web", image)
+        clusters.make(ref, "configmaps", "same", data={"a": "1"})
+        owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web-1", "uid": "1", "controller": True}
+        pod = {"metadata": {"name": f"web-1-{ref.cluster}", "namespace": "shop", "ownerReferences": [owner]}}
+        clusters.objects[ref].create("pods", template() | pod)
+    clusters.make(ONE, "secrets", "only-one", data={"key": "aGlkZGVu"})
+    clusters.make(TWO, "services", "only-two", spec={"ports": [{"port": 80}]})
+    found = await _compared(clusters)
+    assert {name: (pair.left is not None, pair.right is not None, pair.count) for name, pair in found.items()} == {
+        "Deployment shop/web": (True, True, 1),
+        "ConfigMap shop/same": (True, True, 0),
+        "Secret shop/only-one": (True, False, 0),
+        "Service shop/only-two": (False, True, 0),
+    }
+    (field,) = found["Deployment shop/web"].fields
+    assert (field.path.rpartition(".")[2], field.left, field.right) == ("image", "nginx:1.29", "nginx:1.30")
+    with pytest.raises(NotFound, match="namespace nowhere does not exist"):
+        _ = [one async for one in Comparison(clusters).namespaces(Place(ONE, "shop"), Place(TWO, "nowhere"))]
+
+
+async def test_an_object_is_compared_with_its_counterpart(clusters: Clusters) -> None:
+    clusters.deploy(ONE, "web", "nginx:1.29", 1)
+    clusters.deploy(TWO, "web", "nginx:1.29", 3)
+    left, right = (Target(ref, DEPLOYMENT, "web", "shop") for ref in (ONE, TWO))
+    shown = await Comparison(clusters).objects(left, right)
+    assert (shown.left_title, shown.right_title) == ("lab/one", "@two")
+    assert [(one.path, one.left, one.right) for one in shown.fields] == [("spec.replicas", "1", "3")]
+    assert "  replicas: 3\n" in shown.right
+    assert "uid" not in shown.left

@@ -1,0 +1,143 @@
+"""Machines of an inventory are exchanged for others, whether they live or not, and may get other addresses.
+
+The tests are one story: each finds the environment as the one before left it.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import AsyncIterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+import pytest_asyncio
+
+from core.simulator.machine.machine import Machine
+from core.simulator.world import World
+from core.support.errors import Refusal
+from tests.simulator.keys import Keys
+from tests.simulator.lab import Lab, is_ready
+from tests.simulator.owned import Owned, with_stand_ins
+
+pytestmark = pytest.mark.asyncio(loop_scope="module")
+
+
+class Site:
+    """An environment whose inventory changes: `hosts` are its machines by name in the document."""
+
+    def __init__(self, owned: Owned, keys: Keys, folder: Path) -> None:
+        self.owned = owned
+        self.hosts: dict[str, tuple[Machine, Keys]] = {}
+        self.lab: Lab = owned.home("ada")
+        self._keys, self._folder = keys, folder
+
+    async def add(self, name: str, node: str) -> Machine:
+        """A new machine in the inventory, with the hostname of the node that it will be."""
+        folder = self._folder / name
+        folder.mkdir()
+        own = Keys.make(folder)
+        keys = replace(self._keys, host=own.host, host_public=own.host_public)
+        machine = await self.owned.world.create(keys.spec(node, environment=name))
+        self.hosts[name] = machine, keys
+        return machine
+
+    def document(self) -> str:
+        document = json.loads(self.owned.document([machine for machine, _ in self.hosts.values()][:4]))
+        document["provider"]["machines"] = [
+            self.owned.entry(machine, name) | {"host_key": keys.host_public}
+            for name, (machine, keys) in self.hosts.items()
+        ]
+        return json.dumps(document)
+
+    async def deploy(self) -> None:
+        """Deploy the inventory as it is now; afterwards everything is well, and nothing is left to do."""
+        outcome = await self.lab.deploy(self.document())
+        assert outcome.good, "\n".join([*self.lab.report.texts, outcome.message])
+        await self.check()
+
+    async def check(self) -> None:
+        alpha = await self.lab.until(is_ready)
+        assert sorted(member.name for member in alpha.etcd.members) == ["gateway-1", "kube-1", "kube-2"]
+        assert await self.lab.plan() == []
+
+    async def address(self, node: str) -> str:
+        return (await self.lab.machines())[node]
+
+
+@pytest_asyncio.fixture(scope="module", loop_scope="module")
+async def site(tmp_path_factory: pytest.TempPathFactory, keys: Keys) -> AsyncIterator[Site]:
+    folder = tmp_path_factory.mktemp("exchanged")
+    world = await World.open(folder / "world")
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        with_stand_ins(monkeypatch, folder)
+        owned = Owned(world, keys, folder)
+        site = Site(owned, keys, folder)
+        for name, node in (("one", "kube-1"), ("two", "kube-2"), ("three", "gateway-1")):
+            await site.add(name, node)
+        await site.deploy()
+        yield site
+        owned.close()
+    await world.close()
+
+
+def is_retired(machine: Machine) -> bool:
+    """Whether nothing of the cluster is left on a machine."""
+    return not machine.files.exists("/etc/gondolier/owner.json") and not machine.units.active("kubelet")
+
+
+async def test_all_machines_are_exchanged_while_they_live_one_after_another(site: Site) -> None:
+    names = {"kube-1": "one", "kube-2": "two", "gateway-1": "three"}
+    former = {node: site.hosts.pop(name)[0] for node, name in names.items()}
+    new = {node: await site.add(f"next-{node}", node) for node in former}
+    planned = {change["subject"] for step in await _planned(site) for change in step["changes"]}
+    assert {f"{what} {node}" for node in former for what in ("etcd member", "machine")} <= planned
+    await site.deploy()
+    assert await site.lab.machines() == {node: machine.address for node, machine in new.items()}
+    assert all(is_retired(machine) for machine in former.values())
+    drained = [text.split()[1].strip(":") for text in site.lab.report.texts if text.startswith("draining")]
+    assert drained == ["kube-2", "gateway-1"], "the API is on the only control plane"
+
+
+async def _planned(site: Site) -> list[dict[str, list[dict[str, str]]]]:
+    await site.lab.backend.documents.apply(site.document(), "site.yaml")
+    return await site.lab.plan()
+
+
+async def test_the_only_control_plane_is_dead_and_exchanged(site: Site) -> None:
+    old, _ = site.hosts.pop("next-kube-1")
+    await site.owned.world.power_off(old, orderly=False)
+    new = await site.add("four", "kube-1")
+    await site.deploy()
+    assert await site.address("kube-1") == new.address
+
+
+async def test_a_machine_keeps_its_data_at_another_address_and_under_another_name(site: Site) -> None:
+    machine, _ = site.hosts["moved"] = site.hosts.pop("four")
+    await _move(site.owned.world, machine)
+    await site.deploy()
+    assert any("has moved from" in text for text in site.lab.report.texts)
+    assert not any("as a learner" in text or "draining" in text for text in site.lab.report.texts)
+    assert await site.address("kube-1") == machine.address
+
+
+async def _move(world: World, machine: Machine) -> None:
+    """Give a machine another address."""
+    await world.power_off(machine)
+    head, _, number = machine.address.rpartition(".")
+    machine.address = machine.record.address = f"{head}.{int(number) + 100}"
+    await world.power_on(machine)
+
+
+async def test_an_action_exchanges_a_machine_for_a_free_one(site: Site) -> None:
+    old, _ = site.hosts["next-kube-2"]
+    with pytest.raises(Refusal, match="no host is free for worker kube-2"):
+        await site.lab.act("alpha/kube-2", "replace-node")
+    assert await site.lab.plan() == []
+    new = await site.add("five", "kube-2")
+    await site.deploy()
+    outcome = await site.lab.act("alpha/kube-2", "replace-node")
+    assert outcome.good, "\n".join([*site.lab.report.texts, outcome.message])
+    await site.check()
+    assert await site.address("kube-2") == new.address
+    assert is_retired(old)

@@ -1,0 +1,36 @@
+"""Simulated machines on a system with a single loopback address, such as macOS."""
+
+from __future__ import annotations
+
+import json
+import socket
+import subprocess
+from pathlib import Path
+
+from tests.simulator.home import document, home_at
+
+
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as found:
+        return int(found.getsockname()[1])
+
+
+def test_an_environment_lives_on_one_address(tmp_path: Path) -> None:
+    port = free_port()
+    with home_at(tmp_path / "home") as home:
+        home.environ["GONDOLIER_LOOPBACK"] = "one"
+        home.apply(document(workers=1).replace("port: 80,", f"port: {port},"))
+        home.run("deploy", "lab")
+        assert home.run("plan", "lab").strip() == "no changes: everything matches the document"
+        assert ("127.0.0.1", port, "public") in {
+            (each["address"], each["port"], each["scope"]) for each in home.json("endpoints", "lab")
+        }
+        page = subprocess.run(["curl", "-s", f"http://127.0.0.1:{port}/"], capture_output=True, text=True, check=True)
+        assert "simulated" in page.stdout
+        # The API is only reached through a forwarded port, which lives as long as the program.
+        ask = "curl -sk $(grep -o 'https://127.0.0.1:[0-9]*' $KUBECONFIG)/readyz"
+        assert "Unauthorized" in home.run("exec", "lab/alpha", "sh", "-c", ask)
+        home.run("simulator", "stop")
+        home.run("action", "lab/web", "scale-pod-up")
+        assert json.loads(home.run("status", "lab", "--json"))["status"] == "ready"
+        home.run("destroy", "lab", "--yes")

@@ -1,0 +1,84 @@
+"""Regular care of a cluster, and an exchange of keys that was killed."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Iterator
+from datetime import timedelta
+from pathlib import Path
+
+import pytest
+
+from core.cluster import pki
+from core.cluster.succession import ROTATIONS, begin, turn
+from core.engine.lock import holding
+from core.environment.maintenance import Keep
+from core.store.keys import keys_directory
+from core.store.store import Store
+from core.support.errors import Refusal
+from tests.simulator.home import document
+from tests.simulator.lab import Lines, deployed
+from tests.simulator.operated import OperatedLab
+
+TEXT = document(workers=1, gateways=1, replicas=1)
+
+
+@pytest.fixture(scope="module")
+def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    """One control plane, one worker and one gateway, which all vote."""
+    home = tmp_path_factory.mktemp("years")
+    with deployed(home, TEXT):
+        yield home
+
+
+@pytest.fixture
+async def lab(home: Path) -> AsyncIterator[OperatedLab]:
+    with Store(home) as store:
+        lab = OperatedLab(home, store, TEXT)
+        yield lab
+        await lab.close()
+
+
+async def test_maintenance_renews_saves_and_checks(lab: OperatedLab, monkeypatch: pytest.MonkeyPatch) -> None:
+    with monkeypatch.context() as patched:
+        patched.setattr(pki, "LEAF_LIFE", timedelta(days=80))
+        await lab.expire()
+    assert "ends on" in (await lab.condition("CertificatesValid"))[1]
+    for renewing in (True, False):
+        report = Lines()
+        outcome = await lab.backend.maintenance.maintain("lab", report, Keep(count=1))
+        assert outcome.good, "\n".join([*report.texts, outcome.message])
+        assert ("deploy finished" in report.texts) is renewing
+        assert [text.partition(":")[0] for text in report.texts[-4:]] == [
+            "certificates",
+            "snapshot of etcd",
+            "etcd's databases",
+            "conditions",
+        ]
+    assert len(list((lab.home / "snapshots" / "lab").iterdir())) == 1
+    assert await lab.plan() == []
+
+
+async def test_maintenance_keeps_away_from_a_run(lab: OperatedLab) -> None:
+    async with holding(lab.backend.store, "lab"):
+        with pytest.raises(Refusal, match="has been active"):
+            await lab.backend.maintenance.maintain("lab", Lines(), Keep())
+    assert (await lab.backend.maintenance.maintain("lab", Lines(), Keep())).good
+
+
+async def test_an_exchange_that_was_killed_between_two_phases_is_finished(lab: OperatedLab) -> None:
+    keys = ROTATIONS["encryption-key"](_pki(lab))
+    begin(keys)
+    assert (await lab.deploy()).good
+    # Killed as soon as the new key is in use here, before any machine knows.
+    turn(keys)
+    assert "run `gondolier rotate lab encryption-key`" in (await lab.condition("CertificatesValid"))[1]
+    report = Lines()
+    outcome = await lab.backend.foreground.rotate("lab", "", "encryption-key", report)
+    assert outcome.good, "\n".join([*report.texts, outcome.message])
+    assert any(text.startswith("encrypted ") for text in report.texts)
+    assert {key.phase for key in keys} == {"settled"}
+    assert await lab.plan() == []
+
+
+def _pki(lab: OperatedLab) -> pki.Pki:
+    return pki.Pki(keys_directory(lab.home, "lab") / "clusters" / "alpha")

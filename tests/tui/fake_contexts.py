@@ -1,0 +1,33 @@
+"""Fake contexts of kubeconfigs with data that tests control."""
+
+from __future__ import annotations
+
+import builtins
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from core.api.contexts import ContextDetails, ContextStatus
+from core.api.objects import ClusterRef
+from core.support.errors import Trouble
+
+
+@dataclass
+class FakeContexts:
+    """Implements `core.api.contexts.ContextsApi`; a context without details does not answer."""
+
+    found: builtins.list[ContextStatus] = field(default_factory=builtins.list)
+    known: dict[str, ContextDetails] = field(default_factory=dict)
+    trouble_list: builtins.list[str] = field(default_factory=builtins.list)
+    asked: builtins.list[ClusterRef] = field(default_factory=builtins.list)
+
+    async def list(self) -> Sequence[ContextStatus]:
+        return list(self.found)
+
+    def errors(self) -> Sequence[str]:
+        return self.trouble_list
+
+    async def details(self, cluster: ClusterRef) -> ContextDetails:
+        self.asked.append(cluster)
+        if str(cluster) not in self.known:
+            raise Trouble("the API server does not answer", where=str(cluster))
+        return self.known[str(cluster)]

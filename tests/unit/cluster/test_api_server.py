@@ -1,0 +1,73 @@
+"""The API server's flags and files from a document; `tests/apiserver/test_security.py` gives them to real servers."""
+
+from __future__ import annotations
+
+import shlex
+from pathlib import Path
+
+import pytest
+import yaml
+
+from core.cluster.api_server import api_files, api_flags, named_server
+from core.cluster.blueprint import Quirks
+from core.cluster.certificates import node_leaves
+from core.cluster.flags import control_plane_flags, unit_words
+from core.cluster.kubelet import kubelet_configuration
+from core.model.api_server import Api
+from tests.unit.cluster.blueprints import blueprint
+from tests.unit.cluster.conftest import head
+
+
+def test_a_cluster_without_settings_admits_what_it_admitted_before() -> None:
+    flags = api_flags(Api())
+    assert flags["enable-admission-plugins"] == "NodeRestriction"
+    assert "admission-control-config-file" not in flags
+
+
+def test_plug_ins_are_enabled_and_only_those_with_settings_are_configured() -> None:
+    limits = {"limits": [{"type": "Server", "qps": 5, "burst": 9}]}
+    api = Api(pod_security="restricted", admission={"AlwaysPullImages": {}, "EventRateLimit": limits})
+    assert api_flags(api)["enable-admission-plugins"] == "NodeRestriction,AlwaysPullImages,EventRateLimit"
+    found = yaml.safe_load(api_files(api)[-1].content)["plugins"]
+    assert [entry["name"] for entry in found] == ["EventRateLimit", "PodSecurity"]
+
+
+def test_every_file_that_a_flag_names_is_written() -> None:
+    api = Api(pod_security="baseline")
+    written = {file.path for file in api_files(api)}
+    assert {value for value in api_flags(api).values() if value.startswith("/etc/")} == written
+
+
+def test_an_issuer_that_changes_restarts_nothing(tmp_path: Path) -> None:
+    oidc = {"issuer": "https://login.example.org", "client_id": "kubernetes"}
+    assert api_flags(Api()) == api_flags(Api.model_validate({"oidc": oidc}))
+
+
+@pytest.mark.parametrize(
+    ("names", "server"),
+    [
+        ([], ""),
+        (["API.example.org", "10.9.9.9"], "https://api.example.org:6443"),
+        (["FD00:0::1"], "https://[fd00::1]:6443"),
+    ],
+)
+def test_further_names_are_in_the_certificate_and_the_first_in_kubeconfigs(names: list[str], server: str) -> None:
+    plan = blueprint(api={"names": names})
+    leaf = next(leaf for leaf in node_leaves(plan, head()) if leaf.file == "apiserver")
+    assert set(plan.cluster.api.names) <= set(leaf.names)
+    assert named_server(plan.cluster) == server
+
+
+def test_systemd_reads_a_value_as_it_was_written() -> None:
+    (word,) = unit_words({"name": '50% of $HOME "and" \\ more'})
+    assert shlex.split(word.replace("%%", "%").replace("$$", "$")) == ['--name=50% of $HOME "and" \\ more']
+
+
+def test_flags_of_the_document_replace_defaults_and_gates_reach_every_daemon() -> None:
+    daemons = {"api_server": {"audit-log-maxage": 365}, "scheduler": {"v": 4}, "feature_gates": {"AllBeta": True}}
+    plan = blueprint(daemons=daemons | {"kubelet": {"maxPods": 200}})
+    flags = control_plane_flags(plan.cluster)
+    assert flags["kube-apiserver"]["audit-log-maxage"] == "365"
+    assert flags["kube-scheduler"] == {"feature-gates": "AllBeta=true", "v": "4"}
+    settings = kubelet_configuration(plan, head(), Quirks())
+    assert (settings["maxPods"], settings["featureGates"]) == (200, {"AllBeta": True})

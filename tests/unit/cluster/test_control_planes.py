@@ -1,0 +1,88 @@
+"""What follows from the number of control planes, and what is kept for their daemons."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from core.cluster.blueprint import Blueprint, Quirks
+from core.cluster.certificates import api_certificate
+from core.cluster.layout import Layout, Node
+from core.cluster.membership import Member
+from core.cluster.plan import cluster_steps
+from core.cluster.reserved import reserved_resources
+from core.engine.step import Graph, Step
+from tests.unit.cluster.blueprints import blueprint
+from tests.unit.cluster.conftest import MakeContext, gateway, head, worker
+
+GIB = 2**30
+
+
+def other(number: int) -> Node:
+    return Node(f"control-{number}", "control-plane", number, f"10.0.0.{40 + number}")
+
+
+def three() -> Blueprint:
+    found = blueprint()
+    nodes = (head(), other(2), other(3), worker(2), gateway())
+    quirks = {node.name: Quirks(processors=2, memory=4 * GIB) for node in nodes}
+    addresses = {node.name: node.address or "" for node in nodes}
+    return replace(found, layout=Layout(nodes), addresses=addresses, quirks=quirks)
+
+
+def test_one_api_server_is_asked_directly_and_several_through_a_balancer() -> None:
+    assert {blueprint().server(node) for node in (head(), worker(2), gateway())} == {"https://10.0.0.11:6443"}
+    assert three().server(worker(2)) == "https://127.0.0.1:6443"
+    assert three().server(other(2)) == "https://10.0.0.42:6443"
+
+
+def test_the_network_may_ask_every_control_planes_etcd() -> None:
+    assert three().etcd_endpoints == "https://10.0.0.11:2379,https://10.0.0.42:2379,https://10.0.0.43:2379"
+
+
+def test_stored_keys_of_the_first_api_server_stay() -> None:
+    assert [api_certificate(node) for node in (head(), other(2))] == ["apiserver", "apiserver-control-2"]
+
+
+@pytest.mark.parametrize(
+    ("gib", "memory"),
+    # A kernel keeps some megabytes for itself.
+    [(1, "51Mi"), (4, "256Mi"), (64, "256Mi")],
+)
+def test_a_small_machine_keeps_less_from_pods(gib: int, memory: str) -> None:
+    quirks = Quirks(processors=1, memory=gib * GIB - 2**26)
+    assert reserved_resources(worker(2), quirks)["systemReserved"] == {"cpu": "100m", "memory": memory}
+
+
+def test_a_node_that_gave_pods_everything_goes_on_doing_so() -> None:
+    assert reserved_resources(worker(2), Quirks(unreserved=True)) == {}
+
+
+def graph(context: object, *members: Node) -> dict[str, Step]:
+    known = [Member(f"id-{node.name}", node.name, f"https://{node.address}:2380") for node in members]
+    steps = Graph.of(cluster_steps(context, lambda node: None, known)).steps  # type: ignore[arg-type, return-value]
+    return {step.id: step for step in steps}
+
+
+def needs(found: dict[str, Step], step: str) -> set[str]:
+    """All steps that must succeed before a step."""
+    own = set(found[step].requires)
+    return own.union(*(needs(found, need) for need in own))
+
+
+def test_a_dead_control_plane_holds_up_no_other(make_context: MakeContext) -> None:
+    planes = [head(), other(2), other(3)]
+    context = make_context([*planes, worker(2)])
+    context.boots = {"control-2": "b", "control-3": "c", "kube-2": "d"}
+    found = graph(context, *planes)
+    for step in ("alpha/kube-2/ready", "alpha/control-3/ready", "alpha/dns", "alpha/calico"):
+        assert not any(need.startswith("alpha/kube-1/") for need in needs(found, step)), step
+
+
+def test_a_control_plane_leaves_after_all_others_have_turned_away_from_it(make_context: MakeContext) -> None:
+    context = make_context([other(2), worker(2), worker(3)], [head()])
+    found = graph(context, head(), worker(2), worker(3))
+    before = needs(found, "alpha/kube-1/etcd-leave")
+    assert {"alpha/kube-1/stop-api", "alpha/kube-2/network", "alpha/control-2/control-plane"} <= before
+    assert "alpha/kube-1/stop-controllers" in found["alpha/control-2/control-plane"].after

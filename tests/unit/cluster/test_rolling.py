@@ -1,0 +1,83 @@
+"""Which nodes of a running cluster are changed when, and whose pods have to leave for it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import pytest
+
+from core.cluster.layout import Node
+from core.cluster.plan import cluster_steps
+from core.cluster.rolling import RESTARTING, Line, Standing, line_up
+from core.cluster.turn import must_leave
+from core.engine.step import Change, Graph
+from tests.unit.cluster.conftest import MakeContext, gateway, head, worker
+
+OTHER = Node("gateway-2", "gateway", 2, "10.0.0.31")
+NODES = [head(), *map(worker, range(2, 7)), gateway(), OTHER]
+
+
+def batches(most: int, **others: Standing) -> Sequence[Sequence[str]]:
+    standings: dict[str, Standing] = {node.name: "serving" for node in NODES}
+    standings |= {name.replace("_", "-"): standing for name, standing in others.items()}
+    return [" ".join(name.removeprefix("kube-") for name in batch) for batch in line_up(NODES, standings, most).batches]
+
+
+def test_control_planes_workers_in_batches_then_one_gateway_after_another() -> None:
+    assert batches(1) == ["1", "2", "3", "4", "5", "6", "gateway-1", "gateway-2"]
+    assert batches(2) == ["1", "2 3", "4 5", "6", "gateway-1", "gateway-2"]
+
+
+def test_never_all_workers_at_once() -> None:
+    assert batches(100) == ["1", "2 3 4 5", "6", "gateway-1", "gateway-2"]
+
+
+def test_an_absent_node_counts_as_unavailable_and_nobody_waits_for_it() -> None:
+    assert batches(2, kube_3="away") == ["1", "2", "4", "5", "6", "gateway-1", "gateway-2"]
+    assert batches(1, kube_3="away") == ["1", "2", "4", "5", "6", "gateway-1", "gateway-2"]
+
+
+def test_a_change_that_has_begun_is_finished_first() -> None:
+    assert batches(1, kube_5="changing", gateway_2="changing")[:3] == ["5", "gateway-2", "1"]
+
+
+def test_new_nodes_join_at_once() -> None:
+    assert line_up(NODES, {}, 1) == Line.of([])
+
+
+def test_api_servers_are_changed_one_after_another_and_kubelets_after_all(make_context: MakeContext) -> None:
+    planes = [head(), *(Node(f"control-{number}", "control-plane", number, f"10.0.0.4{number}") for number in (2, 3))]
+    line = Line.of([["control-2"], ["kube-1"], ["control-3"], ["kube-2"]])
+    graph = Graph.of(cluster_steps(make_context([*planes, worker(2)]), lambda node: None, None, line))  # type: ignore[arg-type, return-value]
+    steps = {step.id: step for step in graph.steps}
+    servers = [f"alpha/{name}/control-plane" for name in ("kube-1", "control-2", "control-3")]
+    assert [steps[server].behind for server in servers] == [frozenset(), {servers[0]}, {servers[1]}]
+    assert steps["alpha/control-2/turn"].behind == set(servers)
+
+
+def test_everything_that_restarts_a_daemon_waits_for_the_batch_before(make_context: MakeContext) -> None:
+    context = make_context([head(), worker(2), worker(3), gateway()])
+    line = Line.of([["kube-1"], ["kube-2"], ["gateway-1"]])
+    graph = Graph.of(cluster_steps(context, lambda node: None, None, line))  # type: ignore[arg-type, return-value]
+    steps = {step.id: step for step in graph.steps}
+    for name, ahead in (("kube-2", "kube-1"), ("gateway-1", "kube-2")):
+        own = [steps[f"alpha/{name}/{phase}"] for phase in RESTARTING if f"alpha/{name}/{phase}" in steps]
+        assert {step.behind for step in own} == {frozenset({f"alpha/{ahead}/ready"})}
+        assert all(f"alpha/{name}/turn" in step.requires for step in own)
+        assert {step.id for step in own} <= steps[f"alpha/{name}/ready"].requires
+    assert "alpha/kube-3/turn" not in steps
+    assert not steps["alpha/kube-3/kubelet"].behind
+
+
+@pytest.mark.parametrize(
+    ("action", "subject", "leave"),
+    [
+        ("update", "program /usr/local/bin/kubelet", True),
+        ("update", "program /usr/local/sbin/runc", True),
+        ("create", "program /usr/local/bin/kubelet", False),
+        ("update", "file /etc/kubernetes/kubelet.yaml", False),
+        ("restart", "unit kubelet.service", False),
+    ],
+)
+def test_pods_leave_for_new_versions_only(action: str, subject: str, leave: bool) -> None:
+    assert must_leave([Change("update", "file /etc/hosts"), Change(action, subject)]) is leave  # type: ignore[arg-type]

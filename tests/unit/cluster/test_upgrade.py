@@ -1,0 +1,93 @@
+"""An upgrade is prepared before anything on a machine changes, and the plan says what it brings."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from core.cluster.context import ClusterContext
+from core.cluster.installed import settle_versions
+from core.cluster.layout import Node
+from core.cluster.membership import Member
+from core.cluster.plan import cluster_steps
+from core.cluster.removals import removals
+from core.cluster.rolling import RESTARTING, Line
+from core.cluster.upgrade import with_upgrade
+from core.cluster.versions import INSTALLED
+from core.engine.step import Graph
+from core.machines.artifacts import version_table
+from core.support.errors import Refusal
+from tests.unit.cluster.conftest import MakeContext, gateway, head, worker
+
+PLANES = [head(), *(Node(f"control-{number}", "control-plane", number, f"10.0.0.4{number}") for number in (2, 3))]
+
+
+class Api:
+    """A cluster with one node and CoreDNS."""
+
+    def __init__(self, kubelet: str) -> None:
+        self._info = {"kubeletVersion": f"v{kubelet}", "containerRuntimeVersion": "cri-o://1.36.0"}
+
+    async def get(self, path: str) -> dict[str, Any]:
+        if path.endswith("/nodes"):
+            return {"items": [{"status": {"nodeInfo": self._info}}]}
+        container = {"image": "mirror.example.org/coredns/coredns:v1.99.0"}
+        return {"items": [{"spec": {"template": {"spec": {"containers": [container]}}}}]}
+
+
+def deployed(make_context: MakeContext, kubelet: str) -> ClusterContext:
+    """A cluster of which a part is recorded, and another part only its API knows."""
+    context = make_context([*PLANES, worker(2), gateway()])
+    context.blueprint.versions = version_table().versions("1.36")
+    context.store.values.set("lab", "alpha", INSTALLED, {"kubernetes": "1.35.12", "runc": "1.4.3"})
+
+    async def api() -> Any:
+        return Api(kubelet)
+
+    context.api = api
+    return context
+
+
+async def test_nothing_goes_back_to_what_the_table_says(make_context: MakeContext) -> None:
+    context = deployed(make_context, "1.36.9")
+    members = [Member("1", "kube-1", "", version="3.6.99"), Member("2", "", "")]
+    assert await settle_versions(context, members) == {
+        "kubernetes": "1.36.9",
+        "runc": "1.4.3",
+        "etcd": "3.6.99",
+        "coredns": "1.99.0",
+    }
+    wanted = context.blueprint.versions
+    assert (wanted["kubernetes"], wanted["etcd"], wanted["coredns"]) == ("1.36.9", "3.6.99", "1.99.0")
+
+
+async def test_a_cluster_that_is_newer_than_its_document_is_refused(make_context: MakeContext) -> None:
+    with pytest.raises(Refusal, match=r"cannot be downgraded from 1\.37\.1 to 1\.36"):
+        await settle_versions(deployed(make_context, "1.37.1"), ())
+
+
+def test_all_software_is_changed_after_the_preparation(make_context: MakeContext) -> None:
+    context = deployed(make_context, "1.35.12")
+    line = Line.of([["kube-1"], ["control-2"], ["control-3"], ["kube-2"], ["gateway-1"]])
+    steps = cluster_steps(context, lambda node: None, [], line)  # type: ignore[arg-type, return-value]
+    assert with_upgrade(context, {}, steps) == steps
+    needs: dict[str, set[str]] = {}
+    for step in Graph.of(with_upgrade(context, {"kubernetes": "1.35.12"}, steps)).steps:
+        needs[step.id] = {step.id}.union(*(needs[need] for need in step.requires))
+        if step.phase in (*RESTARTING, "etcd", "control-plane", "turn", "dns", "calico"):
+            assert "alpha/upgrade" in needs[step.id], step.id
+
+
+def test_what_is_removed_on_the_way_is_listed(make_context: MakeContext) -> None:
+    context = make_context([head()])
+    context.blueprint.versions = version_table().versions("1.36")
+
+    class Known:
+        table = version_table()
+
+    context.artifacts = Known()  # type: ignore[assignment]
+    found = removals(context, {"kubernetes": "1.35.12"})
+    assert len(found) == len(version_table().removals["1.36"])
+    assert found[0].startswith("Kubernetes 1.36 ends volumes of type gitRepo")
+    assert removals(context, {"kubernetes": "1.36.1"}) == []

@@ -1,0 +1,35 @@
+"""The engines of Docker hosts that serve are restarted one after another."""
+
+from __future__ import annotations
+
+from core.cluster.blueprint import Quirks
+from core.environment.context import EnvironmentContext
+from core.environment.hosts import all_host_steps
+from core.model.document import parse
+from core.store.machines import MachineRecord
+from core.store.store import Store
+
+DOCUMENT = """\
+environment: lab
+provider: {kind: simulated}
+components:
+  - {kind: DockerStandaloneHost, name: red}
+  - {kind: DockerStandaloneHost, name: new}
+  - {kind: DockerStandaloneHost, name: away}
+  - {kind: DockerStandaloneHost, name: blue}
+"""
+
+
+async def test_new_hosts_and_those_that_are_away_wait_for_nobody(store: Store) -> None:
+    context = EnvironmentContext(store, parse(DOCUMENT))
+    context.recall()
+    for name, host in context.hosts.items():
+        host.quirks = None if name == "away" else Quirks()
+        if name != "new":
+            store.machines.upsert(MachineRecord("lab", name, host.node.name, "docker-host", 1))
+    steps = all_host_steps(context)
+    for phase in ("engine", "network"):
+        behind = {step.component: step.behind for step in steps if step.phase == phase}
+        ahead = {step.id for step in steps if step.component == "red" and step.phase in ("engine", "network")}
+        assert behind == {"red": frozenset(), "new": frozenset(), "away": frozenset(), "blue": ahead}
+    await context.close()

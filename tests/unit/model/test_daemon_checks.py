@@ -1,0 +1,103 @@
+"""Flags, settings and gates of daemons, compared with the data of each minor version."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+from pydantic import ValidationError
+
+import core.model.daemon_checks
+from core.cluster.api_server import AUDIT_LIMITS
+from core.cluster.control_plane import control_plane_state
+from core.cluster.kubelet import kubelet_configuration, proxy_configuration
+from core.model.base import dotted_path
+from core.model.cluster import KubernetesCluster
+from core.model.daemon_checks import daemon_contradictions
+from core.model.taken_options import TAKEN
+from core.model.versions import VERSIONS
+from tests.unit.cluster.blueprints import blueprint
+from tests.unit.cluster.conftest import head
+
+DEFAULTS = {
+    *("apiVersion", "kind", "serializeImagePulls", "failSwapOn", "kubeReserved", "systemReserved", "mode", "conntrack"),
+    *AUDIT_LIMITS,
+}
+"""What a document may replace; everything else that is set belongs to `core/model/taken_options.py`."""
+
+
+def found(version: str = "1.36", **fields: Any) -> list[str]:
+    cluster = KubernetesCluster.model_validate({"name": "alpha", "version": version} | fields)
+    return [f"{dotted_path(one.path)}: {one.found}; {one.allowed}" for one in daemon_contradictions(cluster, ())]
+
+
+def test_the_example_of_the_docs_is_accepted_by_every_version() -> None:
+    page = Path(__file__).parents[3].joinpath("docs/api.md").read_text(encoding="utf-8")
+    example = yaml.safe_load(page[page.index("    daemons:") :].partition("```")[0])
+    for version in VERSIONS:
+        assert found(version, **example) == []
+
+
+@pytest.mark.parametrize(
+    ("daemons", "problem"),
+    [
+        ({"api_server": {"max-request-inflight": 5}}, "a name that it knows – did you mean `max-requests-inflight`"),
+        ({"api_server": {"max-requests-inflight": "many"}}, '"many"; a number'),
+        ({"api_server": {"service-cluster-ip-range": "10.0.0.0/24"}}, "the cluster's field `service_cidr` instead"),
+        ({"api_server": {"anonymous-auth": True}}, "which Gondolier sets itself; anything else"),
+        ({"scheduler": {"kube-api-qps": "fast"}}, '"fast"; a number'),
+        ({"controller_manager": {"node-monitor-period": 5}}, "a duration, such as 30s or 1h30m"),
+        ({"kubelet": {"maxPods": "200"}}, '"200"; a number'),
+        ({"kubelet": {"maxPods": True}}, "true; a number"),
+        ({"kube_proxy": {"nftables": []}}, "[]; a mapping"),
+        ({"feature_gates": {"NoSuchGate": True}}, "`NoSuchGate`, which Kubernetes 1.36 does not have"),
+    ],
+)  # fmt: skip
+def test_what_a_daemon_would_refuse_is_refused_before(daemons: dict[str, Any], problem: str) -> None:
+    (only,) = found(daemons=daemons)
+    assert only.startswith(f"daemons.{next(iter(daemons))}.")
+    assert problem in only
+
+
+@pytest.mark.parametrize("flags", [{"v": "2\nExecStartPre=/bin/true"}, {"--v": 2}, {"v=2 --x": 1}])
+def test_a_flag_stays_in_its_line_of_the_unit(flags: dict[str, Any]) -> None:
+    with pytest.raises(ValidationError):
+        KubernetesCluster.model_validate({"name": "alpha", "version": "1.36", "daemons": {"scheduler": flags}})
+
+
+def test_admission_plug_ins_are_those_of_the_version() -> None:
+    assert found(api={"admission": {"AlwaysPullImages": {}}}) == []
+    (unknown,) = found(api={"admission": {"AlwaysPullImage": {}}})
+    assert "did you mean `AlwaysPullImages`?" in unknown
+    assert "`api.pod_security` instead" in found(api={"admission": {"PodSecurity": {}}})[0]
+
+
+def test_a_version_that_lacks_a_used_gate_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    for version, gates in (("1.36", ["Old"]), ("1.37", ["New"])):
+        (tmp_path / f"{version}.json").write_text(json.dumps({"feature_gates": gates}))
+    monkeypatch.setattr(core.model.daemon_checks, "_FOLDER", tmp_path)
+    core.model.daemon_checks._options.cache_clear()
+    assert found("1.36.4", daemons={"feature_gates": {"Old": True}}) == []
+    assert "which Kubernetes 1.37 does not have" in found("1.37", daemons={"feature_gates": {"Old": True}})[0]
+    core.model.daemon_checks._options.cache_clear()
+
+
+def test_everything_that_gondolier_sets_is_taken(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("core.cluster.control_plane._certificates", lambda *_: ())
+    monkeypatch.setattr("core.cluster.blueprint.Blueprint.kubeconfig", lambda *_, **__: b"")
+    plan = blueprint()
+    units = {file.path: file.content.decode() for file in control_plane_state(plan, head()).files}
+    for daemon, program in (
+        ("api_server", "apiserver"),
+        ("controller_manager", "controller-manager"),
+        ("scheduler",) * 2,
+    ):
+        text = units[f"/etc/systemd/system/kube-{program}.service"]
+        flags = {word[2:].partition("=")[0] for word in text.split() if word.startswith("--")}
+        assert flags - TAKEN[daemon].keys() - DEFAULTS == set()
+    quirks = plan.quirks_of(head())
+    assert kubelet_configuration(plan, head(), quirks).keys() - TAKEN["kubelet"].keys() - DEFAULTS == set()
+    assert proxy_configuration(plan, head(), quirks).keys() - TAKEN["kube_proxy"].keys() - DEFAULTS == set()

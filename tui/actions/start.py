@@ -1,0 +1,31 @@
+"""The ways to a first cluster."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from tui.actions.environments import new, open_form
+
+if TYPE_CHECKING:
+    from tui.actions.main_view import MainView
+
+_DEMO, _LOCAL = "demo", "lab"
+
+
+async def start_demo(screen: MainView) -> None:
+    """Deploy the sample document on simulated machines, and follow the run."""
+    api = screen.shared.ask()
+    await api.documents.save(await api.documents.sample(_DEMO))
+    await api.runs.deploy(_DEMO)
+    screen.action_retry()
+    await screen.show_run(_DEMO)
+
+
+async def start_local(screen: MainView) -> None:
+    """Edit a document for a cluster on this computer."""
+    text = await screen.shared.ask().documents.sample(_LOCAL, "nspawn")
+    await open_form(screen, "A cluster on this computer", text, None)
+
+
+WAYS = {"demo": start_demo, "local": start_local, "form": new}
+"""The functions by the ids of the first screen."""

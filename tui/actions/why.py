@@ -1,0 +1,150 @@
+"""Opens the page that says why an object is not healthy, and runs the actions that it leads to."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from textual.app import App
+
+from core.actions import Selection, action
+from core.api.diagnosis import Way
+from core.api.objects import Rights, Target
+from core.api.status import EnvironmentStatus
+from tui.objects.diagnosis_screen import DiagnosisScreen, Ways
+from tui.state.console_actions import Offer
+from tui.state.context import Context, describe_error
+from tui.state.live_targets import ailing_target, workload_of
+from tui.state.pane_tabs import Tab
+from tui.state.tree import TreeLine
+from tui.widgets.background_work import start_worker
+from tui.widgets.messages import Notice
+
+if TYPE_CHECKING:
+    from tui.actions.main_view import MainView
+    from tui.objects.object_view import ObjectView
+    from tui.state.operations import Operations
+
+
+async def why(screen: MainView, offer: Offer) -> None:
+    """Say why the object, the declared pod, or the worst part of the cluster or environment is not healthy."""
+    selected = offer.selection
+    target = selected.objects[0] if selected.objects else None
+    if target is None and selected.component is not None:
+        target = workload_of(selected.environment.environment, selected.component)
+    target = target or ailing_target(screen.line)
+    if target is None:
+        name = selected.place or selected.environment.environment
+        screen.show_notice(Notice(f"nothing is known to be wrong with {name}", "unknown"))
+        return
+    _open_page(screen, selected, target)
+
+
+def _open_page(main: MainView, selected: Selection, target: Target) -> None:
+    ways = _PageWays(main, replace(selected, component=None, objects=()))
+    main.app.push_screen(DiagnosisScreen(main.shared, target, Ways(ways.open, ways.refusal, ways.review)))
+
+
+class _PageWays:
+    """Runs actions for the page as the main screen runs them for its selection."""
+
+    def __init__(self, main: MainView, selected: Selection) -> None:
+        self._main = main
+        self._selected = selected
+
+    def refusal(self, way: Way) -> str | None:
+        return action(way.action).refusal(self._selection(way))
+
+    def _selection(self, way: Way) -> Selection:
+        """What the action applies to: the object, or the whole environment that its cluster belongs to."""
+        if "environment" not in action(way.action).subjects or way.action == "why":
+            return replace(self._selected, objects=(way.target,))
+        status = self._main.status_of(way.target.cluster.environment)
+        return replace(self._selected, environment=status or self._selected.environment)
+
+    async def review(self, ways: Sequence[Way]) -> None:
+        """Read the rights that these actions need; without an answer, the server refuses what is not allowed."""
+        wanted = [(way.target.cluster, need.of(way.target)) for way in ways for need in action(way.action).needs]
+        try:
+            found = await self._main.shared.ask().live.rights(wanted)
+        except Exception:
+            return
+        self._selected = replace(self._selected, rights=Rights({**self._selected.rights.answers, **found.answers}))
+
+    def open(self, page: DiagnosisScreen, way: Way) -> None:
+        if way.action == "why":
+            _open_page(self._main, self._selected, way.target)
+        else:
+            start_worker(page, partial(self._perform, page, way), "actions", exclusive=False)
+
+    async def _perform(self, page: DiagnosisScreen, way: Way) -> None:
+        from tui.actions.perform import perform
+
+        offer = Offer(action(way.action), self._selection(way), None)
+        try:
+            await perform(_OnPage(self._main.shared, self._main, page, way.target), offer)
+        except Exception as error:
+            page.show_notice(f"{offer.action.title}: {describe_error(error)}")
+
+
+@dataclass(slots=True)
+class _OnPage:
+    """The main screen, as actions see it that are run on the page: notices are shown there."""
+
+    shared: Context
+    main: MainView
+    page: DiagnosisScreen
+    target: Target
+
+    @property
+    def app(self) -> App[Any]:
+        return self.main.app
+
+    @property
+    def line(self) -> TreeLine | None:
+        return self.main.line
+
+    @property
+    def chosen(self) -> Sequence[Target] | None:
+        return (self.target,)
+
+    @property
+    def view(self) -> ObjectView | None:
+        return self.main.view
+
+    @property
+    def operations(self) -> Operations:
+        return self.main.operations
+
+    def status_of(self, environment: str) -> EnvironmentStatus | None:
+        return self.main.status_of(environment)
+
+    def show_notice(self, message: Notice) -> None:
+        self.page.show_notice(message.text, message.state)
+
+    def select_environment(self, environment: str) -> None:
+        self.main.select_environment(environment)
+
+    def action_retry(self) -> None:
+        self.main.action_retry()
+
+    def show_operations(self) -> None:
+        self.main.show_operations()
+
+    async def open_objects(self, view: ObjectView) -> None:
+        self._close_pages()
+        await self.main.open_objects(view)
+
+    def _close_pages(self) -> None:
+        """Close the pages, because what is opened is shown behind them."""
+        while isinstance(self.app.screen, DiagnosisScreen):
+            self.app.pop_screen()
+
+    async def show_run(self, environment: str) -> None:
+        self._close_pages()
+        await self.main.show_run(environment)
+
+    async def show_tab(self, tab: Tab) -> None:
+        await self.main.show_tab(tab)

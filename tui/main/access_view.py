@@ -1,0 +1,76 @@
+"""The command `:can-i`: what the user may do in a namespace, and the reason for one action."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from core.api.access import AccessRule, AccessRules
+from core.api.objects import ClusterRef, Kind, Right
+from tui.state.command_line import CommandError
+from tui.widgets.messages import Notice
+
+if TYPE_CHECKING:
+    from tui.main.main_screen import MainScreen
+
+USAGE = "write `:can-i`, `:can-i NAMESPACE`, or with an action `:can-i NAMESPACE delete pods`"
+
+
+async def can_i(screen: MainScreen, cluster: ClusterRef, namespace: str, words: Sequence[str]) -> None:
+    """Show the rules of a namespace, or answer for one action; `namespace` is the shown one.
+
+    Raises:
+        CommandError: the words are not a namespace and an action.
+    """
+    if len(words) > 3:
+        raise CommandError(USAGE)
+    if len(words) < 2:
+        _show_rules(screen, cluster, words[0] if words else namespace)
+        return
+    *named, verb, resource = words
+    await _answer(screen, cluster, named[0] if named else namespace, verb, resource)
+
+
+def _show_rules(screen: MainScreen, cluster: ClusterRef, namespace: str) -> None:
+    from tui.dialogs.text import TextScreen
+
+    async def read() -> str:
+        return rules_text(await screen.shared.ask().live.access_rules(cluster, namespace))
+
+    title = f"what you may do in {namespace} of {cluster}"
+    screen.app.push_screen(TextScreen(screen.shared, title, read, "describe"))
+
+
+async def _answer(screen: MainScreen, cluster: ClusterRef, namespace: str, verb: str, resource: str) -> None:
+    plural, _, part = resource.partition("/")
+    kind = _find_kind(await screen.actions.knowledge.kinds(cluster), plural)
+    right = Right(verb, kind.resource, kind.group, part, namespace if kind.namespaced else "")
+    answers = (await screen.shared.ask().live.rights([(cluster, right)])).answers
+    if (cluster, right) not in answers:
+        screen.show_notice(Notice(f"{cluster} did not say whether you may {verb} {resource}"))
+        return
+    refusal = answers[cluster, right]
+    where = f" in {namespace}" if kind.namespaced else ""
+    screen.show_notice(Notice(refusal or f"yes, you may {verb} {resource}{where}", "degraded" if refusal else "ready"))
+
+
+def _find_kind(kinds: Sequence[Kind], name: str) -> Kind:
+    wanted = name.lower()
+    for kind in kinds:
+        if wanted in (kind.resource, kind.id, kind.kind.lower(), *kind.short):
+            return kind
+    raise CommandError(f"the cluster has no kind {name}; {USAGE}")
+
+
+def rules_text(found: AccessRules) -> str:
+    """The rules as lines: the resource, then its verbs."""
+    width = max((len(rule.resource) for rule in found.rules), default=0)
+    lines = [f"{rule.resource.ljust(width)}  {_verbs(rule)}" for rule in found.rules] or ["nothing"]
+    if found.incomplete:
+        lines = [f"More may be allowed: {found.incomplete}", "", *lines]
+    return "\n".join(lines)
+
+
+def _verbs(rule: AccessRule) -> str:
+    verbs = "everything" if "*" in rule.verbs else " ".join(rule.verbs)
+    return f"{verbs} (only {', '.join(rule.names)})" if rule.names else verbs

@@ -1,0 +1,182 @@
+"""Reads the contexts of kubeconfigs, and connects the selected one."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from functools import partial
+from typing import TYPE_CHECKING
+
+from core.api.objects import ClusterRef
+from tui.state.context import describe_error
+from tui.state.opening import Opening
+from tui.state.pane_tabs import INSTEAD
+from tui.widgets.background_work import start_worker
+from tui.widgets.messages import Notice
+from tui.widgets.notice_line import NoticeLine
+
+if TYPE_CHECKING:
+    from core.api.backend import BackendApi
+    from tui.main.main_screen import MainScreen
+    from tui.state.command_line import Command
+
+_SETTLED = 0.3
+"""Seconds for which a line must be selected before its context is connected, so that moving past it costs nothing."""
+
+_MESSAGE_SECONDS = 0.5
+_LIST_SECONDS = 0.05
+_LONGEST_WAIT = 2.0
+"""Seconds for which a first view without rows may delay everything else."""
+
+
+class KubeContexts:
+    """Keeps the contexts of the main screen current."""
+
+    def __init__(self, screen: MainScreen) -> None:
+        self._screen = screen
+        self._errors = ""
+        self._opened = False
+        """Whether the first view is open, or waits for the list of environments."""
+        self.after_first_view: Callable[[BackendApi], Awaitable[None]] | None = None
+        """Imports the other modules."""
+        self._settled = asyncio.Event()
+
+    @property
+    def settled(self) -> bool:
+        """Whether the first view is there, and all modules are imported."""
+        return self._settled.is_set()
+
+    async def read(self) -> None:
+        """Read the kubeconfigs, which other programs may have changed."""
+        shared = self._screen.shared
+        try:
+            statuses, errors = await shared.ask().contexts.list(), shared.ask().contexts.errors()
+        except Exception as error:
+            statuses, errors = (), (describe_error(error),)
+        if (text := "; ".join(errors)) != self._errors:
+            before, self._errors = self._errors, text
+            if text:
+                self._screen.show_notice(Notice(text))
+            elif (notice := self._screen.query_one(NoticeLine)).text == before:
+                notice.dismiss()
+        first, was_empty = not shared.contexts.loaded, not len(shared.contexts)
+        if errors and not (statuses or first):
+            # What was read before is better than nothing while the user corrects the file.
+            return
+        if shared.contexts.reload(statuses) or first:
+            self._screen.refresh_board()
+            if not first and was_empty and shared.contexts.current is not None:
+                self._screen.environments.select(shared.contexts.key_of(shared.contexts.current))
+            if not first and self._screen.line is not None:
+                # The context of the selected line may have come back, or lead elsewhere.
+                self.select(self._screen.line.cluster)
+        if first:
+            start_worker(self._screen, self._open, "opening")
+            await self._settle()
+
+    async def _settle(self) -> None:
+        """Import the other modules after the first view is there, because they would delay it."""
+        clock, current = asyncio.get_running_loop().time, self._screen.shared.contexts.current
+        end = clock() + (_LONGEST_WAIT if current is not None and current.context else 0)
+        pane = self._screen.pane
+        while (clock() < end or pane.filling) and not (self._opened and pane.filled):
+            await asyncio.sleep(_LIST_SECONDS)
+        try:
+            if self.after_first_view is not None:
+                await self.after_first_view(self._screen.shared.ask())
+        finally:
+            self._settled.set()
+
+    async def _open(self) -> None:
+        try:
+            await self._open_first()
+        finally:
+            self._opened = True
+
+    async def _open_first(self) -> None:
+        """Begin with the view that was asked for, by default the pods of kubectl's current context."""
+        from tui.objects.object_view import view_of_command
+        from tui.state.command_line import CommandError
+
+        opening, screen = self._screen.opening, self._screen
+        current = screen.shared.contexts.current
+        place = f"@{opening.place}" if opening.place else f"@{current}" if current is not None else ""
+        if screen.begins_elsewhere:
+            return
+        if not (place or opening.words):
+            self.select(screen.line.cluster if screen.line is not None else None)
+            return
+        text = " ".join([*(opening.words or ("pods",)), opening.namespace, place])
+        try:
+            command = await self._parse(text)
+        except CommandError as error:
+            screen.show_notice(Notice(str(error)))
+            return
+        for cluster in (command.clusters or ())[:1]:
+            self._opened = not cluster.context
+            while not (cluster.context or screen.board.loaded):
+                await asyncio.sleep(_LIST_SECONDS)
+            screen.refresh_board()
+            screen.environments.select(screen.shared.contexts.key_of(cluster))
+            # The pane follows now, not with the next message, which would replace the view that is opened below.
+            screen.refresh_board()
+            self.select(cluster, now=True)
+        await screen.show_tab("objects")
+        if command.is_verb:
+            await screen.prompt.commands.run(text)
+            return
+        view = view_of_command(command, command.clusters or ())
+        if opening != Opening() and (screen.pane.view is None or view.command != screen.pane.view.command):
+            await screen.open_objects(view)
+
+    async def _parse(self, text: str) -> Command:
+        """Parse a command; the clusters of environments are read only if it names one."""
+        from tui.state.command_line import CommandError, parse_command
+
+        shared = self._screen.shared
+        try:
+            return parse_command(text, shared.all_clusters, shared.groups)
+        except CommandError:
+            await self._screen.actions.knowledge.refresh([])
+            return parse_command(text, shared.all_clusters, shared.groups)
+
+    def select(self, cluster: ClusterRef | None, *, now: bool = False) -> None:
+        """Connect the context of the selected line, unless it is connected; a group has none."""
+        if self._screen.pane.tab in INSTEAD:
+            start_worker(self._screen, partial(self._screen.pane.open_tab, "objects"), "tab")
+        known = self._screen.shared.contexts.get(cluster) if cluster is not None else None
+        if cluster is not None and known is not None and (now or known.state == "unknown"):
+            start_worker(self._screen, partial(self._connect, cluster, 0 if now else _SETTLED), "context")
+
+    async def _connect(self, cluster: ClusterRef, pause: float) -> None:
+        await asyncio.sleep(pause)
+        board = self._screen.shared.contexts
+        board.connecting(cluster)
+        self._screen.board_changed()
+        messages = asyncio.create_task(self._follow_login(cluster))
+        try:
+            details = await self._screen.shared.ask().contexts.details(cluster)
+            board.connected(cluster, details)
+            self._screen.board_changed()
+            # Its modules would delay the first view; until then, the backend refuses what is not allowed.
+            await self._settled.wait()
+            await self._screen.actions.knowledge.connected(cluster)
+        except asyncio.CancelledError:
+            board.failed(cluster, "the connection was cancelled")
+            raise
+        except Exception as error:
+            board.failed(cluster, describe_error(error))
+        finally:
+            messages.cancel()
+        self._screen.board_changed()
+
+    async def _follow_login(self, cluster: ClusterRef) -> None:
+        """Show what the login wants the user to do, such as to open an address."""
+        said = ""
+        while True:
+            await asyncio.sleep(_MESSAGE_SECONDS)
+            statuses = await self._screen.shared.ask().contexts.list()
+            message = next((status.message for status in statuses if status.cluster == cluster), "")
+            if message and message != said:
+                self._screen.show_notice(Notice(f"{cluster}: {message}", "working"))
+            said = message

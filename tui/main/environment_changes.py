@@ -1,0 +1,48 @@
+"""What the main screen does when environments appear, are deployed or disappear."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from tui.state.context import describe_error
+from tui.widgets.background_work import start_worker
+from tui.widgets.messages import Notice
+
+if TYPE_CHECKING:
+    from tui.main.main_screen import MainScreen
+
+
+class EnvironmentChanges:
+    """Compares the board with its last state."""
+
+    def __init__(self, screen: MainScreen) -> None:
+        self._screen = screen
+        self._deployed: frozenset[tuple[str, bool]] = frozenset()
+        self._being_destroyed: set[str] = set()
+
+    def follow(self) -> None:
+        """Act on the changes since the last call."""
+        self._announce_destroyed()
+        self._update_clusters()
+
+    def _announce_destroyed(self) -> None:
+        """Announce each environment that was destroyed, because its report disappears with it."""
+        statuses = {branch.status.environment: branch.status.status for branch in self._screen.board}
+        for name in sorted(self._being_destroyed - statuses.keys()):
+            self._screen.show_notice(Notice(f"{name} was destroyed; press J for the journal", "ready"))
+        self._being_destroyed = {name for name, status in statuses.items() if status == "deleting"}
+
+    def _update_clusters(self) -> None:
+        """Read the list of running clusters when an environment was added, removed or deployed."""
+        deployed = frozenset((branch.status.environment, branch.status.deployed) for branch in self._screen.board)
+        if deployed != self._deployed and self._screen.shared.api is not None:
+            self._deployed = deployed
+            start_worker(self._screen, self._read_clusters, "clusters")
+
+    async def _read_clusters(self) -> None:
+        screen = self._screen
+        try:
+            await screen.actions.knowledge.refresh([branch.status.environment for branch in screen.board])
+        except Exception as error:
+            screen.show_notice(Notice(f"cannot list the clusters: {describe_error(error)}"))
+        screen.offers_changed()

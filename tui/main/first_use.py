@@ -1,0 +1,60 @@
+"""Offers three ways to a first cluster when there is none."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING
+
+from tui.state.context import describe_error
+from tui.widgets.background_work import start_worker
+from tui.widgets.messages import Notice
+
+if TYPE_CHECKING:
+    from tui.main.main_screen import MainScreen
+    from tui.main.start_screen import Way
+
+
+class FirstUse:
+    """Opens the first screen once; it closes when a cluster appears meanwhile."""
+
+    def __init__(self, screen: MainScreen) -> None:
+        self._screen = screen
+        self._offered = False
+        self._had_contexts = False
+
+    def offer(self) -> None:
+        """Open or close the first screen, as the lists of environments and contexts require."""
+        screen = self._screen
+        # A kubeconfig that is missing for a moment, as while it is written again, is not a first use.
+        self._had_contexts = self._had_contexts or bool(len(screen.shared.contexts))
+        if not (screen.board.loaded and screen.shared.contexts.loaded):
+            return
+        empty = not len(screen.board) and not len(screen.shared.contexts)
+        if empty and not (self._offered or self._had_contexts) and screen.app.screen is screen:
+            from tui.main.start_screen import StartScreen
+
+            self._offered = True
+            screen.app.push_screen(StartScreen(screen.shared, self._start, self._ask_command))
+        elif self._offered and not empty:
+            self._offered = False
+            self._close()
+
+    def _close(self) -> None:
+        from tui.main.start_screen import StartScreen
+
+        if isinstance(self._screen.app.screen, StartScreen):
+            self._screen.app.screen.dismiss()
+
+    def _start(self, way: Way) -> None:
+        start_worker(self._screen, partial(self._go, way), "start", exclusive=False)
+
+    async def _go(self, way: Way) -> None:
+        from tui.actions.start import WAYS
+
+        try:
+            await WAYS[way](self._screen)
+        except Exception as error:
+            self._screen.show_notice(Notice(describe_error(error)))
+
+    def _ask_command(self) -> None:
+        start_worker(self._screen, self._screen.prompt.ask, "prompt")

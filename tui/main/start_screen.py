@@ -1,0 +1,57 @@
+"""The first screen of a user without clusters: three ways to one."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import ClassVar, Literal
+
+from textual.binding import Binding, BindingType
+
+from tui.dialogs.overlay import Overlay
+from tui.state.context import Context
+from tui.widgets.text import EMPTY, Line, Span, wrap_text
+
+Way = Literal["demo", "local", "form"]
+
+_WAYS: tuple[tuple[str, Way, str, str], ...] = (
+    ("d", "demo", "Demo", "a cluster on simulated machines, ready within seconds"),
+    ("c", "local", "Cluster here", "real Kubernetes in containers on this computer; needs root on Debian"),
+    ("n", "form", "New document", "a form for OpenStack, machines that you have, or clusters that exist"),
+)
+"""The key, the id, the title and a description of each way."""
+
+_HINT = "Clusters in $KUBECONFIG or ~/.kube/config appear by themselves."
+
+
+class StartScreen(Overlay):
+    """Closes with one key, and then starts the chosen way."""
+
+    TITLE_AND_HINT = ("Where should your first cluster be?", "esc: later")
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        *(Binding(key, f"choose('{way}')", title, id=f"start.{way}") for key, way, title, _ in _WAYS),
+        Binding("colon", "command", "Command", id="start.command"),
+        Binding("escape,q", "dismiss", "Later", id="start.close"),
+    ]
+
+    DEFAULT_CSS = "StartScreen LineView { width: 76; height: auto; }"
+
+    def __init__(self, context: Context, start: Callable[[Way], None], command: Callable[[], None]) -> None:
+        super().__init__(context)
+        self._start = start
+        self._command = command
+
+    def action_choose(self, way: Way) -> None:
+        self.dismiss()
+        self._start(way)
+
+    def action_command(self) -> None:
+        self.dismiss()
+        self._command()
+
+    def build_lines(self, width: int) -> list[Line]:
+        lines: list[Line] = []
+        for key, _, title, text in _WAYS:
+            lines += wrap_text((Span(f" {key} ", "key"), Span(f" {title:<14}", "strong")), text, width)
+            lines.append(EMPTY)
+        return [*lines, *wrap_text(EMPTY, _HINT, width, "dim")]

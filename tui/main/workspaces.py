@@ -1,0 +1,53 @@
+"""Workspaces: several views under one name, through which one key leads."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING
+
+from tui.state.command_line import CommandError
+from tui.widgets.messages import Notice
+
+if TYPE_CHECKING:
+    from tui.main.commands import Commands
+    from tui.main.main_screen import MainScreen
+
+
+class Workspaces:
+    """Steps through the commands of the open workspace, or through the bookmarks while none is open."""
+
+    def __init__(self, screen: MainScreen, commands: Commands) -> None:
+        self._screen = screen
+        self._commands = commands
+        self._name = ""
+        self._at = -1
+
+    @property
+    def all(self) -> Mapping[str, Sequence[str]]:
+        """The workspaces of the settings."""
+        return self._screen.shared.workspaces
+
+    async def open(self, name: str) -> None:
+        """Open a workspace with its first view.
+
+        Raises:
+            CommandError: there is none with this name.
+        """
+        if name not in self.all:
+            known = ", ".join(self.all) or "none; define them under [workspaces] in the settings"
+            raise CommandError(f"workspace {name} does not exist; available: {known}")
+        self._name, self._at = name, -1
+        await self.show_next()
+
+    async def show_next(self) -> None:
+        """Open the next view, after the last one the first."""
+        views = self.all.get(self._name) or self._commands.bookmarks.lines
+        if not views:
+            self._screen.show_notice(Notice("no bookmarks yet: press B in a table to add one", "unknown"))
+            return
+        self._at = (self._at + 1) % len(views)
+        view = views[self._at].removeprefix(":")
+        # Shown first, so that an error of the command replaces it.
+        place = f"{self._name or 'bookmarks'}, {self._at + 1} of {len(views)}"
+        self._screen.show_notice(Notice(f"{place}: :{view}", "ready"))
+        await self._commands.run(view)

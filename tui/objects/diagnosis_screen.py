@@ -1,0 +1,169 @@
+"""The page that says why an object is not healthy, for as long as it is open."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+from typing import ClassVar
+
+from textual.binding import Binding, BindingType
+from textual.events import Key
+from textual.widget import Widget
+
+from core.actions import action
+from core.api.diagnosis import Diagnosis, Way
+from core.api.objects import Target
+from tui.dialogs.page import Page
+from tui.objects.diagnosis_lines import Refusal, Row, diagnosis_rows, title_of
+from tui.state.console_actions import is_key_of, key_text
+from tui.state.context import Context, describe_error
+from tui.state.key_line import hint_line
+from tui.widgets.background_work import repeat, start_worker
+from tui.widgets.line_list import LineList
+from tui.widgets.strip_line import StripLine
+from tui.widgets.text import Line, Span, plain
+
+_RETRY = 5.0
+_REFRESH = 5.0
+"""Seconds between two updates of displayed ages."""
+
+
+@dataclass(frozen=True, slots=True)
+class Ways:
+    """How the page runs actions: `open` runs one, `refusal` says why one is not possible, `review` reads its rights."""
+
+    open: Callable[[DiagnosisScreen, Way], None]
+    refusal: Refusal
+    review: Callable[[Sequence[Way]], object]
+
+
+class DiagnosisScreen(Page[None], inherit_bindings=False):
+    """Enter opens what the line under the cursor tells of; the keys of the remedies work as everywhere."""
+
+    NAME = "why"
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("escape,q", "close", "Back", id="why.close"),
+        Binding("enter", "open", "Open what the line tells of", id="why.open"),
+        Binding("c", "copy", "Copy everything", id="why.copy"),
+    ]
+
+    def __init__(self, context: Context, target: Target, ways: Ways) -> None:
+        super().__init__(context)
+        self.target = target
+        self._ways = ways
+        self._found: Diagnosis | None = None
+        self._rows: Sequence[Row] = ()
+        self._trouble = ""
+
+    def body(self) -> Iterable[Widget]:
+        yield LineList(self.shared.glyphs, id="findings").add_class("page-body")
+
+    def on_mount(self) -> None:
+        self.view.focus()
+        self._show()
+        start_worker(self, self._follow, "diagnosis")
+        repeat(self, _REFRESH, self._show)
+
+    @property
+    def view(self) -> LineList:
+        """The lines."""
+        return self.query_one("#findings", LineList)
+
+    @property
+    def row(self) -> Row | None:
+        """The line under the cursor."""
+        return self._rows[self.view.cursor] if self.view.cursor < len(self._rows) else None
+
+    @property
+    def remedies(self) -> Sequence[Way]:
+        """The actions that may help: those of the finding under the cursor, then those of the others."""
+        findings = self._found.findings if self._found else ()
+        here = self.row.finding if self.row else None
+        ordered = sorted(findings, key=lambda finding: finding is not here)
+        return [way for finding in ordered for way in finding.remedies]
+
+    async def _follow(self) -> None:
+        """Show each new diagnosis; after an error, the last one stays and a new one is tried."""
+        while True:
+            try:
+                async for found in self.shared.ask().diagnosis.follow(self.target):
+                    self._found, self._trouble = found, ""
+                    await self._review()
+                    self._show()
+            except Exception as error:
+                self._trouble = describe_error(error)
+                self._show()
+            await asyncio.sleep(_RETRY)
+
+    async def _review(self) -> None:
+        answer = self._ways.review(self.remedies)
+        if asyncio.iscoroutine(answer):
+            await answer
+
+    def _show(self) -> None:
+        before = self.row
+        self.view.show(self._build_lines)
+        places = [row.place for row in self._rows]
+        if before is not None and before.place in places:
+            self.view.cursor = places.index(before.place)
+        self.show_heading(self._heading())
+        self._show_keys()
+
+    def _heading(self) -> Line:
+        state = Span("   live", "good") if self._found and not self._trouble else Span("")
+        return Span(f" Why: {self.target}", "title"), Span(f"   {self.target.cluster}", "dim"), state
+
+    def _build_lines(self, width: int) -> list[Line]:
+        glyphs, now = self.shared.glyphs, self.shared.clock()
+        rows = [] if self._found is None else self._diagnosed(self._found, width, now)
+        if self._trouble:
+            rows.insert(0, Row((glyphs.mark("stale"), Span(f" {glyphs.fold(self._trouble)}", "stale")), "trouble"))
+        self._rows = rows or [Row((Span("looking for the reason", "dim"),), "loading")]
+        return [row.line for row in self._rows]
+
+    def _diagnosed(self, found: Diagnosis, width: int, now: float) -> list[Row]:
+        return diagnosis_rows(found, self._ways.refusal, width, now, self.shared.glyphs, keys=self.shared.keys)
+
+    # Keys
+
+    def _key(self, way: Way) -> str:
+        return key_text(action(way.action), self.shared.keys)
+
+    def keys(self, width: int) -> Line:
+        way = self.row.way if self._rows and self.row else None
+        hints = [("enter", title_of(way))] if way else []
+        shown = {self._key(remedy): title_of(remedy) for remedy in reversed(self.remedies)} if self._found else {}
+        return hint_line([*hints, *reversed(shown.items()), ("c", "Copy"), ("esc", "Back")], width)
+
+    def _show_keys(self) -> None:
+        self.query_one("#why-keys", StripLine).show(lambda width: [self.keys(width)])
+
+    def on_line_list_cursor_moved(self) -> None:
+        self._show_keys()
+
+    def on_line_list_line_chosen(self) -> None:
+        self.action_open()
+
+    def on_key(self, event: Key) -> None:
+        way = next((way for way in self.remedies if is_key_of(action(way.action), event, self.shared.keys)), None)
+        if way is not None:
+            event.stop()
+            event.prevent_default()
+            self._run(way)
+
+    def action_open(self) -> None:
+        if self.row is not None and self.row.way is not None:
+            self._run(self.row.way)
+
+    def _run(self, way: Way) -> None:
+        refused = self._ways.refusal(way)
+        if refused is None:
+            self._ways.open(self, way)
+        else:
+            self.show_notice(f"{title_of(way)}: {refused}", "degraded")
+
+    def action_copy(self) -> None:
+        self.app.copy_to_clipboard("\n".join(plain(row.line).rstrip() for row in self._rows))
+        self.show_notice("copied", "ready")

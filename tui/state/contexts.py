@@ -1,0 +1,120 @@
+"""The contexts of kubeconfigs as the console knows them: which are connected, and what they contain."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
+
+from core.api.objects import ClusterRef
+from core.api.status import EnvironmentStatus
+from core.model.guardrails import matches
+from tui.state.board import Branch
+from tui.widgets.glyphs import State
+
+if TYPE_CHECKING:
+    from core.api.contexts import ContextDetails, ContextStatus
+
+
+@dataclass(frozen=True, slots=True)
+class OpenContext:
+    """A context; without `details` it is not connected, and `trouble` says why if it was tried."""
+
+    status: ContextStatus
+    state: State = "unknown"
+    details: ContextDetails | None = None
+    trouble: str = ""
+
+    @property
+    def branch(self) -> Branch:
+        """The context in the place of an environment, for everything that applies to both."""
+        name = str(self.status.cluster)
+        return Branch(EnvironmentStatus(name, "ready", "kubeconfig", False, deployed=True), live=True)
+
+    @property
+    def namespaces(self) -> tuple[str, ...]:
+        """The namespaces to show at first: that of the context, or the only one that may be listed; () means all."""
+        if self.status.namespace:
+            return (self.status.namespace,)
+        return self.details.namespaces if self.details is not None and self.details.limited else ()
+
+
+class ContextBoard:
+    """All contexts that do not belong to an environment, in the order of the kubeconfigs."""
+
+    def __init__(self) -> None:
+        self._contexts: dict[ClusterRef, OpenContext] = {}
+        self.loaded = False
+        self.groups: Mapping[str, tuple[str, ...]] = {}
+        """The patterns of the contexts in each group."""
+        self.current: ClusterRef | None = None
+        """The cluster of kubectl's current context, which may be that of an environment."""
+
+    def __iter__(self) -> Iterator[OpenContext]:
+        return iter(self._contexts.values())
+
+    def __len__(self) -> int:
+        return len(self._contexts)
+
+    def group_of(self, name: str) -> str:
+        """The first group with a pattern for this context, "" if there is none."""
+        return next((group for group, patterns in self.groups.items() if matches(patterns, [name])), "")
+
+    def group_key(self, name: str) -> tuple[str, ...]:
+        """The key of a group's line; its brackets cannot be in the name of an environment."""
+        return (f"[{name}]",)
+
+    def key_of(self, cluster: ClusterRef) -> tuple[str, ...]:
+        """The key of the line that stands for a cluster."""
+        if cluster.cluster:
+            return (cluster.environment, cluster.cluster)
+        group = self.group_of(cluster.context)
+        return (*(self.group_key(group) if group else ()), cluster.environment)
+
+    @property
+    def members(self) -> Mapping[str, Sequence[ClusterRef]]:
+        """The clusters of each group."""
+        found: dict[str, list[ClusterRef]] = {name: [] for name in self.groups}
+        for context in self:
+            found.get(self.group_of(context.status.name), []).append(context.status.cluster)
+        return found
+
+    def get(self, cluster: ClusterRef) -> OpenContext | None:
+        """The context of this cluster, or None."""
+        return self._contexts.get(cluster)
+
+    def reload(self, statuses: Sequence[ContextStatus]) -> bool:
+        """Update from the kubeconfigs; returns whether anything changed."""
+        before, self.loaded = self._contexts, True
+        current = [status.cluster for status in statuses if status.current or len(statuses) == 1]
+        self.current = current[0] if current else None
+        self._contexts = {
+            status.cluster: _updated(before.get(status.cluster), status)
+            for status in statuses
+            if status.cluster.context
+        }
+        return list(self._contexts.items()) != list(before.items())
+
+    def connecting(self, cluster: ClusterRef) -> None:
+        """A connection was started."""
+        self._change(cluster, state="working", trouble="")
+
+    def connected(self, cluster: ClusterRef, details: ContextDetails) -> None:
+        """The cluster answered."""
+        self._change(cluster, state="ready", details=details, trouble="")
+
+    def failed(self, cluster: ClusterRef, trouble: str) -> None:
+        """The cluster did not answer, or the login failed."""
+        known = self._contexts.get(cluster)
+        self._change(cluster, state="stale" if known and known.details else "failed", trouble=trouble)
+
+    def _change(self, cluster: ClusterRef, **changes: object) -> None:
+        if cluster in self._contexts:
+            self._contexts[cluster] = replace(self._contexts[cluster], **changes)  # type: ignore[arg-type]
+
+
+def _updated(known: OpenContext | None, status: ContextStatus) -> OpenContext:
+    """The context with its new status; one that leads elsewhere now is no longer connected."""
+    if known is None or (known.status.server, known.status.user) != (status.server, status.user):
+        return OpenContext(status, "failed" if status.trouble else "unknown", trouble=status.trouble)
+    return replace(known, status=status)

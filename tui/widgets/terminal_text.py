@@ -1,0 +1,126 @@
+"""Converts text that a program wrote for a terminal to what a terminal shows: text without escapes, and its colours."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from functools import lru_cache
+from itertools import accumulate
+from unicodedata import normalize
+
+from rich.style import Style
+
+# Escape sequences (ECMA-48, 5.4 and 5.6); the group holds the codes of those that select colours (SGR).
+_ESCAPES = re.compile(r"\x1b(?:\[([\d;:]{0,64})m|\[[0-?]*[ -/]*[@-~]|\][^\x07\x1b]*(?:\x07|\x1b\\)|[@-Z\\-_])")
+_ERASE = re.compile(r"\x1b\[[0-3]?[JK]")
+# Codes may also be separated by colons, with an empty one for the colour space: 38:2::255:0:0.
+_CODES = re.compile(r":+")
+_ACCENT = re.compile(r"[\u0300-\u036f]")
+_ACCENTED = re.compile(r"\w[\u0300-\u036f]{1,8}")
+
+Colours = str
+"""Where a text changes its colours, as "POSITION:CODES POSITION:CODES", "" for nowhere: short, as a log has many."""
+
+
+def clean(raw: str) -> tuple[str, Colours]:
+    """One line as a terminal shows it, in printable characters only, with its colours.
+
+    Carriage returns leave the last state, accents are part of their letters, and control characters become spaces.
+    """
+    if raw.isascii() and raw.isprintable():
+        return raw, ""
+    *before, last = raw.rstrip("\r").split("\r")
+    text, colours = _without_escapes(last)
+    if before and not _ERASE.search(last):
+        rest, rest_colours = _uncovered(before, len(text))
+        if rest:
+            colours = f"{colours} {rest_colours}".lstrip()
+            text += rest
+    return text, colours
+
+
+def clean_text(raw: str) -> str:
+    """Several lines as a terminal shows them."""
+    return "\n".join(clean(line)[0] for line in raw.split("\n"))
+
+
+def without_escapes(text: str) -> str:
+    """A text without escape sequences; everything else stays as it is."""
+    return _ESCAPES.sub("", text) if "\x1b" in text else text
+
+
+@lru_cache(maxsize=64)
+def colour_runs(colours: Colours) -> Sequence[tuple[int, Style]]:
+    """The positions at which a text changes its colours, each with the style from there on."""
+    style, runs = Style.null(), []
+    for change in colours.split():
+        position, _, codes = change.partition(":")
+        style = _style_after(style, codes)
+        runs.append((int(position), style))
+    return runs
+
+
+@lru_cache(maxsize=1024)
+def _style_after(style: Style, codes: str) -> Style:
+    from rich.ansi import AnsiDecoder
+
+    decoder = AnsiDecoder()
+    decoder.style = style
+    decoder.decode_line(f"\x1b[{codes}m")
+    return decoder.style
+
+
+def _uncovered(states: Sequence[str], covered: int) -> tuple[str, Colours]:
+    """What stays visible of the earlier states of a line behind the first `covered` characters."""
+    texts: list[str] = []
+    found: list[str] = []
+    for state in reversed(states):
+        text, colours = _without_escapes(state)
+        if len(text) > covered:
+            texts.append(text[covered:])
+            found += _colours_from(colours, covered)
+            covered = len(text)
+        if _ERASE.search(state):
+            break
+    return "".join(texts), " ".join(found)
+
+
+def _colours_from(colours: Colours, start: int) -> list[str]:
+    """The changes from a position on, and there the colours that are in force."""
+    changes = [change.partition(":") for change in colours.split()]
+    before = [codes for position, _, codes in changes if int(position) <= start]
+    return [
+        f"{start}:{';'.join(['0', *before])}",
+        *(f"{position}:{codes}" for position, _, codes in changes if int(position) > start),
+    ]
+
+
+def _without_escapes(raw: str) -> tuple[str, Colours]:
+    if "\x1b" not in raw:
+        return _printable(raw, 0), ""
+    pieces = _ESCAPES.split(raw)
+    texts: list[str] = []
+    at = 0
+    for piece in pieces[::2]:
+        texts.append(_printable(piece, at))
+        at += len(texts[-1])
+    changes = zip(accumulate(map(len, texts)), pieces[1::2], strict=False)
+    found = [f"{position}:{_CODES.sub(';', codes) or '0'}" for position, codes in changes if codes is not None]
+    return "".join(texts), " ".join(found)
+
+
+def _printable(text: str, column: int) -> str:
+    """A text that starts at this column: tabs reach to the next fourth column."""
+    if "\t" in text:
+        ahead = column % 4
+        text = (" " * ahead + text).expandtabs(4)[ahead:]
+    if not text.isascii() and _ACCENT.search(text):
+        text = _ACCENTED.sub(lambda found: normalize("NFC", found[0]), text)
+    return printable(text)
+
+
+def printable(text: str) -> str:
+    """A text with a space for each character that cannot be shown."""
+    if text.isprintable():
+        return text
+    return text.translate({ord(character): " " for character in set(text) if not character.isprintable()})
