@@ -26,6 +26,7 @@ class Addon:
 
     name: str
     title: str
+    images: tuple[str, ...]
     default_mark: str = ""
 
     def owns(self, thing: Manifest) -> bool:
@@ -36,9 +37,11 @@ class Addon:
 
 
 ADDONS = (
-    Addon("metrics", "metrics-server"),
-    Addon("storage", "storage class local-path", "storageclass.kubernetes.io/is-default-class"),
-    Addon("ingress", "ingress controller", "ingressclass.kubernetes.io/is-default-class"),
+    Addon("metrics", "metrics-server", ("metrics-server",)),
+    Addon(
+        "storage", "storage class local-path", ("local-path", "busybox"), "storageclass.kubernetes.io/is-default-class"
+    ),
+    Addon("ingress", "ingress controller", ("traefik",), "ingressclass.kubernetes.io/is-default-class"),
 )
 
 
@@ -56,7 +59,7 @@ def _values(blueprint: Blueprint) -> Mapping[str, object]:
     keys = {"ca.crt": blueprint.authority("ca"), "tls.crt": pair.certificate, "tls.key": pair.key}
     taints = dict.fromkeys([CONTROL_PLANE_TAINT, *(taint_object(taint)["key"] for taint in planes.taints or ())])
     return {
-        "versions": blueprint.versions,
+        "image": blueprint.image,
         "pod_cidr": blueprint.cluster.pod_cidr,
         "spare": min(2, planes.count),
         "tolerations": [{"key": key, "operator": "Exists"} for key in taints],

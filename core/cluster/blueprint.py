@@ -11,6 +11,7 @@ from typing import Any
 import yaml
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 
+from core.cluster.images import system_image
 from core.cluster.layout import Layout, Node
 from core.cluster.membership import cluster_voters
 from core.cluster.pki import Pair, Pki
@@ -110,6 +111,10 @@ class Blueprint:
             return self.addresses[node.name]
         except KeyError:
             raise Unknown(f"the address of {node.name}") from None
+
+    def image(self, name: str) -> str:
+        """The image of one of the cluster's own programs."""
+        return system_image(name, self.versions)
 
     def metrics_address(self, node: Node) -> str:
         """Where daemons that only show metrics listen."""

@@ -191,7 +191,7 @@ def network_images(blueprint: Blueprint) -> tuple[str, ...]:
     """The images of Calico on each machine: calico-node, and the CNI plug-ins; Flannel has none."""
     if blueprint.cluster.network != "calico":
         return ()
-    return tuple(f"quay.io/calico/{name}:v{blueprint.versions['calico']}" for name in ("node", "cni"))
+    return blueprint.image("calico-node"), blueprint.image("calico-cni")
 
 
 def _calicoctl_binary(node: Node, version: str) -> tuple[Binary, ...]:

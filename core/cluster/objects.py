@@ -127,7 +127,7 @@ def _corefile(cluster: KubernetesCluster, nameservers: Sequence[str]) -> str:
 def _dns_deployment(blueprint: Blueprint) -> Manifest:
     container = {
         "name": "coredns",
-        "image": f"registry.k8s.io/coredns/coredns:v{blueprint.versions['coredns']}",
+        "image": blueprint.image("coredns"),
         "args": ["-conf", "/etc/coredns/Corefile"],
         "ports": [
             {"name": "dns", "containerPort": 53, "protocol": "UDP"},
@@ -181,7 +181,7 @@ def _calico_deployment(blueprint: Blueprint) -> Manifest:
     }
     container = {
         "name": "calico-kube-controllers",
-        "image": f"quay.io/calico/kube-controllers:v{blueprint.versions['calico']}",
+        "image": blueprint.image("calico-controllers"),
         "env": [{"name": name, "value": value} for name, value in env.items()],
         "volumeMounts": [{"name": "etcd", "mountPath": "/calico-etcd", "readOnly": True}],
     }

@@ -26,7 +26,7 @@ def runtime_state(blueprint: Blueprint, node: Node) -> DesiredState:
     inside = (cluster.pod_cidr, cluster.service_cidr, f".{cluster.dns_domain}", ".svc")
     config = render(
         "containerd.toml.j2",
-        pause=f"registry.k8s.io/pause:{blueprint.versions['pause']}",
+        pause=blueprint.image("pause"),
         restrict_oom_score_adj=quirks.restrict_oom_score_adj,
         systemd_cgroup=quirks.cgroup_driver == "systemd",
     )

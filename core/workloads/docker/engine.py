@@ -11,11 +11,11 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from core.machines.connection import Connection
+from core.model.image_names import with_registry, with_tag
 from core.support.errors import Refusal, Transient, Trouble, Unreachable
 from core.workloads.docker import labels
 from core.workloads.docker.engine_socket import engine_socket
 from core.workloads.docker.log_frames import HEADER, Frames, size_of
-from core.workloads.docker.references import with_registry, with_tag
 
 if TYPE_CHECKING:
     from aiodocker import Docker

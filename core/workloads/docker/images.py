@@ -7,11 +7,11 @@ from typing import Any
 
 from core.engine.step import Change, Report
 from core.model.container import Application
+from core.model.image_names import HUB, registry_name, with_registry
 from core.model.secret import Credentials
 from core.store.secrets import read_secret
 from core.support.errors import Trouble
 from core.workloads.docker.pull_progress import PullProgress
-from core.workloads.docker.references import HUB, registry_name, with_registry
 from core.workloads.docker.site import HostSite
 
 

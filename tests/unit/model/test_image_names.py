@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from core.model.image_names import with_registry
 from core.model.secret import Credentials
 from core.workloads.docker.images import authentication
-from core.workloads.docker.references import with_registry
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,22 @@
+"""The container images of a cluster's own software; their tags come from the version table."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+_IMAGES = {
+    "pause": "registry.k8s.io/pause:{pause}",
+    "coredns": "registry.k8s.io/coredns/coredns:v{coredns}",
+    "calico-node": "quay.io/calico/node:v{calico}",
+    "calico-cni": "quay.io/calico/cni:v{calico}",
+    "calico-controllers": "quay.io/calico/kube-controllers:v{calico}",
+    "metrics-server": "registry.k8s.io/metrics-server/metrics-server:v{metrics-server}",
+    "local-path": "docker.io/rancher/local-path-provisioner:v{local-path}",
+    "busybox": "docker.io/library/busybox:{busybox}",
+    "traefik": "docker.io/library/traefik:v{traefik}",
+}
+
+
+def system_image(name: str, versions: Mapping[str, str]) -> str:
+    """The full name of an image, with the tag for these versions."""
+    return _IMAGES[name].format_map(versions)
