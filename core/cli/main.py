@@ -13,6 +13,7 @@ import click
 from core.actions import COMPONENT_ACTIONS
 from core.api.printer import Printer
 from core.cli.backup import backup, recover, restore
+from core.cli.bundle import bundle
 from core.cli.catalogue import catalogue
 from core.cli.changes import changes
 from core.cli.compare import compare
@@ -84,6 +85,7 @@ def _text(file: Path) -> str:
 
 
 main.add_command(backup)
+main.add_command(bundle)
 main.add_command(restore)
 main.add_command(recover)
 main.add_command(changes)

@@ -11,6 +11,8 @@ from core.cluster.layout import Node
 from core.kube.embedded import API_PORT
 from core.machines.state import DesiredState, Directory, File, Unit, combine
 
+PACKAGES = ("haproxy", "procps")
+
 _FOLDER = "/etc/gondolier/balancer"
 _CONFIGURATION = f"{_FOLDER}/haproxy.cfg"
 _UNIT = "gondolier-balancer.service"
@@ -29,7 +31,7 @@ def balancer_state(blueprint: Blueprint, node: Node) -> DesiredState:
     # A gateway needs the package's own service for the ports that it publishes.
     own = () if node.role == "gateway" else (Unit("haproxy.service", enabled=False, running=False),)
     return DesiredState(
-        packages=("haproxy", "procps"),
+        packages=PACKAGES,
         directories=(Directory(_FOLDER, 0o700),),
         files=(unit, *files),
         # A reload keeps the port open, and ends older connections after a few seconds.

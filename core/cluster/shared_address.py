@@ -6,6 +6,8 @@ from core.cluster.blueprint import Blueprint, render, unit_file
 from core.cluster.layout import Node
 from core.machines.state import DesiredState, File, Unit
 
+PACKAGES = ("keepalived",)
+
 _UNIT = "gondolier-address.service"
 _CONFIGURATION = "/etc/gondolier/keepalived.conf"
 
@@ -21,4 +23,4 @@ def shared_address_state(blueprint: Blueprint, node: Node) -> DesiredState:
         unit_file(_UNIT, address=blueprint.address(node), configuration=_CONFIGURATION),
     )
     unit = Unit(_UNIT, reads=tuple(file.path for file in files))
-    return DesiredState(packages=("keepalived",), files=files, units=(unit,))
+    return DesiredState(packages=PACKAGES, files=files, units=(unit,))

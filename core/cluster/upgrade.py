@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from core.cluster.context import ClusterContext
+from core.cluster.needs import needed_artifacts
 from core.cluster.removals import removals, used_removals
 from core.cluster.snapshots import take_snapshot
 from core.cluster.versions import INSTALLED, recorded_versions
@@ -73,8 +74,7 @@ async def _download(context: ClusterContext) -> None:
     nodes = [node for node in context.blueprint.layout.nodes if context.exists(node) and context.met(node)]
     facts = [await gather_host(await context.connect(node)) for node in nodes]
     artifacts = context.artifacts
-    other = {"calico": "flannel", "flannel": "calico"}[context.blueprint.cluster.network]
-    wanted = [one for one in artifacts.table.artifacts(context.blueprint.versions) if not one[0].startswith(other)]
+    wanted = needed_artifacts(context.blueprint, artifacts.table)
     await asyncio.gather(
         *(artifacts.fetch(name, version, arch) for arch in {each.arch for each in facts} for name, version in wanted)
     )

@@ -9,6 +9,7 @@ from dataclasses import replace
 from functools import partial
 
 from core.cluster.addon_steps import addon_steps
+from core.cluster.bundled_images import with_bundled_images
 from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.etcd import list_members
 from core.cluster.etcd_plan import etcd_moves
@@ -21,6 +22,7 @@ from core.cluster.rolling import observed_line
 from core.cluster.upgrade import with_upgrade
 from core.engine.plan import PlannedStep, plan
 from core.engine.step import Graph, Step
+from core.environment.bundle_needs import pod_images, refuse_unfit_bundle
 from core.environment.context import EnvironmentContext
 from core.environment.document_checks import refuse_host_paths
 from core.environment.existing_steps import existing_cluster_steps
@@ -64,7 +66,10 @@ async def deployment_graph(context: EnvironmentContext) -> Graph:
         spec = partial(context.machine_spec, cluster.blueprint.cluster)
         members, line = await asyncio.gather(observed_members(cluster, context.assumed_gone), observed_line(cluster))
         installed = await settle_versions(cluster, members or ())
-        steps += with_restore(cluster, with_upgrade(cluster, installed, cluster_steps(cluster, spec, members, line)))
+        own = cluster_steps(cluster, spec, members, line)
+        if bundle := context.artifacts.bundle:
+            own = with_bundled_images(cluster, bundle, pod_images(context, cluster, bundle.index.further), line, own)
+        steps += with_restore(cluster, with_upgrade(cluster, installed, own))
     steps += all_host_steps(context)
     steps = with_network_step(context, steps)
     for cluster in context.clusters.values():
@@ -169,7 +174,8 @@ async def refuse_early(context: EnvironmentContext) -> None:
         await context.existing.require_namespace()
     await context.find_machines()
     declared = {name for names in declared_machines(context.environment).values() for name in names}
-    if context.cloud.keeps_machines or declared ^ context.machines.keys() or has_unwanted(context):
+    differs = declared ^ context.machines.keys() or has_unwanted(context)
+    if context.cloud.keeps_machines or differs or context.artifacts.bundle:
         await context.observe()
         await check(context)
         await refuse_replacements(context)
@@ -185,6 +191,7 @@ async def check(context: EnvironmentContext) -> None:
     await refuse_unusable_keys(context.environment)
     if context.existing is not None:
         await context.existing.require_namespace()
+    await refuse_unfit_bundle(context)
     # A cloud has room for a replaced machine's successor; an inventory needs another host.
     replaced = {node.name for _, nodes in replaced_places(context) for node in nodes if context.cloud.keeps_machines}
     missing = [spec for spec in context.machine_specs() if spec.name not in context.machines.keys() - replaced]

@@ -29,6 +29,7 @@ from core.kube.access import Cluster
 from core.kube.embedded import API_PORT
 from core.kube.library import load_library
 from core.machines.artifacts import Artifacts, VersionTable, known_table, mirror_urls
+from core.machines.bundle.archive import Bundle
 from core.machines.connections import Connections
 from core.machines.facts import HostFacts, gather_host
 from core.model.cluster import KubernetesCluster
@@ -41,6 +42,7 @@ from core.providers.base import Cloud, CloudMachine, MachineSpec
 from core.providers.machines import MachineContext
 from core.providers.nspawn.image import cache_root
 from core.providers.opening import ProviderContext, open_provider
+from core.store.home import expand_path
 from core.store.keys import host_key_file, keys_directory
 from core.store.machines import MachineRecord
 from core.store.replacements import unwanted as unwanted_machines
@@ -56,11 +58,12 @@ def artifact_cache() -> Path:
     return cache_root() / "artifacts"
 
 
-def open_artifacts(settings: Settings, table: VersionTable) -> Artifacts:
-    """Artifacts with the mirrors and pins of the user's settings."""
+def open_artifacts(settings: Settings, table: VersionTable, bundle: str | None = None) -> Artifacts:
+    """Artifacts with the mirrors and pins of the user's settings, or out of the bundle with this path."""
     pins = {_pin_key(name): digest for name, digest in settings.pins.items()}
     versions = replace(table, pins={**table.pins, **pins})
-    return Artifacts(artifact_cache(), mirror_urls(os.environ, settings.mirrors), versions)
+    mirrors = mirror_urls(os.environ, settings.mirrors)
+    return Artifacts(artifact_cache(), mirrors, versions, Bundle(expand_path(bundle)) if bundle else None)
 
 
 def _pin_key(name: str) -> tuple[str, str, str]:
@@ -96,7 +99,9 @@ class EnvironmentContext:
         self.cloud: Cloud = open_provider(
             ProviderContext(environment, store, artifact_cache(), partial(look_at_host, self))
         )
-        self.artifacts = self.cloud.artifacts or open_artifacts(read_settings(), known_table(store.home))
+        self.artifacts = self.cloud.artifacts or open_artifacts(
+            read_settings(), known_table(store.home), environment.bundle
+        )
         self.ways = Ways(
             environment,
             self.keys,

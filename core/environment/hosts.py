@@ -66,6 +66,7 @@ def host_site(context: EnvironmentContext, host: HostContext) -> HostSite:
         cgroup_parent=lambda: cgroup_parent(host.known_quirks),
         mtu=lambda: smaller_mtu(host.known_quirks),
         ports=context.cloud.gateway_ports,
+        bundle=context.artifacts.bundle,
     )
 
 

@@ -40,7 +40,7 @@ async def apply_state(
         return []
     left = changes
     if packages := pending_packages(desired, facts):
-        await install(connection, packages, report)
+        await install(connection, packages, report, artifacts.bundle)
         # Packages install files and start units, so a unit that was to be started may now need a restart.
         facts = await gather(connection, desired)
         left = diff(desired, facts, artifacts)

@@ -13,6 +13,7 @@ import time
 from collections.abc import AsyncGenerator, Iterable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
+from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -131,7 +132,7 @@ class Connection:
                 from core.machines import ssh
 
                 script = command.encode()
-                return await ssh.finish_command(await self._start(script), (script, *pieces), self._password)
+                return await ssh.finish_command(await self._start(script), chain([script], pieces), self._password)
         except TimeoutError as error:
             what = f"`{shorten_command(command)}` did not finish within {timeout:.0f} s"
             raise Unreachable(what, where=self.name) from error

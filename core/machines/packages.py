@@ -5,8 +5,11 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Sequence
+from contextlib import nullcontext
 
 from core.engine.step import Report
+from core.machines.bundle.archive import Bundle
+from core.machines.bundle.repository import bundled_repository
 from core.machines.connection import Connection
 from core.machines.outcome import last_lines
 from core.machines.scripts import script
@@ -20,8 +23,10 @@ _PACKAGES = script("packages.sh")
 _NAME = re.compile(r"[a-z0-9][a-z0-9+.:-]+")
 
 
-async def install(connection: Connection, names: Sequence[str], report: Report) -> None:
+async def install(connection: Connection, names: Sequence[str], report: Report, bundle: Bundle | None = None) -> None:
     """Install packages with apt, after updating its package lists if they are missing or outdated.
+
+    A `bundle` that has packages is the only source.
 
     Raises:
         Trouble: apt cannot install them; the message contains the end of its output.
@@ -35,8 +40,9 @@ async def install(connection: Connection, names: Sequence[str], report: Report) 
     report(f"{connection.name}: installing {', '.join(names)}")
     # A separate session, so that no signal from us interrupts the installation.
     command = f"setsid --wait sh -c {shlex.quote(_PACKAGES)} packages {LOCK_PATIENCE}"
-    async with connection.exclusive:
-        done = await connection.feed(command, [" ".join(names).encode()], timeout=900)
+    source = bundled_repository(connection, names, bundle) if bundle and bundle.index.system else nullcontext("")
+    async with connection.exclusive, source as variables:
+        done = await connection.feed(variables + command, [" ".join(names).encode()], timeout=900)
     if done.status:
         raise _apt_failure(connection.name, names, done)
     report(f"{connection.name}: installed {', '.join(names)}")

@@ -24,6 +24,7 @@ def contradictions(declaration: Declaration) -> list[Contradiction]:
     """Find all contradictions, in the document's order."""
     return [
         *declaration.provider.contradictions(declaration),
+        *_bundle(declaration),
         *machine_name_contradictions(declaration),
         *_component_names(declaration),
         *_components(declaration),
@@ -31,6 +32,13 @@ def contradictions(declaration: Declaration) -> list[Contradiction]:
         *port_host_contradictions(declaration),
         *shared_address_contradictions(declaration),
     ]
+
+
+def _bundle(declaration: Declaration) -> Iterator[Contradiction]:
+    provider = declaration.provider
+    if declaration.bundle and (provider.SIMULATED or provider.HAS_CLUSTER):
+        allowed = f"no bundle: the provider {provider.kind} has no real machines"
+        yield Contradiction(("bundle",), f'"{declaration.bundle}"', allowed, (("provider", "kind"),))
 
 
 def _component_names(declaration: Declaration) -> Iterator[Contradiction]:

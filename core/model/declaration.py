@@ -12,6 +12,7 @@ from core.model.host import DockerStandaloneHost
 from core.model.manifest import KubernetesManifest
 from core.model.pod import KubernetesPod
 from core.model.providers import Provider
+from core.model.text import FilePath
 
 Component = Annotated[
     KubernetesCluster | KubernetesPod | DockerStandaloneHost | KubernetesManifest,
@@ -37,6 +38,7 @@ class Declaration(Declared):
 
     environment: EnvironmentName
     provider: Provider
+    bundle: FilePath | None = Field(None, description="the path of a file that `gondolier bundle` has written")
     components: tuple[Component, ...] = Field((), max_length=2500, description="a list of at most 2500 components")
 
     @property

@@ -44,9 +44,7 @@ def parse(text: str, file: str = "<document>", *, further: Further = lambda _: (
         problems = _problems(further(declaration), tree, file)
     if problems or declaration is None:
         raise DocumentError(problems)
-    return Environment(
-        environment=declaration.environment, provider=declaration.provider, components=declaration.components
-    )
+    return Environment(**dict(declaration))
 
 
 def dump(environment: Environment) -> str:

@@ -23,6 +23,13 @@ def with_registry(image: str) -> str:
     return f"{registry}/{path}" if "/" in path or registry != HUB else f"{registry}/library/{path}"
 
 
+def full_name(image: str) -> str:
+    """An image's name as a kubelet asks for it: with its registry, and its digest or else its tag."""
+    name, at, digest = with_registry(with_tag(image)).partition("@")
+    folder, _, last = name.rpartition("/")
+    return f"{folder}/{last.partition(':')[0]}@{digest}" if at else name
+
+
 def registry_name(server: str) -> str:
     """A registry's name as used in image names, without scheme and path."""
     host = server.rpartition("://")[2].partition("/")[0]

@@ -35,10 +35,11 @@ def obstacle() -> str:
 
 @dataclass(frozen=True)
 class Lab:
-    """The command line with a home directory of its own."""
+    """The command line with a home directory of its own; `enter` are words before commands, to enter a namespace."""
 
     home: Path
     registry: str
+    enter: tuple[str, ...] = ()
 
     @property
     def environment(self) -> dict[str, str]:
@@ -63,7 +64,7 @@ class Lab:
     def start(self, *arguments: str) -> subprocess.Popen[str]:
         """Start a command in a process group of its own."""
         return subprocess.Popen(
-            [sys.executable, "-m", "core", *arguments],
+            [*self.enter, sys.executable, "-m", "core", *arguments],
             env=self.environment,
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
@@ -74,7 +75,7 @@ class Lab:
     def run(self, *arguments: str, code: int | None = 0, timeout: float = 600) -> str:
         """Run a command to its end and give what it printed; it must end with `code`, None for any."""
         done = subprocess.run(
-            [sys.executable, "-m", "core", *arguments],
+            [*self.enter, sys.executable, "-m", "core", *arguments],
             env=self.environment,
             stdin=subprocess.DEVNULL,
             capture_output=True,
@@ -129,7 +130,7 @@ class Lab:
         known = self.home / "known_hosts"
         known.write_text(f"{entry['address']} {entry['host_key']}\n")
         words = ["ssh", "-o", f"UserKnownHostsFile={known}", "-o", "StrictHostKeyChecking=yes", "-o", "LogLevel=ERROR"]
-        target = [*words, "-i", str(entry["key_file"]), f"root@{entry['address']}", command]
+        target = [*self.enter, *words, "-i", str(entry["key_file"]), f"root@{entry['address']}", command]
         return subprocess.run(target, capture_output=True, text=True, check=True).stdout
 
     def kubectl(self, kubeconfig: Path, *arguments: str, program: str = "", check: bool = True) -> str:

@@ -13,6 +13,7 @@ from core.machines.artifacts.checks import file_digest, find_checksum
 from core.machines.artifacts.download import Downloads
 from core.machines.artifacts.index import Entry, Member, read_entry, write_entry
 from core.machines.artifacts.table import Release, VersionTable, version_table
+from core.machines.bundle.archive import Bundle, program_member
 from core.machines.state import Binary
 from core.support.errors import Refusal, Transient, Trouble
 from core.support.file_lock import hold
@@ -44,10 +45,17 @@ class Artifacts:
     """Downloads, verifies and caches artifacts.
 
     `mirrors` are base URLs (file, http, https) that store releases by original host name. They are tried in order,
-    then the publisher. An artifact that cannot be verified is never used.
+    then the publisher; with a `bundle`, nothing else is asked. An artifact that cannot be verified is never used.
     """
 
-    def __init__(self, cache: Path, mirrors: Sequence[str] = (), versions: VersionTable | None = None) -> None:
+    def __init__(
+        self,
+        cache: Path,
+        mirrors: Sequence[str] = (),
+        versions: VersionTable | None = None,
+        bundle: Bundle | None = None,
+    ) -> None:
+        self.bundle = bundle
         self.cache = cache
         self.table = versions or version_table()
         self._mirrors = [mirror.rstrip("/") for mirror in mirrors]
@@ -121,6 +129,8 @@ class Artifacts:
                 ) from error
 
     async def _download(self, release: Release) -> Entry:
+        if self.bundle is not None:
+            return await self._extract(self.bundle, release)
         failures: list[Trouble] = []
         for url in (*(f"{mirror}/{release.path}" for mirror in self._mirrors), release.url):
             try:
@@ -133,6 +143,17 @@ class Artifacts:
         expected = release.pin or await self._published_checksum(url, release)
         part = self.cache / f"{release.path}.part"
         await self._download_part(url, part, release, expected)
+        return await self._keep(part, release, url)
+
+    async def _extract(self, bundle: Bundle, release: Release) -> Entry:
+        member, part = program_member(release.path), self.cache / f"{release.path}.part"
+        if release.pin not in ("", bundle.digest(member)):
+            raise Refusal(f"{release} in the bundle does not match its pin", where=str(bundle.path))
+        await asyncio.to_thread(bundle.extract, member, part)
+        return await self._keep(part, release, str(bundle.path))
+
+    async def _keep(self, part: Path, release: Release, url: str) -> Entry:
+        """Take a verified file into the cache."""
         members = await asyncio.to_thread(unpack, self.cache, release, part)
         digest = await asyncio.to_thread(file_digest, part)
         entry = Entry(digest, part.stat().st_size, url, members)

@@ -43,6 +43,7 @@ def open_provider(context: ProviderContext) -> NspawnCloud:
         memory=declared.memory,
         cpus=float(declared.cpus) if declared.cpus else None,
         artifacts=context.artifacts,
+        offline=context.environment.bundle is not None,
     )
 
 
@@ -66,6 +67,7 @@ class NspawnCloud:
         subnet: str,
         *,
         image: str | None = None,
+        offline: bool = False,
         bridge: str | None = None,
         memory: str | int | None = None,
         cpus: str | float | None = None,
@@ -79,6 +81,7 @@ class NspawnCloud:
             home: the home directory ($GONDOLIER_HOME).
             subnet: IPv4 network of the machines; its first host is the bridge.
             image: a root archive (tar) or directory; by default Debian is installed by debootstrap.
+            offline: whether nothing may be downloaded.
             bridge: name of the bridge interface; by default derived from home and environment.
             memory: limit of each machine, in bytes or as "2G"; the option "memory" of a spec takes precedence.
             cpus: processors that each machine may use, such as 1.5; the option "cpus" of a spec takes precedence.
@@ -95,6 +98,7 @@ class NspawnCloud:
         self._bridge = bridge or self._names.bridge
         self._limits = cgroups.Limits(sizes.memory(memory), sizes.cpus(cpus))
         self._image = image
+        self._offline = offline
         self._cache = cache or images.cache_root()
         self._artifacts = artifacts
         self._addresses = addresses.get if isinstance(addresses, Mapping) else addresses
@@ -105,6 +109,9 @@ class NspawnCloud:
         if not host.is_root():
             return [host.root_obstacle()]
         builds = self._must_build_image()
+        if builds and self._offline:
+            fix = "set `provider.image` to a root archive, or deploy once without the bundle"
+            return [Obstacle("the base image has to be downloaded, and no bundle has it", fix)]
         missing = host.missing_programs(builds)
         if missing:
             return [host.program_obstacle(missing)]

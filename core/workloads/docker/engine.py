@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import re
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Iterator, Mapping
+from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Iterator, Mapping
 from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
@@ -181,6 +181,17 @@ class Engine:
         with self.translated_errors(f"pulling {image}"):
             async for progress in self.docker.images.pull(name, auth=dict(auth) if auth else None, stream=True):
                 yield progress
+
+    async def load(self, image: str, archive: Iterable[bytes]) -> None:
+        """Load an image from the pieces of an archive as `docker save` writes it."""
+
+        async def pieces() -> AsyncIterator[bytes]:
+            for piece in filter(None, archive):
+                yield piece
+
+        images: Any = self.docker.images
+        with self.translated_errors(f"loading {image}"):
+            await images.import_image(pieces())
 
     async def create(self, name: str, body: Mapping[str, Any]) -> str:
         """Create a container and return its id."""

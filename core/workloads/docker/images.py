@@ -1,4 +1,4 @@
-"""Pulls the image of an application if the host does not have it."""
+"""Pulls the image of an application, or loads it from a bundle, if the host does not have it."""
 
 from __future__ import annotations
 
@@ -6,8 +6,9 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from typing import Any
 
 from core.engine.step import Change, Report
+from core.machines.bundle.archive import Bundle, image_member
 from core.model.container import Application
-from core.model.image_names import HUB, registry_name, with_registry
+from core.model.image_names import HUB, full_name, registry_name, with_registry
 from core.model.secret import Credentials
 from core.store.secrets import read_secret
 from core.support.errors import Trouble
@@ -27,9 +28,21 @@ class ImageStep:
             async with self._site.engine() as engine:
                 if await engine.has_image(self._image):
                     return []
-        return [Change("create", f"image {self._image}", after=self._mirror_note())]
+        return [
+            Change(
+                "create", f"image {self._image}", after="from the bundle" if self._site.bundle else self._mirror_note()
+            )
+        ]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
+        await (self._load(self._site.bundle, report) if self._site.bundle else self._pull(report))
+
+    async def _load(self, bundle: Bundle, report: Report) -> None:
+        async with self._site.engine() as engine:
+            await engine.load(self._image, bundle.pieces(image_member("docker", full_name(self._image))))
+        report(f"image {self._image} loaded from the bundle")
+
+    async def _pull(self, report: Report) -> None:
         if note := self._mirror_note():
             report(f"image {self._image}: {note}")
         auth = authentication(self._image, self._site.host.registry.credentials)

@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequenc
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 
+from core.machines.bundle.archive import Bundle
 from core.machines.connection import Connection
 from core.model.allocation import EVERY_PORT, PortRoom
 from core.model.container import Application
@@ -22,7 +23,7 @@ class HostSite:
 
     `exists` is False while the machine does not exist; it must not be connected then. `machine` returns its current
     addresses, `cgroup_parent` the cgroup in which containers must stay if the machine shares its hierarchy, and `mtu`
-    the MTU of the containers' network, 0 for Docker's default.
+    the MTU of the containers' network, 0 for Docker's default. With a `bundle`, images come from there.
     """
 
     sources: ValueSources
@@ -34,6 +35,7 @@ class HostSite:
     cgroup_parent: Callable[[], str] = lambda: ""
     mtu: Callable[[], int] = lambda: 0
     ports: PortRoom = EVERY_PORT
+    bundle: Bundle | None = None
 
     @asynccontextmanager
     async def engine(self) -> AsyncIterator[Engine]:

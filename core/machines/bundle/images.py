@@ -1,0 +1,77 @@
+"""Copies container images from registries to files, with skopeo, which verifies every layer against its digest.
+
+Sources: skopeo-copy(1), containers-transports(5), containers-auth.json(5).
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from core.machines.bundle.archive import Engine
+from core.machines.outcome import last_lines
+from core.store.keys import write_private
+from core.support.errors import Trouble
+from core.support.programs import run
+
+_TRANSPORTS: dict[Engine, str] = {"containerd": "oci-archive", "docker": "docker-archive"}
+_PATIENCE = 3600.0
+
+
+@dataclass(frozen=True, slots=True)
+class ImageSource:
+    """A place that may have an image. `login` is "user:password"; without one, skopeo uses the user's own logins."""
+
+    image: str
+    plain_http: bool = False
+    authorities: bytes = b""
+    login: str = ""
+
+    def __repr__(self) -> str:
+        return self.image
+
+
+def in_mirror(image: str, mirror: str) -> str:
+    """The name of an image, given with its registry, in a mirror; the mirror's path is read as containerd does."""
+    url = urlsplit(mirror)
+    prefix = f"{url.path.rstrip('/')}/".rpartition("/v2/")[2].lstrip("/")
+    return f"{url.netloc}/{prefix}{image.partition('/')[2]}"
+
+
+async def copy_image(image: str, sources: list[ImageSource], engine: Engine, arch: str, target: Path) -> None:
+    """Write the image of the first source that has it to a file, under the name `image`.
+
+    Raises:
+        Trouble: no source has it, or skopeo is not installed.
+    """
+    failures = []
+    for source in sources:
+        target.unlink(missing_ok=True)
+        options = _options(source, target.with_suffix(".settings"))
+        copy = ("copy", "--quiet", *options, f"docker://{source.image}", f"{_TRANSPORTS[engine]}:{target}:{image}")
+        done = await run(
+            "skopeo", "--override-os=linux", f"--override-arch={arch}", *copy, check=False, timeout=_PATIENCE
+        )
+        if not done.status:
+            return
+        failures.append(f"{source.image}: {last_lines(done.stderr, 1).rpartition('msg=')[2]}")
+    fix = "check the image's name; for a private registry, set `registry.credentials` or use `skopeo login`"
+    raise Trouble(f"cannot download the image {'; '.join(failures)}", fix=fix)
+
+
+def _options(source: ImageSource, folder: Path) -> Iterator[str]:
+    """A password goes into a file, since everybody can see arguments."""
+    folder.mkdir(exist_ok=True)
+    if source.plain_http:
+        yield "--src-tls-verify=false"
+    if source.authorities:
+        (folder / "ca.crt").write_bytes(source.authorities)
+        yield f"--src-cert-dir={folder}"
+    if source.login:
+        entry = {source.image.partition("/")[0]: {"auth": base64.b64encode(source.login.encode()).decode()}}
+        write_private(folder / "auth.json", json.dumps({"auths": entry}).encode())
+        yield f"--src-authfile={folder}/auth.json"

@@ -1,0 +1,67 @@
+"""Gives a machine's apt a repository with those packages of a bundle that the machine lacks."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager
+
+from core.machines.bundle.archive import PACKAGE_LIST, Bundle, package_member
+from core.machines.connection import Connection
+from core.machines.facts import gather_host
+from core.machines.file_operations import absent_pieces
+from core.machines.outcome import last_lines
+from core.machines.state import File
+from core.support.errors import Refusal, Trouble
+
+_FOLDER = "/var/cache/gondolier-packages"
+
+_SOURCES = f"deb [trusted=yes] file:{_FOLDER} ./\n"
+"""Trusted without a signature: apt verified the packages when the bundle was made, and the list has their digests."""
+
+_SETTINGS = f"""\
+Dir::Etc::SourceList "{_FOLDER}/sources.list";
+Dir::Etc::SourceParts "-";
+Dir::State::Lists "{_FOLDER}/lists";
+Dir::Cache::pkgcache "";
+Dir::Cache::srcpkgcache "";
+"""
+
+_ENVIRONMENT = f"APT_CONFIG={_FOLDER}/apt.conf LC_ALL=C "
+
+
+def check_system(bundle: Bundle, machine: str, system: str) -> None:
+    """Raises `Refusal` if the bundle has packages of another system than the machine's."""
+    if bundle.index.system not in ("", system):
+        fix = f"make the bundle on {system}, or with --without-packages"
+        raise Refusal(f"it has {system}, and the bundle has packages of {bundle.index.system}", where=machine, fix=fix)
+
+
+@asynccontextmanager
+async def bundled_repository(connection: Connection, names: Sequence[str], bundle: Bundle) -> AsyncIterator[str]:
+    """Gives the variables, to put before a command, with which apt knows no other source; its own stay as they are."""
+    facts = await gather_host(connection)
+    check_system(bundle, connection.name, f"{facts.os_id} {facts.os_version}")
+    await connection.put(
+        File(f"{_FOLDER}/apt.conf", _SETTINGS.encode()),
+        File(f"{_FOLDER}/sources.list", _SOURCES.encode()),
+        File(f"{_FOLDER}/Packages", b"".join(bundle.pieces(PACKAGE_LIST))),
+    )
+    for name in await _lacking(connection, names):
+        await connection.put(File(f"{_FOLDER}/{name}.deb", b"".join(bundle.pieces(package_member(name)))), timeout=600)
+    yield _ENVIRONMENT
+    await connection.place(absent_pieces(_FOLDER))
+
+
+async def _lacking(connection: Connection, names: Sequence[str]) -> list[str]:
+    """The packages that apt would install or upgrade for these: the lines `Inst` of apt-get(8), `--simulate`."""
+    simulate = f"apt-get -q --simulate --no-install-recommends install {shlex.join(names)}"
+    # An interrupted dpkg refuses everything until it is finished.
+    command = f"export {_ENVIRONMENT}; mkdir -p {_FOLDER}/lists/partial; dpkg --configure -a; apt-get -q update"
+    done = await connection.run(f"{command} && {simulate}", check=False, timeout=300)
+    if done.status:
+        what = f"{', '.join(names)} cannot be installed from the bundle: {last_lines(done.stdout + done.stderr, 4)}"
+        raise Trouble(
+            what, where=connection.name, fix="make a new bundle: the machine's packages may be newer than its"
+        )
+    return [line.split()[1].partition(":")[0] for line in done.stdout.splitlines() if line.startswith("Inst ")]
