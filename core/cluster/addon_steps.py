@@ -5,8 +5,10 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 
 from core.cluster.addons import ADDONS, Addon, addon_objects
+from core.cluster.cloud_access import CloudAccess
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.objects import LABELS, Manifest
 from core.cluster.steps import get_live, object_changes, object_name
@@ -17,39 +19,69 @@ from core.kube.access import Cluster
 from core.kube.rows import PodRow
 from core.kube.words import pod_ready, pod_summary
 from core.machines.steps import Unknown
-from core.model.addons import wanted_addons
+from core.model.addons import CLOUD_SERVICES, wanted_addons
 from core.model.declaration import Declaration
+from core.providers.cloud_services import ServesClusters
 from core.support.errors import Refusal, Trouble
 
 PATIENCE = 240.0
 """Seconds for the first pod of an add-on to become ready."""
 
+_SINGLE = ("CSIDriver", "CustomResourceDefinition")
+"""Kinds whose names are the same in every installation of a program."""
 
-def addon_steps(context: ClusterContext, declaration: Declaration) -> list[Step]:
-    """A step for each add-on. One that is wanted needs a node; the others are removed as soon as the API answers."""
-    wanted = wanted_addons(declaration, context.name)
+
+async def addon_steps(context: ClusterContext, declaration: Declaration) -> list[Step]:
+    """A step for each add-on. One that is wanted needs a node; the others are removed as soon as the API answers.
+
+    Raises:
+        Refusal: the document asks for a service that the cloud does not have.
+    """
+    wanted, access = await installed_addons(context, declaration), None
+    if isinstance(context.cloud, ServesClusters):
+        access = CloudAccess(context, context.cloud.services, wanted & CLOUD_SERVICES)
     declared = [thing for part in declaration.manifests(context.name) for thing in part.manifests]
-    # A new pod on a node that is about to be drained or changed would only have to move again.
-    planes = frozenset(
-        context.id("ready", node) for node in context.blueprint.layout.control_planes if context.met(node)
-    )
-    steps = []
-    for addon in ADDONS:
-        part = _Installation(context, addon, addon.name in wanted, declared)
-        requires = frozenset({context.id("ready", context.head) if part.wanted else context.id("access")})
-        step = context.step(addon.name, addon.title, part.probe, part.apply, requires=requires, deadline=PATIENCE + 60)
-        steps.append(replace(step, after=planes) if part.wanted else step)
+    steps = access.steps() if access else []
+    for addon in (one for one in ADDONS if access or not one.of_cloud):
+        default = addon.name != "storage" or "cinder" not in wanted
+        login = access if addon.name in CLOUD_SERVICES else None
+        steps.append(_Installation(context, addon, addon.name in wanted, declared, default, login).step())
     return steps
+
+
+async def installed_addons(context: ClusterContext, declaration: Declaration) -> frozenset[str]:
+    """The names of the add-ons that a cluster gets in its cloud. Raises `Refusal` if that lacks a chosen service."""
+    offered = await context.cloud.services.offered() if isinstance(context.cloud, ServesClusters) else frozenset[str]()
+    wanted = wanted_addons(declaration, context.name, offered)
+    for name in sorted(wanted & CLOUD_SERVICES - offered):
+        raise Refusal(f"the cloud has no {name.capitalize()}", where=context.name, fix=f"remove `addons.{name}`")
+    return wanted
 
 
 @dataclass(frozen=True, slots=True)
 class _Installation:
-    """Probe and apply of one add-on; `declared` are the document's own objects, which may not exist yet."""
+    """Probe and apply of one add-on; `declared` are the document's own objects, which may not exist yet.
+
+    With `default`, its class is the default unless the users have one. `login` is its access to the cloud.
+    """
 
     context: ClusterContext
     addon: Addon
     wanted: bool
     declared: Sequence[Manifest]
+    default: bool = True
+    login: CloudAccess | None = None
+
+    def step(self) -> Step:
+        context, addon = self.context, self.addon
+        step = context.step(addon.name, addon.title, self.probe, self.apply, deadline=PATIENCE + 60)
+        if not self.wanted:
+            return replace(step, requires=frozenset({context.id("access")}))
+        # A new pod on a node that is about to be drained or changed would only have to move again.
+        phases = ("ready", "cloud") if self.login else ("ready",)
+        planes = [node for node in context.blueprint.layout.control_planes if context.met(node)]
+        after = frozenset(context.id(phase, node) for phase in phases for node in planes)
+        return replace(step, requires=frozenset(context.id(phase, context.head) for phase in phases), after=after)
 
     async def probe(self) -> Sequence[Change]:
         try:
@@ -74,21 +106,25 @@ class _Installation:
 
     async def _compare(self, api: Cluster) -> tuple[list[Manifest], list[Manifest]]:
         """The objects that should exist, and the existing ones that should not."""
-        objects = addon_objects(self.addon, self.context.blueprint)
-        others = await self._alternatives(api, objects[-1]) if self.wanted else []
-        if not self.wanted or object_name(objects[-1]) in map(object_name, others):
-            # The first object is made first and deleted last.
+        cloud = await self.login.client() if self.login and self.wanted else None
+        render = partial(addon_objects, self.addon, self.context.blueprint, cloud=cloud)
+        objects = render(default=self.default)
+        others = await self._alternatives(api, objects) if self.wanted else []
+        if not self.wanted or {*map(object_name, objects)} & {*map(object_name, others)}:
+            # The first object is made first and deleted last. Definitions stay: the users' objects would go with them.
             left = await _existing(api, objects) if await get_live(api, objects[0]) else []
-            return [], [thing for thing in left if self.addon.owns(thing)]
-        if any(map(self.addon.is_default, others)):
-            return addon_objects(self.addon, self.context.blueprint, default=False), []
-        return objects, []
+            return [], [one for one in left if self.addon.owns(one) and one["kind"] != "CustomResourceDefinition"]
+        return render(default=False) if any(map(self.addon.is_default, others)) else objects, []
 
-    async def _alternatives(self, api: Cluster, offer: Manifest) -> list[Manifest]:
-        """The users' objects of the kind that offers this add-on."""
-        live: Sequence[Manifest] = await api.list((await api.path_of(offer)).rpartition("/")[0], dict)
-        theirs = [thing | {"kind": offer["kind"]} for thing in live if not _is_gondoliers(thing)]
-        return theirs + [thing for thing in self.declared if thing["kind"] == offer["kind"]]
+    async def _alternatives(self, api: Cluster, objects: Sequence[Manifest]) -> list[Manifest]:
+        """The users' objects of the kind that offers this add-on, and those that only one installation can have."""
+        offer, single = objects[-1], [one for one in objects if one["kind"] in _SINGLE]
+        live = await _existing(api, single)
+        if await api.serves(offer):
+            listed: Sequence[Manifest] = await api.list((await api.path_of(offer)).rpartition("/")[0], dict)
+            live += [thing | {"kind": offer["kind"]} for thing in listed]
+        kinds = {one["kind"] for one in (offer, *single)}
+        return [one for one in live if not _is_gondoliers(one)] + [one for one in self.declared if one["kind"] in kinds]
 
     async def _install(self, api: Cluster, objects: Sequence[Manifest], report: Report) -> None:
         """Offer it only once it has run: an API that nobody answers, for one, keeps namespaces from being deleted."""
@@ -121,7 +157,7 @@ class _Installation:
             raise Trouble(f"{self.addon.title} did not start: {state}", where=api.name, fix=fix) from None
 
     def _or_off(self, fix: str) -> str:
-        return f"{fix}, or set `addons.{self.addon.name}: false`"
+        return f"{fix}, or set `addons.{self.addon.switch or self.addon.name}: false`"
 
 
 def _is_gondoliers(thing: Manifest) -> bool:

@@ -116,17 +116,17 @@ def gateway_rbac() -> list[dict[str, Any]]:
     ]
 
 
-def addresses_object(addresses: Mapping[str, str]) -> dict[str, Any]:
-    """The ConfigMap from which agents learn the address of each gateway for load balancers."""
+def addresses_object(addresses: Mapping[str, str], *, default: bool = True) -> dict[str, Any]:
+    """The ConfigMap from which agents learn each gateway's address, and whether to serve Services without a class."""
     metadata = {"name": GATEWAYS_NAME, "namespace": "kube-system", "labels": dict(LABELS)}
-    data = {"addresses": json.dumps(addresses, sort_keys=True)}
+    data = {"addresses": json.dumps(addresses, sort_keys=True), "default": json.dumps(default)}
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}
 
 
 def balancer_addresses(blueprint: Blueprint) -> dict[str, str]:
-    """The address at which clients reach each gateway; none if another controller serves load balancers."""
+    """The address at which clients reach each gateway."""
     gateways = blueprint.cluster.gateways
-    nodes = blueprint.layout.of("gateway") if gateways.load_balancers else ()
+    nodes = blueprint.layout.of("gateway")
     return {
         node.name: gateways.address or blueprint.floating.get(node.name) or blueprint.address(node) for node in nodes
     }

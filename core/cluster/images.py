@@ -14,6 +14,15 @@ _IMAGES = {
     "local-path": "docker.io/rancher/local-path-provisioner:v{local-path}",
     "busybox": "docker.io/library/busybox:{busybox}",
     "traefik": "docker.io/library/traefik:v{traefik}",
+    "cinder": "registry.k8s.io/provider-os/cinder-csi-plugin:v{openstack}",
+    "octavia": "registry.k8s.io/provider-os/openstack-cloud-controller-manager:v{openstack}",
+    "csi-provisioner": "registry.k8s.io/sig-storage/csi-provisioner:v{csi-provisioner}",
+    "csi-attacher": "registry.k8s.io/sig-storage/csi-attacher:v{csi-attacher}",
+    "csi-resizer": "registry.k8s.io/sig-storage/csi-resizer:v{csi-resizer}",
+    "csi-snapshotter": "registry.k8s.io/sig-storage/csi-snapshotter:v{csi-snapshotter}",
+    "snapshot-controller": "registry.k8s.io/sig-storage/snapshot-controller:v{csi-snapshotter}",
+    "csi-node-driver-registrar": "registry.k8s.io/sig-storage/csi-node-driver-registrar:v{csi-registrar}",
+    "livenessprobe": "registry.k8s.io/sig-storage/livenessprobe:v{csi-liveness}",
 }
 
 

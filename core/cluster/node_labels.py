@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any, TypeVar
 
@@ -10,10 +11,13 @@ from core.cluster.layout import Node, Role
 from core.engine.step import Change
 from core.model.cluster import KubernetesCluster
 from core.model.node_groups import taint_object
+from core.providers.base import CloudMachine
 
 CONTROL_PLANE_TAINT = "node-role.kubernetes.io/control-plane"
 GATEWAY_TAINT = "gondolier.io/gateway"
 ROLE_LABEL = "node-role.kubernetes.io/"
+
+_ZONE, _INSTANCE_TYPE = "topology.kubernetes.io/zone", "node.kubernetes.io/instance-type"
 
 APPLIED = "gondolier.io/applied"
 """Annotation of a node: the names of the labels and taints that Gondolier set, the only ones that it removes."""
@@ -42,13 +46,16 @@ def registration_arguments(cluster: KubernetesCluster, node: Node) -> str:
 
 
 def label_changes(
-    cluster: KubernetesCluster, node: Node, live: Mapping[str, Any]
+    cluster: KubernetesCluster, node: Node, live: Mapping[str, Any], machine: CloudMachine | None = None
 ) -> tuple[list[Change], dict[str, Any]]:
-    """The changes of a Node object's labels and taints, and the merge patch that makes them."""
+    """The changes of a Node object's labels, taints and provider id, and the merge patch that makes them."""
     metadata, patch = live["metadata"], dict[str, Any]()
     by_kubelet = {"labels": [], "taints": [_taint_name(taint) for taint in ROLE_TAINTS[node.role]]}
     applied = json.loads(metadata.get("annotations", {}).get(APPLIED, json.dumps(by_kubelet)))
-    declared, wanted = cluster.group(node.role, node.pool).labels, _wanted_taints(cluster, node)
+    declared, wanted = (
+        _cloud_labels(machine) | cluster.group(node.role, node.pool).labels,
+        _wanted_taints(cluster, node),
+    )
 
     found = metadata.get("labels", {})
     labels = _merge(found, applied["labels"], {**declared, f"{ROLE_LABEL}{node.role}": ""})
@@ -64,12 +71,23 @@ def label_changes(
         patch = {"metadata": {"resourceVersion": metadata["resourceVersion"]}, "spec": {"taints": [*taints.values()]}}
         words.append(f"taints: {', '.join(map(_taint_text, taints.values())) or 'none'}")
 
+    if machine and machine.provider_id and not live["spec"].get("providerID"):
+        patch.setdefault("spec", {})["providerID"] = machine.provider_id
+        words.append(f"provider id {machine.provider_id}")
+
     now = {"labels": sorted(declared), "taints": sorted(wanted)}
     if now != applied:
         words = words or ["record of its declared labels and taints"]
     if words:
         patch.setdefault("metadata", {}).update(labels=changed, annotations={APPLIED: json.dumps(now)})
     return [Change("update", f"node {node.name}", after=word) for word in words], patch
+
+
+def _cloud_labels(machine: CloudMachine | None) -> dict[str, str]:
+    """A cloud's names may have characters that labels must not (kubernetes.io, "Labels and Selectors")."""
+    names = {_ZONE: machine.zone, _INSTANCE_TYPE: machine.flavor} if machine else {}
+    values = {label: re.sub(r"[^-\w.]+", "-", name, flags=re.ASCII)[:63].strip("-_.") for label, name in names.items()}
+    return {label: value for label, value in values.items() if value}
 
 
 def _merge(found: Mapping[str, Value], applied: Collection[str], wanted: Mapping[str, Value]) -> dict[str, Value]:

@@ -12,11 +12,13 @@ from core.cluster.control_plane_plan import after_control_planes, api_users, con
 from core.cluster.etcd_plan import etcd_steps
 from core.cluster.layout import Node
 from core.cluster.membership import Member
+from core.cluster.node_renewal import renewal_step
 from core.cluster.rolling import Line, in_line
 from core.cluster.supplies import with_supplies
 from core.engine.step import Step
 from core.providers import provisioning
 from core.providers.base import MachineSpec
+from core.providers.cloud_services import ServesClusters
 from core.providers.proxy import behind_proxy
 
 
@@ -87,6 +89,9 @@ def _node_daemon_steps(context: ClusterContext, node: Node, network_needs: Seque
     elif context.blueprint.balanced:
         steps.append(after_control_planes(context, phases.node_step(context, "balancer", node, own)))
         own.append(context.id("balancer", node))
+    if isinstance(context.cloud, ServesClusters):
+        steps.append(renewal_step(context, node))
+        own.append(steps[-1].id)
     steps += [
         phases.node_step(context, "kubelet", node, [*own, context.id("access")]),
         after_control_planes(

@@ -76,7 +76,7 @@ async def _node_changes(context: ClusterContext, node: Node) -> list[Change]:
     live = await cluster.get(f"/api/v1/nodes/{node.name}")
     if live is None:
         return pending_registration(node)
-    if updates := [*_staying_changes(node, live), *label_changes(context.blueprint.cluster, node, live)[0]]:
+    if updates := [*_staying_changes(node, live), *_labelling(context, node, live)[0]]:
         return updates
     if await _is_outdated(context, node, live["status"]):
         return single_change("wait", subject, "its kubelet has not reported since the machine started")
@@ -122,9 +122,13 @@ async def _update_node(context: ClusterContext, node: Node) -> None:
     live = await api.get(path)
     if live and _staying_changes(node, live):
         live = await api.patch(path, {"metadata": {"annotations": {LEAVING: None}}, "spec": {"unschedulable": None}})
-    if live and (patch := label_changes(context.blueprint.cluster, node, live)[1]):
+    if live and (patch := _labelling(context, node, live)[1]):
         with suppress(Conflict):  # Somebody has just changed the taints: the next look finds what is left to do.
             await api.patch(path, patch)
+
+
+def _labelling(context: ClusterContext, node: Node, live: Mapping[str, Any]) -> tuple[list[Change], dict[str, Any]]:
+    return label_changes(context.blueprint.cluster, node, live, context.machines.get(node.name))
 
 
 def _staying_changes(node: Node, live: Mapping[str, Any]) -> list[Change]:

@@ -175,7 +175,8 @@ async def object_changes(context: ClusterContext, manifests: list[Manifest]) -> 
 
 
 async def get_live(cluster: Cluster, manifest: Manifest) -> Manifest | None:
-    return await cluster.get(await cluster.path_of(manifest))
+    """The object of a manifest; None if it does not exist, or not even its kind."""
+    return await cluster.get(await cluster.path_of(manifest)) if await cluster.serves(manifest) else None
 
 
 def object_name(manifest: Manifest) -> str:
@@ -194,7 +195,9 @@ def gateway_addresses_step(context: ClusterContext) -> Step:
     created = [context.id("create", node) for node in context.blueprint.layout.of("gateway")]
 
     def manifests() -> list[Manifest]:
-        return [addresses_object(balancer_addresses(context.blueprint))]
+        cluster = context.blueprint.cluster
+        default = cluster.gateways.load_balancers and not cluster.addons.octavia
+        return [addresses_object(balancer_addresses(context.blueprint), default=default)]
 
     return objects_step(
         context, "addresses", "addresses for load balancers", manifests, [context.id("access"), *created]

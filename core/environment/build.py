@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
-from core.cluster.addon_steps import addon_steps
+from core.cluster.addon_steps import addon_steps, installed_addons
 from core.cluster.bundled_images import with_bundled_images
 from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.etcd import list_members
@@ -49,8 +49,15 @@ from core.workloads.site import Site
 _LOOKS, _LOOK_PAUSE = 3, 2.0
 """How often etcd is checked before a membership change is refused, and the seconds between two checks."""
 
-_REPLACING = {"APIService": "metrics", "StorageClass": "storage", "IngressClass": "ingress"}
-"""The kinds of a document's objects for which an add-on may have to make way."""
+_CONCERNED = {
+    "APIService": ("metrics",),
+    "StorageClass": ("storage", "cinder"),
+    "CSIDriver": ("cinder",),
+    "IngressClass": ("ingress",),
+    "VolumeSnapshot": ("snapshots",),
+    "VolumeSnapshotClass": ("snapshots",),
+}
+"""The kinds of a document's objects that need an add-on, or for which it may have to make way."""
 
 
 async def deployment_graph(context: EnvironmentContext) -> Graph:
@@ -77,7 +84,7 @@ async def deployment_graph(context: EnvironmentContext) -> Graph:
         raw = manifest_steps(site, _before_pods(cluster))
         # Pods may need raw objects, such as storage classes and service accounts.
         pods = _after_new_workers(cluster, judged_late(cluster, pod_steps(site, frozenset({raw[-1].id}))))
-        steps += _with_addons(cluster, site, raw, pods)
+        steps += await _with_addons(cluster, site, raw, pods)
         steps += published_steps(context, cluster)
         steps += _open_ports(context, cluster)
     steps += abandoned_steps(context)
@@ -125,18 +132,20 @@ def _before_pods(cluster: ClusterContext) -> frozenset[str]:
     return frozenset({cluster.id("access"), *gateways, *drained, *registry})
 
 
-def _with_addons(cluster: ClusterContext, site: Site, raw: Sequence[Step], pods: Sequence[Step]) -> list[Step]:
+async def _with_addons(cluster: ClusterContext, site: Site, raw: Sequence[Step], pods: Sequence[Step]) -> list[Step]:
     """The steps of add-ons, manifests and pods; only those that use an add-on, or may take its place, wait for it."""
     # An add-on may take the place of raw objects, too: the first of their steps removes them.
-    addons = [replace(step, after=step.after | {raw[0].id}) for step in addon_steps(cluster, site.declaration)]
+    addons = [replace(step, after=step.after | {raw[0].id}) for step in await addon_steps(cluster, site.declaration)]
     needs = {
-        f"{part.name}/manifests": {_REPLACING[thing["kind"]] for thing in part.manifests if thing["kind"] in _REPLACING}
+        f"{part.name}/manifests": {name for thing in part.manifests for name in _CONCERNED.get(thing["kind"], ())}
         for part in site.manifests
     }
-    needs |= {f"{pod.name}/claims": {"storage"} for pod in site.pods if any(claim_manifests(pod))}
+    needs |= {f"{pod.name}/claims": {"storage", "cinder"} for pod in site.pods if any(claim_manifests(pod))}
     needs |= {f"{pod.name}/publish": {"ingress"} for pod in site.pods if pod.has_hosts}
+    known = {step.id for step in addons}
     return addons + [
-        replace(step, requires=step.requires | {*map(cluster.id, needs.get(step.id, ()))}) for step in (*raw, *pods)
+        replace(step, requires=step.requires | known & {*map(cluster.id, needs.get(step.id, ()))})
+        for step in (*raw, *pods)
     ]
 
 
@@ -192,6 +201,8 @@ async def check(context: EnvironmentContext) -> None:
     if context.existing is not None:
         await context.existing.require_namespace()
     await refuse_unfit_bundle(context)
+    for cluster in context.clusters.values():
+        await installed_addons(cluster, context.environment)
     # A cloud has room for a replaced machine's successor; an inventory needs another host.
     replaced = {node.name for _, nodes in replaced_places(context) for node in nodes if context.cloud.keeps_machines}
     missing = [spec for spec in context.machine_specs() if spec.name not in context.machines.keys() - replaced]

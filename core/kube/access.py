@@ -247,6 +247,13 @@ class Cluster:
         path = paths.pod(namespace, pod, "eviction")
         return await self._send("POST", path, body=eviction, absent_ok=True) is not None
 
+    async def serves(self, manifest: Object) -> bool:
+        """Whether the server has the kind of a manifest; one that it lacked is asked for again."""
+        version, kind = manifest["apiVersion"], manifest["kind"]
+        if kind not in self._kinds.get(version, ()):
+            self._kinds[version] = await self._discover(version)
+        return kind in self._kinds[version]
+
     async def path_of(self, manifest: Object) -> str:
         """The API path of the object in a manifest.
 
@@ -254,10 +261,7 @@ class Cluster:
             Refusal: the server does not serve this kind.
         """
         version, kind = manifest["apiVersion"], manifest["kind"]
-        if version not in self._kinds:
-            self._kinds[version] = await self._discover(version)
-        if kind not in self._kinds[version]:
-            del self._kinds[version]
+        if not await self.serves(manifest):
             raise Refusal(f"the API server has no kind {kind} in {version}", where=self.name)
         resource, namespaced = self._kinds[version][kind]
         metadata = manifest["metadata"]

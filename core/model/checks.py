@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from core.model.addons import addon_contradictions
 from core.model.base import Path, suggestion
 from core.model.cluster import KubernetesCluster
 from core.model.cluster_checks import cluster_contradictions
@@ -31,6 +32,7 @@ def contradictions(declaration: Declaration) -> list[Contradiction]:
         *repeated_objects(_manifests(declaration)),
         *port_host_contradictions(declaration),
         *shared_address_contradictions(declaration),
+        *addon_contradictions(declaration),
     ]
 
 

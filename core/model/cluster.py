@@ -77,6 +77,8 @@ class Addons(Declared):
     metrics: Flag = Field(True, description=_FLAG)
     storage: Flag = Field(True, description=_FLAG)
     ingress: Flag | None = Field(None, description=_FLAG)
+    cinder: Flag | None = Field(None, description=_FLAG)
+    octavia: Flag = Field(False, description=_FLAG)
 
 
 class KubernetesCluster(Declared):
@@ -109,7 +111,7 @@ class KubernetesCluster(Declared):
     api: Api = Field(Api(), description="a mapping with names, oidc, audit_log, pod_security, admission")
     daemons: Daemons = Field(Daemons(), description="a mapping of daemon to further flags or settings")
     updates: Updates = Field(Updates(), description="a mapping with max_unavailable")
-    addons: Addons = Field(Addons(), description="a mapping with metrics, storage, ingress")
+    addons: Addons = Field(Addons(), description="a mapping with metrics, storage, ingress, cinder, octavia")
     pod_cidr: PodNetwork = Field(default_factory=lambda known: POD_NETWORKS[known["network"]])
     service_cidr: ServiceNetwork = SERVICE_NETWORKS[0]
     instance: Instance = Field(Instance(), description="a mapping with flavor, image, key_pair, availability_zone")

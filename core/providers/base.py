@@ -33,7 +33,8 @@ class CloudMachine:
     """A machine as its provider reports it.
 
     `status` is "running", "stopped", "building" or "error"; `fault` is the provider's error message. The cluster's
-    other machines reach it at `address`; `floating` is its public address.
+    other machines reach it at `address`; `floating` is its public address. `provider_id`, `zone` and `flavor` are
+    what its node in Kubernetes says of it, if it is in a cloud.
     """
 
     name: str
@@ -45,6 +46,9 @@ class CloudMachine:
     floating: str | None = None
     fault: str = ""
     jump: str | None = None
+    provider_id: str = ""
+    zone: str = ""
+    flavor: str = ""
 
 
 @dataclass(frozen=True, slots=True)

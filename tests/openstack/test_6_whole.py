@@ -135,6 +135,23 @@ def test_the_operators_kubeconfig_is_good_at_the_floating_address(deployed: Lab)
     assert "kube-2" in deployed.kubectl(kubeconfig, "get", "nodes", "-o", "name")
 
 
+def _nodes(lab: Lab) -> dict[str, Any]:
+    listed = json.loads(lab.kubectl(lab.home / "kubeconfig", "get", "nodes", "-o", "json"))
+    return {node["metadata"]["name"]: node for node in listed["items"]}
+
+
+def _server(bed: Testbed, machine: str) -> Any:
+    return next(one for one in bed.connect().compute.servers() if one.metadata["gondolier-machine"] == machine)
+
+
+def test_nodes_name_their_servers(deployed: Lab, bed: Testbed) -> None:
+    for name, node in _nodes(deployed).items():
+        server, labels = _server(bed, name), node["metadata"]["labels"]
+        assert node["spec"]["providerID"] == f"openstack:///{server.id}"
+        assert labels["topology.kubernetes.io/zone"] == server.availability_zone
+        assert labels["node.kubernetes.io/instance-type"] == PROVIDER["flavor"]
+
+
 def test_a_machine_knows_who_it_is(deployed: Lab) -> None:
     address = deployed.component(NAME, "alpha")["nodes"][1]["address"]
     said: dict[str, Any] = json.loads(deployed.ssh(NAME, address, "cat /etc/gondolier/identity.json"))
@@ -162,6 +179,18 @@ def test_a_worker_more_and_a_worker_less(deployed: Lab, bed: Testbed) -> None:
     deployed.run("action", f"{NAME}/alpha", "scale-workers-down")
     servers = [one.metadata["gondolier-machine"] for one in bed.connect().compute.servers()]
     assert sorted(servers) == ["box", "gateway-1", "kube-1", "kube-2"]
+    assert _plan(deployed) == []
+
+
+def test_the_successor_of_a_deleted_server_gets_its_own_id(deployed: Lab, bed: Testbed) -> None:
+    deployed.kubectl(deployed.home / "kubeconfig", "label", "node", "kube-2", "rack=7")
+    former, compute = _server(bed, "kube-2"), bed.connect().compute
+    compute.delete_server(former, force=True)
+    compute.wait_for_delete(former)
+    deployed.run("deploy", NAME)
+    node = _nodes(deployed)["kube-2"]
+    assert node["spec"]["providerID"] == f"openstack:///{_server(bed, 'kube-2').id}" != f"openstack:///{former.id}"
+    assert node["metadata"]["labels"]["rack"] == "7"
     assert _plan(deployed) == []
 
 

@@ -3,6 +3,7 @@
 # Sources: Kubernetes' changelogs (which releases exist) and kubeadm's constants (etcd, CoreDNS, pause), containerd's
 # support matrix, kubespray's checksum table, etcd's releases. A cluster goes up from row to row, so nothing in
 # a row may be older than in the row of the minor before. The row of 1.36 is what tests/mirror/versions.json builds.
+# `openstack` is cloud-provider-openstack, and the versions of CSI's helpers are those in its manifests.
 
 kubernetes:
   "1.37":
@@ -21,6 +22,13 @@ kubernetes:
     busybox: "1.36"
     traefik: 3.7.11
     pause: 3.10.2
+    openstack: 1.36.0
+    csi-provisioner: 5.3.0
+    csi-attacher: 4.10.0
+    csi-resizer: 1.14.0
+    csi-snapshotter: 8.4.0
+    csi-registrar: 2.15.0
+    csi-liveness: 2.17.0
   "1.36":
     kubernetes: 1.36.4
     etcd: 3.6.16
@@ -37,6 +45,13 @@ kubernetes:
     busybox: "1.36"
     traefik: 3.7.11
     pause: 3.10.2
+    openstack: 1.36.0
+    csi-provisioner: 5.3.0
+    csi-attacher: 4.10.0
+    csi-resizer: 1.14.0
+    csi-snapshotter: 8.4.0
+    csi-registrar: 2.15.0
+    csi-liveness: 2.17.0
   "1.35":
     kubernetes: 1.35.12
     etcd: 3.6.16
@@ -53,6 +68,13 @@ kubernetes:
     busybox: "1.36"
     traefik: 3.7.11
     pause: 3.10.1
+    openstack: 1.35.0
+    csi-provisioner: 5.3.0
+    csi-attacher: 4.10.0
+    csi-resizer: 1.14.0
+    csi-snapshotter: 8.4.0
+    csi-registrar: 2.15.0
+    csi-liveness: 2.17.0
 
 # What users' workloads, manifests and dashboards lose with a minor version: the plan of an upgrade shows it. Alpha APIs
 # are left out, since no API server here serves them. Which API versions end is in the files

@@ -33,6 +33,9 @@ class ProviderModel(Declared):
     MOVES_ADDRESSES: ClassVar[bool] = False
     """Whether a machine can take a further address by announcing it, as VRRP does."""
 
+    SERVES_CLUSTERS: ClassVar[bool] = False
+    """Whether it is a cloud that may have volumes and load balancers for the software in a cluster."""
+
     FIXED: ClassVar[tuple[str, ...]] = ()
     """Fields that must not change once machines are deployed, as the existing machines would be left behind."""
 

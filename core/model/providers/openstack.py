@@ -39,6 +39,7 @@ class OpenStack(ProviderModel):
     ports of scope public. `reach` is how the operator reaches the machines.
     """
 
+    SERVES_CLUSTERS: ClassVar[bool] = True
     FIXED: ClassVar[tuple[str, ...]] = ("cloud", "region", "project", "network", "subnet", "router", "user")
 
     kind: Literal["openstack"] = Field("openstack", description="openstack")
@@ -99,6 +100,7 @@ class OpenStack(ProviderModel):
         if isinstance(component, KubernetesCluster):
             chosen["pod_network"] = component.network
             chosen["metrics"] = "true" if component.expose_metrics else None
+            chosen["node_ports"] = "true" if component.addons.octavia else None
         return tuple((name, value) for name, value in chosen.items() if value)
 
 

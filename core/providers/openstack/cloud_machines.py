@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from core.providers.base import CloudMachine
 from core.providers.openstack.names import Marks
 from core.providers.openstack.records import Machines, Port, Server
@@ -39,4 +41,6 @@ def _machine(name: str, server: Server, port: Port | None, found: Machines, user
         status, fault = "stopped", "its port was deleted or belongs to another server"
     floating = next((one.address for one in found.floating if port is not None and one.port == port.id), None)
     address = port.address if port else None
-    return CloudMachine(name, server.id, status, address, user, floating=floating, fault=fault)
+    machine = CloudMachine(name, server.id, status, address, user, floating=floating, fault=fault)
+    # As cloud-provider-openstack has them (pkg/openstack/instances.go), whose programs read them.
+    return replace(machine, provider_id=f"openstack:///{server.id}", zone=server.zone, flavor=server.flavor)

@@ -37,12 +37,16 @@ PUBLISHING_ROLES: tuple[Role, ...] = ("gateway", "docker-host")
 
 @dataclass(frozen=True, slots=True)
 class RoleSpec:
-    """A role of a component's machines; `pod_network` is empty if they have none. `metrics` can be read by pods."""
+    """A role of a component's machines; `pod_network` is empty if they have none.
+
+    `metrics` can be read by pods, and `node_ports` reached by the cloud's load balancers.
+    """
 
     component: str
     role: Role
     pod_network: str = ""
     metrics: bool = False
+    node_ports: bool = False
 
 
 def role_specs(specs: Iterable[MachineSpec]) -> list[RoleSpec]:
@@ -54,7 +58,7 @@ def role_spec(spec: MachineSpec) -> RoleSpec:
     """The role of one machine."""
     role = next(role for role in TABLE if role == spec.role)
     options = dict(spec.options)
-    return RoleSpec(spec.component, role, options.get("pod_network", ""), "metrics" in options)
+    return RoleSpec(spec.component, role, options.get("pod_network", ""), "metrics" in options, "node_ports" in options)
 
 
 class Groups:
@@ -141,7 +145,14 @@ class Groups:
             return (found.id,) if found else ()
 
         inside = self._wanted.reach in ("floating", "gateway")
-        rules = role_rules(spec.role, spec.pod_network, sources, through_gateway=inside, metrics=spec.metrics)
+        rules = role_rules(
+            spec.role,
+            spec.pod_network,
+            sources,
+            through_gateway=inside,
+            metrics=spec.metrics,
+            node_ports=spec.node_ports,
+        )
         return role_difference(rules, group.rules)
 
     def _published(self, ports: Sequence[OpenPort], group: Group, network: str) -> Difference:

@@ -170,6 +170,8 @@ def server_row(server: Any) -> Server:
         created=server.created_at or "",
         launched=bool(server.launched_at),
         volumes=tuple(volume["id"] for volume in server.attached_volumes or () if volume.get("delete_on_termination")),
+        zone=server.availability_zone or "",
+        flavor=(server.flavor or {}).get("original_name") or "",
     )
 
 

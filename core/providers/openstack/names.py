@@ -63,6 +63,15 @@ class Marks:
         """A server group's name, which contains its mark. No part of it has a dot."""
         return ".".join((PRODUCT, self.environment, component, part, self.identity, self.home))
 
+    def cluster_name(self, cluster: str) -> str:
+        """The name under which a cluster's own software creates objects, which contains the mark."""
+        return ".".join((PRODUCT, self.environment, cluster, self.identity, self.home))
+
+    def cluster_of(self, name: str) -> str | None:
+        """The cluster that has this name, None if it is not of this environment."""
+        cluster = [*name.split("."), "", ""][2]
+        return cluster if name == self.cluster_name(cluster) else None
+
     def server_name(self, machine: str, generation: int) -> str:
         """A server's name, which is different for each generation."""
         return self.name(machine, f"g{generation}")

@@ -19,6 +19,8 @@ from core.providers.openstack.calls import Calls
 from core.providers.openstack.catalogue import Catalogue
 from core.providers.openstack.checks import Checks
 from core.providers.openstack.cloud_machines import to_cloud_machines
+from core.providers.openstack.cluster_leftovers import ClusterLeftovers
+from core.providers.openstack.cluster_services import ClusterServices
 from core.providers.openstack.creation import Creator
 from core.providers.openstack.floating import (
     FloatingAddresses,
@@ -84,6 +86,7 @@ class OpenStackCloud:
         )
         self._catalogue = Catalogue(self._calls)
         self._checks = Checks(self._calls, wanted, self._catalogue, self._networks)
+        self.services = ClusterServices(self._calls, marks, self._catalogue, self._networks)
         self._ports = Ports(self._calls, creator, marks)
         self._floating = FloatingAddresses(self._calls, creator, marks, self._networks)
         self._servers = Servers(self._calls, marks)
@@ -143,6 +146,7 @@ class OpenStackCloud:
         found = await self._look()
         await asyncio.gather(*(self._release(one, report) for one in found.floating))
         await asyncio.gather(*(self._servers.delete(server, report) for server in found.servers))
+        await self._remove_of_cluster("", report)
         await self._volumes.delete_leftovers(report, used=self._wanted.boot_volume is not None)
         await asyncio.gather(*(self._ports.delete(port) for port in found.ports))
         await remove_infrastructure(self._calls, self._marks, await self._infrastructure.everything(), report)
@@ -199,7 +203,8 @@ class OpenStackCloud:
         ]
 
     async def remove_leftovers(self, component: str, report: Report) -> None:
-        """Remove the groups of a removed component."""
+        """Remove what a removed component has left; its groups last, since they show that something is left."""
+        await self._remove_of_cluster(component, report)
         infrastructure = await self._infrastructure.look(fresh=True)
         await remove_groups(self._calls, self._marks, self._groups.of(component, infrastructure), report)
         for group in self._server_groups.of(component, infrastructure):
@@ -210,6 +215,16 @@ class OpenStackCloud:
         """The last lines of a machine's console, empty if it has no server."""
         servers = (await self._look()).servers_of(name)
         return await self._servers.console(servers[0]) if servers else ""
+
+    async def _remove_of_cluster(self, cluster: str, report: Report) -> None:
+        """Remove the login and load balancers of a cluster that has no machines any more; for "", of all."""
+        offered, left = await self.services.offered(), ClusterLeftovers(self._calls, self._marks, cluster)
+        if "octavia" in offered:
+            await left.remove_balancers(report)
+        if "cinder" in offered:
+            await left.report_volumes(report)
+        if offered:
+            await self.services.remove_login(cluster, report)
 
     async def _wrong_groups(
         self, specs: Sequence[MachineSpec], found: Machines

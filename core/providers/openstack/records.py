@@ -22,6 +22,8 @@ class Server:
     created: str = ""
     launched: bool = False
     volumes: tuple[str, ...] = ()
+    zone: str = ""
+    flavor: str = ""
 
 
 @dataclass(frozen=True, slots=True)

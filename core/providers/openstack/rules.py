@@ -78,6 +78,9 @@ METRICS: Mapping[Role, tuple[AllowedTraffic, ...]] = {
 }
 """What a cluster's pods may reach in addition if it exposes metrics."""
 
+_NODE_PORTS = tuple(AllowedTraffic("load balancers", one, 30000, 32767, Source.NETWORK) for one in ("tcp", "udp"))
+"""Octavia's amphorae connect to node ports from an address in the machines' network."""
+
 OVERLAYS: Mapping[str, AllowedTraffic] = {
     "calico": AllowedTraffic("pod network", "udp", 4789, 4789, Source.MEMBERS),
     "flannel": AllowedTraffic("pod network", "udp", 8472, 8472, Source.MEMBERS),
@@ -96,10 +99,18 @@ class WantedRule:
 
 
 def role_rules(
-    role: Role, pod_network: str, sources: Sources, *, through_gateway: bool, metrics: bool = False
+    role: Role,
+    pod_network: str,
+    sources: Sources,
+    *,
+    through_gateway: bool,
+    metrics: bool = False,
+    node_ports: bool = False,
 ) -> list[WantedRule]:
     """The rules of a role; `pod_network` is empty for machines without one."""
     openings = [*TABLE[role], *(METRICS[role] if metrics else ())]
+    if node_ports and role == "worker":
+        openings += _NODE_PORTS
     if pod_network:
         openings.append(OVERLAYS[pod_network])
     if through_gateway:

@@ -131,9 +131,9 @@ class GatewayAgent:
     async def _serve(self) -> list[Any]:
         """Serve what the rules decide, and return what they have to tell the API."""
         services = list(self._services.objects.values())
-        addresses: dict[str, str] = (
-            next((one.addresses for one in self._gateways.objects.values()), {}) if self._gateways else {}
-        )
+        addresses: dict[str, str] = {}
+        for gateways in self._gateways.objects.values() if self._gateways else ():
+            services, addresses = gateways.view(services), gateways.addresses
         found = self._rules.publications(
             services,
             self._slices.objects.values(),

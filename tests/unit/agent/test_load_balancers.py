@@ -128,3 +128,12 @@ def test_the_agent_writes_the_status_and_each_event_once(api: FakeApi, agent: Ag
     api.delete(balancer())
     until(lambda: addresses_of(api.objects[SERVICES]["shop/twin"]) == ["192.0.2.1"], "the port that became free")
     assert [(event["involvedObject"]["name"], event["reason"]) for event in api.events] == [("twin", "PortTaken")]
+
+
+def test_beside_another_controller_only_the_gateways_class_is_served(api: FakeApi, agent: Agent) -> None:
+    classed = balancer("twin")
+    classed["spec"]["loadBalancerClass"] = "gondolier.io/gateway"
+    api.put(addresses_object(TWO, default=False), balancer(), classed)
+    agent.start()
+    until(lambda: addresses_of(api.objects[SERVICES]["shop/twin"]) == ["192.0.2.1"], "the address")
+    assert addresses_of(api.objects[SERVICES]["shop/shop"]) == []

@@ -17,7 +17,7 @@ from pathlib import Path
 from .api import Reporter, Watch
 from .decisions import Publication, _row, publications
 from .machine import Failure, read_file, write_file
-from .objects import GATEWAYS_NAME, GATEWAYS_PATH, gateways_of, service_of, slice_of
+from .objects import GATEWAYS_NAME, GATEWAYS_PATH, Gateways, gateways_of, service_of, slice_of
 from .reports import now, reports
 from .servers import Haproxy, Nftables
 from .settings import JSON, Settings, read_settings
@@ -74,8 +74,8 @@ class Gateway:
 
     def serve(self, reason: str) -> None:
         """One pass: decide, put in force, report."""
-        services, self.status["errors"] = self.services.snapshot(), []
-        addresses = next((one.addresses for one in self.gateways.snapshot()), {})
+        gateways = next(iter(self.gateways.snapshot()), Gateways({}))
+        services, addresses, self.status["errors"] = gateways.view(self.services.snapshot()), gateways.addresses, []
         reserved, taken = self.settings.reserved_ports, self.haproxy.taken()
         shown = self._publish(publications(services, self.slices.snapshot(), reserved, taken, bool(addresses)), reason)
         self.status["services"] = [_row(one) for one in sorted(shown, key=lambda p: (p.namespace, p.name, p.port))]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ipaddress
 import json
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from .settings import JSON
 
@@ -37,8 +37,8 @@ class Service:
     """A Service: `ports` are (name, number, protocol), `publish` our annotation, None where there is none.
 
     `node_ports` are (number, protocol) that kube-proxy opens for it on every machine. A `load_balancer` asks the
-    gateways for an address, a `local` one for its clients' addresses as well. `ingress` and `conditions` are its
-    status.
+    gateways for an address, a `local` one for its clients' addresses as well; a `classed` one names its controller.
+    `ingress` and `conditions` are its status.
     """
 
     namespace: str
@@ -50,6 +50,7 @@ class Service:
     node_ports: tuple[tuple[int, str], ...] = ()
     options: Options = Options()
     load_balancer: bool = False
+    classed: bool = False
     local: bool = False
     ingress: tuple[JSON, ...] = ()
     conditions: tuple[JSON, ...] = ()
@@ -89,9 +90,17 @@ class Slice:
 
 @dataclass(frozen=True)
 class Gateways:
-    """The address at which each gateway serves load balancers, by its node's name; empty if they are not to."""
+    """The address at which each gateway serves load balancers, by its node's name.
+
+    Unless they are the `default`, another controller serves the load balancers that name no class.
+    """
 
     addresses: dict[str, str]
+    default: bool = True
+
+    def view(self, services: Iterable[Service]) -> list[Service]:
+        """The Services, of which only those that the gateways serve count as load balancers."""
+        return [one if self.default or one.classed else replace(one, load_balancer=False) for one in services]
 
     def __str__(self) -> str:
         return "the gateways' addresses"
@@ -99,7 +108,8 @@ class Gateways:
 
 def gateways_of(item: JSON) -> Gateways:
     """Read the ConfigMap that deployments write."""
-    return Gateways(dict(json.loads((item.get("data") or {}).get("addresses", "{}"))))
+    data = item.get("data") or {}
+    return Gateways(dict(json.loads(data.get("addresses", "{}"))), data.get("default") != "false")
 
 
 def service_of(item: JSON) -> Service:
@@ -119,6 +129,7 @@ def service_of(item: JSON) -> Service:
         node_ports=tuple(opened),
         options=_options(spec, annotations),
         load_balancer=spec.get("type") == "LoadBalancer" and spec.get("loadBalancerClass", CLASS) == CLASS,
+        classed="loadBalancerClass" in spec,
         local=spec.get("externalTrafficPolicy") == "Local",
         ingress=tuple((status.get("loadBalancer") or {}).get("ingress") or ()),
         conditions=tuple(status.get("conditions") or ()),

@@ -1,0 +1,166 @@
+"""The add-ons of a cluster in a cloud, installed in a real API server; no kubelet runs their pods."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import AsyncIterator, Iterator
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from core.cluster.addon_steps import addon_steps
+from core.cluster.certificates import cluster_leaves
+from core.cluster.context import ClusterContext
+from core.cluster.node_labels import label_changes
+from core.cluster.node_renewal import renewal_step
+from core.engine.step import Step
+from core.kube import paths
+from core.kube.access import Cluster
+from core.machines.artifacts import version_table
+from core.machines.state import File
+from core.model.document import parse
+from core.providers.cloud_services import SETTINGS, CloudClient
+from core.support.errors import Refusal, Trouble
+from tests.apiserver.servers import running
+from tests.unit.cluster.conftest import MakeContext, head, make_context, quiet, store, worker
+
+__all__ = ["make_context", "store"]
+
+DOCUMENT = """\
+environment: lab
+provider: {kind: openstack, cloud: any, flavor: small, image: debian, access: [192.0.2.0/24]}
+components: [{kind: KubernetesCluster, name: alpha, version: "1.36", addons: {metrics: false, %s}}]
+"""
+INSTALLED = ("storage", "cinder", "snapshots", "octavia")
+CLASSES = "/apis/storage.k8s.io/v1/storageclasses"
+
+
+class Cloud:
+    """A provider with its services, as far as add-ons ask them."""
+
+    def __init__(self, *offered: str) -> None:
+        self.services, self._offered = self, frozenset(offered)
+
+    async def offered(self) -> frozenset[str]:
+        return self._offered
+
+    async def client(self, cluster: str, secret: str, *, volumes: bool) -> CloudClient:
+        return CloudClient(f"gondolier.lab.{cluster}.1.2", (File(SETTINGS, secret.encode()),))
+
+
+@pytest.fixture(scope="module")
+def config(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Any]]:
+    """A server of its own: a default storage class would change the claims of other tests."""
+    with running(tmp_path_factory.mktemp("addons"), flags=["--allow-privileged=true"]) as found:
+        yield found
+
+
+@pytest.fixture
+async def context(make_context: MakeContext, cluster: Cluster) -> AsyncIterator[ClusterContext]:
+    async def api() -> Cluster:
+        return cluster
+
+    found = replace(make_context([head(), worker(2)], cloud=Cloud("cinder", "octavia")), api=api)
+    blueprint = found.blueprint
+    blueprint.versions = version_table().versions("1.36")
+    blueprint.pki.make_authority("ca", "kubernetes")
+    blueprint.pki.issue(next(leaf for leaf in cluster_leaves() if leaf.file == "metrics-server"))
+    blueprint.pki.make_secret("cloud-secret", b"hunter2")
+    kubelet = asyncio.create_task(call_pods_ready(cluster))
+    yield found
+    kubelet.cancel()
+
+
+async def call_pods_ready(cluster: Cluster) -> None:
+    ready = {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}
+    while True:
+        pods: Any = await cluster.list(paths.pods("kube-system"), dict, fields="status.phase=Pending")
+        for pod in pods:
+            await cluster.patch(f"{paths.pods('kube-system')}/{pod['metadata']['name']}/status", ready)
+        await asyncio.sleep(0.2)
+
+
+async def converge(*steps: Step) -> None:
+    for step in steps:
+        if changes := await step.probe():
+            await step.apply(changes, quiet)
+        assert await step.probe() == [], step.id
+
+
+async def deploy(context: ClusterContext, addons: str) -> None:
+    steps = await addon_steps(context, parse(DOCUMENT % addons))
+    await converge(*(step for step in steps if step.phase in INSTALLED))
+
+
+async def classes(cluster: Cluster) -> dict[str, str]:
+    listed: Any = await cluster.list(CLASSES, dict)
+    return {one["metadata"]["name"]: next(iter(one["metadata"]["annotations"].values())) for one in listed}
+
+
+def snapshot(**source: str) -> dict[str, Any]:
+    head = {"apiVersion": "snapshot.storage.k8s.io/v1", "kind": "VolumeSnapshot"}
+    return head | {"metadata": {"name": "night", "namespace": "default"}, "spec": {"source": source}}
+
+
+async def test_cinder_is_the_default_and_only_two_pods_see_the_login(context: ClusterContext, cluster: Cluster) -> None:
+    await deploy(context, "octavia: true")
+    assert await classes(cluster) == {"cinder": "true", "local-path": "false"}
+    seeing = []
+    for kind in ("deployments", "daemonsets"):
+        workloads: Any = await cluster.list(paths.collection("apps/v1", kind), dict)
+        for spec in (one["spec"]["template"]["spec"] for one in workloads):
+            names = [one["name"] for one in spec["containers"] if "/etc/kubernetes/cloud" in json.dumps(one)]
+            assert not names or spec["nodeSelector"] == {"node-role.kubernetes.io/control-plane": ""}
+            seeing += names
+    assert seeing == ["cinder", "octavia"]
+    assert await cluster.list("/api/v1/secrets", dict) == []
+
+
+async def test_snapshots_outlive_the_add_on(context: ClusterContext, cluster: Cluster) -> None:
+    await deploy(context, "")
+    with pytest.raises(Trouble, match=r"spec\.source"):
+        await cluster.apply(snapshot())
+    await cluster.apply(snapshot(persistentVolumeClaimName="data"))
+    await deploy(context, "cinder: false")
+    assert await classes(cluster) == {"local-path": "true"}
+    assert await cluster.get(await cluster.path_of(snapshot())) is not None
+
+
+async def test_a_driver_of_the_users_takes_precedence(context: ClusterContext, cluster: Cluster) -> None:
+    await deploy(context, "cinder: false")
+    metadata = {"name": "cinder.csi.openstack.org"}
+    await cluster.apply({"apiVersion": "storage.k8s.io/v1", "kind": "CSIDriver", "metadata": metadata, "spec": {}})
+    await deploy(context, "")
+    assert "cinder" not in await classes(cluster)
+
+
+async def test_a_service_that_the_cloud_lacks(context: ClusterContext, cluster: Cluster) -> None:
+    bare = replace(context, cloud=Cloud())  # type: ignore[arg-type]
+    await deploy(bare, "")
+    assert await classes(cluster) == {"local-path": "true"}
+    with pytest.raises(Refusal, match="the cloud has no Octavia"):
+        await deploy(bare, "octavia: true")
+
+
+async def test_a_node_gets_the_id_of_each_new_server(context: ClusterContext, cluster: Cluster) -> None:
+    node = worker(2)
+    metadata, spec = {"name": node.name, "labels": {"rack": "7"}}, {"taints": [{"key": "gpu", "effect": "NoSchedule"}]}
+    await cluster.create("/api/v1/nodes", {"metadata": metadata, "spec": spec})
+    for server in ("openstack:///1", "openstack:///2"):
+        machine = replace(context.machines[node.name], provider_id=server, zone="AZ 1", flavor="2 CPU / 4 GB (new)")
+        context.machines[node.name] = machine
+        await converge(renewal_step(context, node))
+        live: Any = await cluster.get(paths.node(node.name))
+        live = await cluster.patch(
+            paths.node(node.name), label_changes(context.blueprint.cluster, node, live, machine)[1]
+        )
+        assert live["spec"]["providerID"] == server
+    assert spec["taints"][0] in live["spec"]["taints"]
+    assert live["metadata"]["labels"] == {
+        "rack": "7",
+        "node-role.kubernetes.io/worker": "",
+        "topology.kubernetes.io/zone": "AZ-1",
+        "node.kubernetes.io/instance-type": "2-CPU-4-GB-new",
+    }
