@@ -14,9 +14,9 @@ from core.environment.bundle_needs import Needs, needs_of
 from core.environment.context import EnvironmentContext, open_artifacts
 from core.machines.artifacts.checks import file_digest
 from core.machines.bundle.archive import Index, image_member, program_member, write_bundle
-from core.machines.bundle.images import ImageSource, copy_image, in_mirror
+from core.machines.bundle.images import ImageSource, copy_image
 from core.machines.bundle.packages import download_packages, local_system
-from core.model.image_names import full_name, registry_name
+from core.model.image_names import full_name, in_mirror, registry_name
 from core.model.registry import MirrorLogin, Registry
 from core.model.secret import Credentials
 from core.store.keys import private_draft

@@ -124,7 +124,8 @@ def packages(context: HostContext) -> tuple[str, ...]:
     Raises:
         Refusal: its Docker would not start with the mirror.
     """
-    check_mirror(context.host.registry.mirror, context.release, context.node.name)
+    if not context.host.registry.mirror_needs_names:
+        check_mirror(context.host.registry.mirror, context.release, context.node.name)
     machine = context.machines.get(context.node.name)
     relayed = machine is not None and machine.user != "root"
     return PACKAGES + AGENT_PACKAGES if relayed or has_liveness(context.host) else PACKAGES
@@ -138,7 +139,7 @@ def check_mirror(mirror: str | None, release: str, machine: str) -> None:
     if release in _OLD_DOCKER and urlsplit(mirror or "").path.strip("/"):
         what = f"Docker on {release} does not start with a mirror that has a path: {mirror}"
         raise Refusal(
-            what, where=machine, fix="name a mirror without a path, or use a machine with Debian 13 or Ubuntu"
+            what, where=machine, fix="write its path as /v2/PROJECT, or use a machine with Debian 13 or Ubuntu"
         )
 
 
@@ -171,7 +172,8 @@ def daemon_settings(registry: Registry, quirks: Quirks, bridge: str | None = Non
         "log-opts": {"max-size": "10m", "max-file": "3"},
     }
     if registry.mirror:
-        found["registry-mirrors"] = [registry.mirror]
+        if not registry.mirror_needs_names:
+            found["registry-mirrors"] = [registry.mirror]
         mirror = urlsplit(registry.mirror)
         if mirror.scheme == "http":
             found["insecure-registries"] = [mirror.netloc]

@@ -12,6 +12,7 @@ from core.model.contradiction import Contradiction, repeated
 from core.model.daemon_checks import daemon_contradictions
 from core.model.naming import name_collision, potential_machines
 from core.model.providers import ProviderModel
+from core.model.registry import registry_contradictions
 
 _BLOCKS: dict[Network, int] = {"calico": 26, "flannel": 24}
 """The prefix length of the block of pod addresses that each machine gets."""
@@ -30,8 +31,7 @@ def cluster_contradictions(
     yield from _service_range(service_network(cluster, provider), here, services)
     yield from _ranges(cluster, here, provider)
     yield from daemon_contradictions(cluster, here)
-    if cluster.registry.mirror_login and not cluster.registry.mirror:
-        yield Contradiction((*here, "registry", "mirror"), "nothing", "the URL of the mirror that mirror_login is for")
+    yield from registry_contradictions(cluster.registry, here)
 
 
 def service_network(cluster: KubernetesCluster, provider: ProviderModel) -> str:

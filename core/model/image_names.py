@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from urllib.parse import urlsplit
+
 HUB = "docker.io"
 
 _HUB_ALIASES = ("index.docker.io", "registry-1.docker.io")
@@ -28,6 +30,13 @@ def full_name(image: str) -> str:
     name, at, digest = with_registry(with_tag(image)).partition("@")
     folder, _, last = name.rpartition("/")
     return f"{folder}/{last.partition(':')[0]}@{digest}" if at else name
+
+
+def in_mirror(image: str, mirror: str) -> str:
+    """An image's name in a mirror, below the part of the mirror's path that follows `/v2/`."""
+    url = urlsplit(mirror)
+    prefix = f"{url.path.rstrip('/')}/".rpartition("/v2/")[2].lstrip("/")
+    return f"{url.netloc}/{prefix}{full_name(image).partition('/')[2]}"
 
 
 def registry_name(server: str) -> str:

@@ -11,6 +11,7 @@ from core.model.docker_checks import docker_contradictions
 from core.model.host import DockerStandaloneHost
 from core.model.pod import Autoscaled, KubernetesPod
 from core.model.providers import ProviderModel
+from core.model.registry import registry_contradictions
 from core.model.scope import Protocol
 
 
@@ -29,8 +30,7 @@ def host_contradictions(host: DockerStandaloneHost, here: Path, provider: Provid
     yield from _names(host.applications, here)
     yield from _images(host.applications, here)
     yield from docker_contradictions(host, here, provider)
-    if host.registry.mirror_login:
-        yield Contradiction((*here, "registry", "mirror_login"), "a login", "none: only clusters log in to a mirror")
+    yield from registry_contradictions(host.registry, here)
     for index, application in enumerate(host.applications):
         yield from _own_ports(application, (*here, "applications", index))
 

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from urllib.parse import urlsplit
+
 from pydantic import Field
 
-from core.model.base import Declared
+from core.model.base import Declared, Path
+from core.model.contradiction import Contradiction
 from core.model.secret import ALLOWED, Credentials, SecretReference
 from core.model.text import FilePath, MirrorUrl, RegistryHost
 
@@ -29,3 +33,17 @@ class Registry(Declared):
     mirror_login: MirrorLogin | None = Field(None, description="a mapping with username, password")
     ca: FilePath | None = Field(None, description="the path of a PEM file with the registry's certificate authority")
     credentials: Credentials | None = Field(None, description="a mapping with server, username, password")
+
+    @property
+    def mirror_needs_names(self) -> bool:
+        """Whether Docker cannot be told of the mirror, so that images are pulled under their names there.
+
+        Docker sends no login to a mirror, and puts `/v2/` behind its path (moby, registry/service_v2.go).
+        """
+        return bool(self.mirror_login) or "/v2/" in urlsplit(self.mirror or "").path.rstrip("/")
+
+
+def registry_contradictions(registry: Registry, here: Path) -> Iterator[Contradiction]:
+    """Checks of the registry of the component at this path."""
+    if registry.mirror_login and not registry.mirror:
+        yield Contradiction((*here, "registry", "mirror"), "nothing", "the URL of the mirror that mirror_login is for")

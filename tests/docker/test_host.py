@@ -197,6 +197,19 @@ def test_images_come_through_a_proxy_until_it_is_taken_away(lab: DockerLab) -> N
     assert url not in lab.on_machine("docker info; apt-config dump")
 
 
+def test_an_image_comes_from_a_mirror_with_a_path_and_a_login(lab: DockerLab) -> None:
+    (password := lab.home / "robot").write_text("beep")
+    registry = {
+        "mirror": f"{MIRROR}/v2/hub",
+        "mirror_login": {"username": "robot", "password": {"file": str(password)}},
+    }
+    idle = {"name": "idle", "image": "redis:8.2"}
+    with proxy_running(Wire().host_address, lab.registry, "hub", "robot:beep") as url:
+        assert "redis:8.2 pulled from the mirror" in lab.deploy(site(), idle, http_proxy=url, registry=registry)
+        assert lab.plan(ENVIRONMENT) == []
+    assert lab.on_machine("grep -rl beep /etc/docker /root/.docker", check=False) == ""
+
+
 def test_networks_move_and_nothing_is_left_in_the_old_ranges(lab: DockerLab) -> None:
     # A container of somebody else would hold Docker's own network where it is.
     lab.on_machine("docker ps -q --filter name=mine | xargs -r docker stop -t 1")

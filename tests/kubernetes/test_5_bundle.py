@@ -53,7 +53,7 @@ def wish(hosts: list[Entry], mirror: str = "") -> dict[str, Any]:
     )
     digest = json.loads((store.image_layout("busybox") / "index.json").read_text())["manifests"][0]["digest"]
     idle = {"name": "idle", "image": f"busybox:1.36@{digest}", "command": ["sleep", "3600"]}
-    box = {"kind": "DockerStandaloneHost", "name": "box", "applications": [SITE]}
+    box: dict[str, Any] = {"kind": "DockerStandaloneHost", "name": "box", "applications": [SITE]}
     found["components"] += [box, pod("idle", idle)]
     for part in (found["components"][0], box):
         part["registry"] = {"mirror": mirror} if mirror else {}

@@ -9,6 +9,7 @@ uses: [scope, storage]
 application:
   command: [crate, -Cdiscovery.type=single-node, -Cnetwork.host=_site_]
   env: {CRATE_HEAP_SIZE: 512m}
+  resources: {requests: {cpu: 100m, memory: 768Mi}}
   ports: [{port: 4200, scope: "${scope}"}, {port: 4300}, {port: 5432}]
   volumes: {/data: {kind: claim, claim: "${component}-${name}", size: "${storage}"}}
   probe: {kind: http, port: 4200, failures: 12}

@@ -14,6 +14,7 @@ application:
     xpack.security.http.ssl.enabled: "false"
     ES_JAVA_OPTS: -Xms512m -Xmx512m
     ELASTIC_PASSWORD: "${password}"
+  resources: {requests: {cpu: 100m, memory: 1Gi}}
   ports: [{port: 9200, scope: "${scope}"}]
   volumes:
     /usr/share/elasticsearch/data: {kind: claim, claim: "${component}-${name}", size: "${storage}", owner: 1000}

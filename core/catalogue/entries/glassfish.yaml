@@ -10,6 +10,7 @@ note: Uses the Eclipse project's image instead of tutum's, which is no longer ma
 uses: [scope, password]
 application:
   env: {ADMIN_PASSWORD: "${password}"}
+  resources: {requests: {cpu: 100m, memory: 384Mi}}
   ports: [{port: 8080, scope: "${scope}"}, {port: 8181, scope: "${scope}"}, {port: 4848, scope: "${scope}"}]
   probe: {kind: http, port: 8080, delay: 10, failures: 18}
 reports:

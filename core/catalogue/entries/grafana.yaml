@@ -32,6 +32,7 @@ application:
           isDefault: true
           jsonData: {version: Flux, organization: $INFLUXDB_ORGANIZATION, defaultBucket: $INFLUXDB_NAME}
           secureJsonData: {token: $INFLUXDB_TOKEN}
+  resources: {requests: {cpu: 50m, memory: 128Mi}}
   ports: [{port: 3000, scope: "${scope}"}]
   volumes: {/var/lib/grafana: {kind: claim, claim: "${component}-${name}", size: "${storage}", owner: 472}}
   probe: {kind: http, port: 3000, path: /api/health, failures: 12}

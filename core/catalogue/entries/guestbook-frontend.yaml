@@ -54,6 +54,7 @@ application:
       <h1>Guestbook</h1>
       <form method="post"><input name="line" maxlength="500" autofocus> <button>Leave a line</button></form>
       <ul><?php foreach ($lines as $line) { echo "<li>" . htmlspecialchars($line) . "</li>\n"; } ?></ul>
+  resources: {requests: {cpu: 10m, memory: 32Mi}}
   ports: [{port: 80, scope: "${scope}"}]
   probe: {kind: http, port: 80, period: 5}
 reports: [{port: 80, text: "http://{address}/"}]

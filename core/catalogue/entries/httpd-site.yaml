@@ -16,6 +16,7 @@ application:
     - -c
     - apk add --no-cache git && rm -rf htdocs && git clone --depth 1 "$APP_URL" htdocs && exec httpd-foreground
   env: {APP_URL: "${url}"}
+  resources: {requests: {cpu: 10m, memory: 16Mi}}
   ports: [{port: 80, scope: "${scope}"}]
   probe: {kind: tcp, port: 80, failures: 30, period: 5}
 reports: [{port: 80, text: "http://{address}/"}]

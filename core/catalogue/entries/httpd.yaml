@@ -7,6 +7,7 @@ licence: Apache-2.0
 image: httpd:2.4
 uses: [scope]
 application:
+  resources: {requests: {cpu: 10m, memory: 16Mi}}
   ports: [{port: 80, scope: "${scope}"}]
   probe: {kind: http, port: 80, period: 5}
 reports: [{port: 80, text: "http://{address}/"}]

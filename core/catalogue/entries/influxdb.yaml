@@ -20,6 +20,7 @@ application:
     DOCKER_INFLUXDB_INIT_ORG: "${organization}"
     DOCKER_INFLUXDB_INIT_BUCKET: "${bucket}"
     DOCKER_INFLUXDB_INIT_ADMIN_TOKEN: {kind: generated, length: 48}
+  resources: {requests: {cpu: 50m, memory: 128Mi}}
   ports: [{port: 8086, scope: "${scope}"}]
   volumes: {/var/lib/influxdb2: {kind: claim, claim: "${component}-${name}", size: "${storage}"}}
   probe: {kind: http, port: 8086, path: /health, failures: 12}

@@ -18,6 +18,7 @@ application:
       && printf 'admin=%s\n' "$(printf 'admin:ManagementRealm:%s' "$JBOSS_PASS" | md5sum | cut -c1-32)" >> mgmt-users.properties
       && exec /opt/jboss/wildfly/bin/standalone.sh -b 0.0.0.0 -bmanagement 0.0.0.0
   env: {JBOSS_PASS: "${password}"}
+  resources: {requests: {cpu: 100m, memory: 384Mi}}
   ports: [{port: 8080, scope: "${scope}"}, {port: 9990, scope: "${scope}"}]
   probe: {kind: http, port: 8080, delay: 5, failures: 18}
 reports:

@@ -9,6 +9,7 @@ predecessor: jenkins
 note: Uses the project's image instead of the original one, which is no longer available
 uses: [scope, storage]
 application:
+  resources: {requests: {cpu: 100m, memory: 512Mi}}
   ports: [{port: 8080, scope: "${scope}"}, {port: 50000}]
   volumes: {/var/jenkins_home: {kind: claim, claim: "${component}-${name}", size: "${storage}", owner: 1000}}
   probe: {kind: http, port: 8080, path: /login, delay: 10, failures: 24}

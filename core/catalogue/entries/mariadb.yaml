@@ -10,6 +10,7 @@ note: Uses the project's image instead of tutum's, which is no longer maintained
 uses: [scope, storage, password]
 application:
   env: {MARIADB_ROOT_PASSWORD: "${password}"}
+  resources: {requests: {cpu: 50m, memory: 128Mi}}
   ports: [{port: 3306, scope: "${scope}"}]
   volumes: {/var/lib/mysql: {kind: claim, claim: "${component}-${name}", size: "${storage}"}}
   probe: {kind: tcp, port: 3306, failures: 18}

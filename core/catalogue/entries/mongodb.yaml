@@ -8,6 +8,7 @@ image: mongo:8.0
 uses: [scope, storage, password]
 application:
   env: {MONGO_INITDB_ROOT_USERNAME: root, MONGO_INITDB_ROOT_PASSWORD: "${password}"}
+  resources: {requests: {cpu: 50m, memory: 256Mi}}
   ports: [{port: 27017, scope: "${scope}"}]
   volumes: {/data/db: {kind: claim, claim: "${component}-${name}", size: "${storage}"}}
   probe: {kind: tcp, port: 27017, failures: 12}

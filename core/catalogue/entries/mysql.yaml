@@ -8,6 +8,7 @@ image: mysql:8.4
 uses: [scope, storage, password]
 application:
   env: {MYSQL_ROOT_PASSWORD: "${password}"}
+  resources: {requests: {cpu: 50m, memory: 384Mi}}
   ports: [{port: 3306, scope: "${scope}"}]
   volumes: {/var/lib/mysql: {kind: claim, claim: "${component}-${name}", size: "${storage}"}}
   probe: {kind: tcp, port: 3306, failures: 18}

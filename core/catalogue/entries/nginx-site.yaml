@@ -18,6 +18,7 @@ application:
       apk add --no-cache git && cd /usr/share/nginx && rm -rf html && git clone --depth 1 "$APP_URL" html
       && exec nginx -g 'daemon off;'
   env: {APP_URL: "${url}"}
+  resources: {requests: {cpu: 10m, memory: 16Mi}}
   ports: [{port: 80, scope: "${scope}"}]
   probe: {kind: tcp, port: 80, failures: 30, period: 5}
 reports: [{port: 80, text: "http://{address}/"}]

@@ -14,6 +14,7 @@ application:
     ORION_MONGO_USER: {kind: shared, application: "${mongodb}", variable: MONGO_INITDB_ROOT_USERNAME}
     ORION_MONGO_PASSWORD: {kind: shared, application: "${mongodb}", variable: MONGO_INITDB_ROOT_PASSWORD}
     ORION_MONGO_AUTH_SOURCE: admin
+  resources: {requests: {cpu: 50m, memory: 64Mi}}
   ports: [{port: 1026, scope: "${scope}"}]
   probe: {kind: http, port: 1026, path: /version, failures: 12}
 reports: [{port: 1026, text: "http://{address}/version"}]

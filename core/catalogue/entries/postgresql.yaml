@@ -9,6 +9,7 @@ uses: [scope, storage, password]
 application:
   # A subdirectory of the volume, because initdb needs an empty one and a new file system may have lost+found.
   env: {POSTGRES_PASSWORD: "${password}", PGDATA: /var/lib/postgresql/data/pgdata}
+  resources: {requests: {cpu: 50m, memory: 128Mi}}
   ports: [{port: 5432, scope: "${scope}"}]
   volumes: {/var/lib/postgresql/data: {kind: claim, claim: "${component}-${name}", size: "${storage}"}}
   probe: {kind: command, command: [pg_isready, -U, postgres, -h, 127.0.0.1], failures: 12}

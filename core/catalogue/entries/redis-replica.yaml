@@ -20,6 +20,7 @@ application:
     MASTER_HOST: {kind: connection, application: "${master}", port: 6379, part: host}
     MASTER_PORT: {kind: connection, application: "${master}", port: 6379, part: port}
     REDIS_PASSWORD: {kind: shared, application: "${master}", variable: REDIS_PASSWORD}
+  resources: {requests: {cpu: 10m, memory: 32Mi}}
   ports: [{port: 6379, scope: "${scope}"}]
   probe: {kind: tcp, port: 6379, period: 5}
 reports: [{port: 6379, text: "redis://{address}"}]

@@ -13,6 +13,7 @@ application:
     - -c
     - printf 'appendonly yes\ndir /data\nrequirepass %s\n' "$REDIS_PASSWORD" | exec redis-server -
   env: {REDIS_PASSWORD: "${password}"}
+  resources: {requests: {cpu: 10m, memory: 32Mi}}
   ports: [{port: 6379, scope: "${scope}"}]
   volumes: {/data: {kind: claim, claim: "${component}-${name}", size: "${storage}"}}
   probe: {kind: tcp, port: 6379, period: 5}

@@ -18,6 +18,7 @@ application:
       webapps/manager/META-INF/context.xml && printf '<tomcat-users><user username="admin" password="%s"
       roles="manager-gui,manager-script"/></tomcat-users>\n' "$TOMCAT_PASS" > conf/tomcat-users.xml && exec catalina.sh run
   env: {TOMCAT_PASS: "${password}"}
+  resources: {requests: {cpu: 50m, memory: 192Mi}}
   ports: [{port: 8080, scope: "${scope}"}]
   probe: {kind: http, port: 8080, failures: 12}
 reports: [{port: 8080, text: "http://{address}/"}]

@@ -10,7 +10,6 @@ import json
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from urllib.parse import urlsplit
 
 from core.machines.bundle.archive import Engine
 from core.machines.outcome import last_lines
@@ -33,13 +32,6 @@ class ImageSource:
 
     def __repr__(self) -> str:
         return self.image
-
-
-def in_mirror(image: str, mirror: str) -> str:
-    """The name of an image, given with its registry, in a mirror; the mirror's path is read as containerd does."""
-    url = urlsplit(mirror)
-    prefix = f"{url.path.rstrip('/')}/".rpartition("/v2/")[2].lstrip("/")
-    return f"{url.netloc}/{prefix}{image.partition('/')[2]}"
 
 
 async def copy_image(image: str, sources: list[ImageSource], engine: Engine, arch: str, target: Path) -> None:

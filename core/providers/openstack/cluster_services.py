@@ -90,10 +90,7 @@ class ClusterServices:
 
     async def _has_zoned_volumes(self) -> bool:
         """The driver asks for a volume in the zone of the pod's node, which Cinder refuses if it has no such zone."""
-        of_volumes, of_servers = await asyncio.gather(
-            self._calls.ask(lambda cloud: {zone.name for zone in cloud.block_storage.availability_zones()}),
-            self._catalogue.zones(),
-        )
+        of_volumes, of_servers = await asyncio.gather(self._calls.ask(_volume_zones), self._catalogue.zones())
         return of_volumes.issuperset(of_servers)
 
     def _logins(self, cloud: Any, cluster: str) -> list[Any]:
@@ -124,6 +121,10 @@ def _offered(cloud: Any) -> frozenset[str]:
     """From the catalog in the token, without a request."""
     known = _token(cloud).service_catalog.get_endpoints(region_name=cloud.config.region_name or None)
     return frozenset(name for name, types in _SERVICE_TYPES.items() if any(map(known.get, types)))
+
+
+def _volume_zones(cloud: Any) -> set[str]:
+    return {zone.name for zone in cloud.block_storage.availability_zones()}
 
 
 def _own_credential(cloud: Any) -> dict[str, str] | None:

@@ -182,6 +182,12 @@ class Engine:
             async for progress in self.docker.images.pull(name, auth=dict(auth) if auth else None, stream=True):
                 yield progress
 
+    async def tag(self, image: str, name: str) -> None:
+        """Give an image a further name."""
+        repository, _, tag = with_tag(name).rpartition(":")
+        with self.translated_errors(f"naming {image}"):
+            await self.docker.images.tag(image, repository, tag=tag)
+
     async def load(self, image: str, archive: Iterable[bytes]) -> None:
         """Load an image from the pieces of an archive as `docker save` writes it."""
 

@@ -8,7 +8,7 @@ from typing import Any
 from core.engine.step import Change, Report
 from core.machines.bundle.archive import Bundle, image_member
 from core.model.container import Application
-from core.model.image_names import HUB, full_name, registry_name, with_registry
+from core.model.image_names import HUB, full_name, in_mirror, registry_name, with_registry
 from core.model.secret import Credentials
 from core.store.secrets import read_secret
 from core.support.errors import Trouble
@@ -35,7 +35,32 @@ class ImageStep:
         ]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        await (self._load(self._site.bundle, report) if self._site.bundle else self._pull(report))
+        if self._site.bundle:
+            await self._load(self._site.bundle, report)
+        elif not (self._name_in_mirror() and await self._pull_from_mirror(report)):
+            await self._pull(report)
+
+    async def _pull_from_mirror(self, report: Report) -> bool:
+        """Whether the mirror had the image, which then has its own name."""
+        name, login = self._name_in_mirror(), self._site.host.registry.mirror_login
+        auth = {"username": login.username, "password": read_secret(login.password)} if login else None
+        async with self._site.engine() as engine:
+            try:
+                await _report_progress(self._image, engine.pull(name, auth), report)
+            except Trouble as trouble:
+                report(
+                    f"the mirror did not give {self._image}, so its own registry is asked: {trouble.what}", "warning"
+                )
+                return False
+            await engine.tag(name, self._image)
+        report(f"image {self._image} pulled from the mirror")
+        return True
+
+    def _name_in_mirror(self) -> str:
+        """Empty if Docker asks the mirror by itself, or cannot: an image gets no name with a digest afterwards."""
+        registry = self._site.host.registry
+        by_name = registry.mirror_needs_names and "@" not in self._image
+        return in_mirror(self._image, registry.mirror) if registry.mirror and by_name else ""
 
     async def _load(self, bundle: Bundle, report: Report) -> None:
         async with self._site.engine() as engine:
@@ -57,6 +82,10 @@ class ImageStep:
     def _mirror_note(self) -> str:
         """Why the mirror is not used for the image (docs.docker.com/docker-hub/image-library/mirror), else empty."""
         registry = with_registry(self._image).partition("/")[0]
+        if self._site.host.registry.mirror_needs_names:
+            return (
+                "" if self._name_in_mirror() else f"pulled directly from {registry}, because it is named by its digest"
+            )
         if registry == HUB or not self._site.host.registry.mirror:
             return ""
         return f"pulled directly from {registry}, because Docker uses mirrors only for images from Docker Hub"

@@ -13,7 +13,6 @@ import pytest
 from core.machines.artifacts import Artifacts, VersionTable
 from core.machines.artifacts.table import Source
 from core.machines.bundle.archive import INDEX, Bundle, Index, program_member, write_bundle
-from core.machines.bundle.images import in_mirror
 from core.machines.bundle.repository import check_system
 from core.support.errors import Refusal
 
@@ -90,15 +89,3 @@ def test_packages_are_for_one_system(file: Path) -> None:
     check_system(Bundle(file), "kube-1", "debian 12")
     with pytest.raises(Refusal, match=r"it has ubuntu 24\.04, and the bundle has packages of debian 12"):
         check_system(Bundle(file), "kube-1", "ubuntu 24.04")
-
-
-@pytest.mark.parametrize(
-    ("mirror", "name"),
-    [
-        ("http://mirror:5000", "mirror:5000/library/nginx:1"),
-        ("https://mirror/v2/", "mirror/library/nginx:1"),
-        ("https://harbor/v2/hub/", "harbor/hub/library/nginx:1"),
-    ],
-)
-def test_an_image_in_a_mirror(mirror: str, name: str) -> None:
-    assert in_mirror("docker.io/library/nginx:1", mirror) == name

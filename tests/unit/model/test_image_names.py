@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from core.model.image_names import with_registry
+from core.model.image_names import in_mirror, with_registry
 from core.model.secret import Credentials
 from core.workloads.docker.images import authentication
 
@@ -45,3 +45,15 @@ def test_each_registry_gets_only_its_own_credentials(
     credentials = Credentials.model_validate({"server": server, "username": "me", "password": {"env": "WORD"}})
     wanted = {"username": "me", "password": "secret"} if shown else None
     assert authentication(image, credentials) == wanted
+
+
+@pytest.mark.parametrize(
+    ("mirror", "name"),
+    [
+        ("http://mirror:5000", "mirror:5000/library/nginx:1"),
+        ("https://mirror/v2/", "mirror/library/nginx:1"),
+        ("https://harbor/v2/hub/", "harbor/hub/library/nginx:1"),
+    ],
+)
+def test_an_image_in_a_mirror(mirror: str, name: str) -> None:
+    assert in_mirror("nginx:1", mirror) == name
