@@ -93,6 +93,8 @@ class Lab:
 
     def plan(self, environment: str) -> list[dict[str, Any]]:
         found: list[dict[str, Any]] = self.json("plan", environment)
+        for step in found:
+            print(f"planned: {step['id']} {step['trouble']} {json.dumps(step['changes'])[:1000]}")
         return found
 
     def component(self, environment: str, name: str) -> dict[str, Any]:

@@ -1,7 +1,12 @@
 from __future__ import annotations
 
 import json
+import queue
+import time
 
+from core.cluster.agent.gondolier_gateway import service_of
+from core.cluster.agent.gondolier_gateway.api import Watch
+from core.cluster.agent.gondolier_gateway.settings import Settings
 from tests.unit.agent.certificates import Authority
 from tests.unit.agent.conftest import Agent, until
 from tests.unit.agent.fake_api import SERVICES, SLICES, FakeApi
@@ -91,6 +96,15 @@ def test_a_version_that_the_api_has_forgotten_is_listed_again(api: FakeApi, agen
     api.cut()
     until(lambda: agent.states() == {}, "the new list")
     assert api.lists(SERVICES) == 2
+
+
+def test_an_api_that_is_back_without_its_history_counts_as_no_failure(api: FakeApi, agent: Agent) -> None:
+    watch = Watch(Settings(**agent.settings), SERVICES, service_of, queue.SimpleQueue())
+    watch._version, watch._relist_at, watch._failures = str(api.version), time.monotonic() + 60, 5
+    api.put(WEB)
+    api.forget()
+    watch._follow()
+    assert (watch._version, watch._failures) == ("", 0)
 
 
 def test_an_error_event_in_the_stream_is_answered_by_a_new_list(api: FakeApi, agent: Agent) -> None:

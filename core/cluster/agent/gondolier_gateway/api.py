@@ -85,9 +85,16 @@ class Watch(threading.Thread, Generic[T]):
     def _follow(self) -> None:
         """List where that is due, then watch until the server ends it."""
         with contextlib.closing(connect(self.settings)) as connection:
-            if not self._version or time.monotonic() >= self._relist_at:
+            resumes = bool(self._version) and time.monotonic() < self._relist_at
+            if not resumes:
                 self._list(connection)
-            self._watch(connection)
+            try:
+                self._watch(connection)
+            except ApiError as error:
+                # An API server that was restarted knows no version from before: it answers, and is asked anew at once.
+                if not (resumes and error.routine and not self._version):
+                    raise
+            self._failures = 0
 
     def _get(self, connection: http.client.HTTPSConnection, **query: str) -> http.client.HTTPResponse:
         connection.request(
