@@ -10,7 +10,7 @@ from core.machines.artifacts import Artifacts, Program
 from core.machines.connection import Connection
 from core.machines.difference import PROGRAM_MODE, diff, pending_packages, pending_programs
 from core.machines.facts import gather
-from core.machines.file_operations import absent_pieces, copy_pieces, directory_pieces, file_pieces, missing_copies
+from core.machines.file_operations import absent_pieces, copy_pieces, directory_pieces, files_pieces, missing_copies
 from core.machines.kernel import set_modules, set_sysctls
 from core.machines.observed import Facts
 from core.machines.packages import install
@@ -89,9 +89,7 @@ def _file_pieces(desired: DesiredState, subjects: set[str]) -> Iterator[bytes]:
     for directory in desired.directories:
         if f"directory {directory.path}" in subjects:
             yield from directory_pieces(directory)
-    for file in desired.files:
-        if f"file {file.path}" in subjects:
-            yield from file_pieces(file)
+    yield from files_pieces(file for file in desired.files if f"file {file.path}" in subjects)
     for path in desired.absent:
         if f"file {path}" in subjects:
             yield from absent_pieces(path)

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING
 
 from core.machines import login_shell
 from core.machines.access import Access
-from core.machines.file_operations import PLACE, file_operation_error, file_pieces, upload_pieces
+from core.machines.file_operations import PLACE, file_operation_error, files_pieces, upload_pieces
 from core.machines.outcome import (
     CommandNotStarted,
     ConnectionRejected,
@@ -174,7 +174,7 @@ class Connection:
             Trouble: a file could not be written; the files before it were written.
             Unreachable: the connection was lost or the timeout expired.
         """
-        await self.place((piece for file in files for piece in file_pieces(file)), timeout=timeout)
+        await self.place(files_pieces(files), timeout=timeout)
 
     async def place(self, pieces: Iterable[bytes], *, timeout: float = 60) -> str:
         """Run operations from `core.machines.file_operations` in one round trip and return the script's output.

@@ -52,6 +52,12 @@ def copy_pieces(path: str, source: str, digest: str, mode: int = 0o755) -> Itera
     yield f"{_checked_path(source)}\n".encode()
 
 
+def files_pieces(files: Iterable[File]) -> Iterator[bytes]:
+    """Write files, each path once and as it was named last: the script has one draft for a path."""
+    for file in {file.path: file for file in files}.values():
+        yield from file_pieces(file)
+
+
 def upload_pieces(local: Path, path: str, mode: int, digest: str = "") -> Iterable[bytes]:
     """Upload a local file in chunks; its sha256 is computed first if it is not given.
 

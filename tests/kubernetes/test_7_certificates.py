@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterator
 from datetime import timedelta
 
 import pytest
@@ -19,13 +20,14 @@ DAEMONS = "etcd kube-apiserver kube-controller-manager kube-scheduler kubelet ku
 
 
 @pytest.fixture(scope="module")
-def aged(lab: Lab) -> Lab:
+def aged(lab: Lab) -> Iterator[Lab]:
     """One control plane, one worker and one gateway, which all vote in etcd."""
     file = lab.home / "aged.yaml"
     file.write_text(document(lab.registry, workers={"count": 1, "max": 1}, gateways={"count": 1, "max": 1}))
     lab.run("apply", str(file))
     lab.run("deploy", "lab")
-    return lab
+    yield lab
+    lab.run("destroy", "lab", "--yes", code=None)
 
 
 async def _expire(lab: Lab) -> None:

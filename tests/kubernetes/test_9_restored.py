@@ -45,7 +45,7 @@ _SHOP: Sequence[dict[str, object]] = (
 
 
 @pytest.fixture(scope="module")
-def kept(lab: Lab) -> Lab:
+def kept(lab: Lab) -> Iterator[Lab]:
     """Environment `kept`: 1 + 2 + 1 machines, of which three vote in etcd."""
     wish = json.loads(document(lab.registry))
     wish["environment"] = "kept"
@@ -60,7 +60,8 @@ def kept(lab: Lab) -> Lab:
     shop.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": _SHOP}))
     kubectl(lab, "apply", "-f", str(shop))
     wait_for_shop(lab)
-    return lab
+    yield lab
+    lab.run("destroy", "kept", "--yes", code=None)
 
 
 @pytest.fixture(scope="module")

@@ -38,6 +38,11 @@ async def test_files_arrive_with_content_mode_and_parents(connections: Connectio
     assert sorted(path.name for path in tmp_path.glob(".*")) == []
 
 
+async def test_a_path_that_is_named_twice_gets_the_last_content(connections: Connections, tmp_path: Path) -> None:
+    await (await connections.get("m1")).put(File(f"{tmp_path}/ca.crt", b"first"), File(f"{tmp_path}/ca.crt", b"last"))
+    assert (tmp_path / "ca.crt").read_text() == "last"
+
+
 async def test_a_file_is_replaced_not_written_into(connections: Connections, tmp_path: Path) -> None:
     target = tmp_path / "config"
     target.write_text("old")
