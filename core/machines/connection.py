@@ -266,9 +266,11 @@ class Connection:
         Raises:
             Unreachable: the connection was lost or refused, or the timeout expired.
         """
+        from core.machines import ssh
+
         try:
             async with asyncio.timeout(timeout), self._channels, self._translate_errors(f"a request to {host}:{port}"):
-                reader, writer = await (await self._session()).open_connection(host, port)
+                reader, writer = await ssh.open_tcp(await self._session(), host, port)
                 try:
                     yield reader, writer
                 finally:

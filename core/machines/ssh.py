@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncGenerator, Iterable, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Sequence
 from pathlib import Path
-from typing import TypeAlias
+from typing import TypeAlias, TypeVar
 
 from core.machines import login_shell
 from core.machines.access import Access
@@ -24,6 +24,7 @@ LOST = (asyncssh.Error, OSError)
 """Errors that asyncssh raises when a connection or a channel fails, including timeouts."""
 
 Process: TypeAlias = "asyncssh.SSHClientProcess[bytes]"
+Channel = TypeVar("Channel")
 
 LOGIN_TIMEOUT = 20.0
 KEEPALIVE_INTERVAL = 10.0
@@ -97,9 +98,30 @@ async def start_command(link: asyncssh.SSHClientConnection, line: str) -> Proces
         asyncssh.Error, OSError: the connection was lost; whether the command ran is unknown.
     """
     try:
-        return await link.create_process(line, encoding=None)
+        return await _opened(link.create_process(line, encoding=None), _terminate)
     except asyncssh.ChannelOpenError:
         return None
+
+
+async def open_tcp(
+    link: asyncssh.SSHClientConnection, host: str, port: int
+) -> tuple[asyncssh.SSHReader[bytes], asyncssh.SSHWriter[bytes]]:
+    """Open a TCP connection from the machine."""
+    return await _opened(link.open_connection(host, port), lambda streams: streams[1].close())
+
+
+async def _opened(opening: Awaitable[Channel], close: Callable[[Channel], None]) -> Channel:
+    """Wait for a channel. If the caller is cancelled, the machine opens it all the same, so it is closed then.
+
+    A session that stays counts against sshd's MaxSessions, and a sudo that waits in it for its password has a lock for
+    which every later sudo of the connection waits (sudoers_timestamp(5), "LOCKING").
+    """
+    task = asyncio.ensure_future(opening)
+    try:
+        return await asyncio.shield(task)
+    except asyncio.CancelledError:
+        task.add_done_callback(lambda done: None if done.cancelled() or done.exception() else close(done.result()))
+        raise
 
 
 async def finish_command(process: Process, pieces: Iterable[bytes], password: bytes | None) -> Completed:

@@ -27,6 +27,19 @@ async def test_a_command_gives_status_and_both_outputs(connections: Connections)
     assert (done.status, done.stdout, done.stderr) == (3, "out\n", "err\n")
 
 
+async def test_commands_that_are_cancelled_as_they_start_leave_no_session(connections: Connections) -> None:
+    """sshd allows ten sessions."""
+    machine = await connections.get("m1")
+    await machine.run("true")
+    for _ in range(12):
+        command = asyncio.ensure_future(machine.run("true"))
+        for _ in range(3):
+            await asyncio.sleep(0)
+        command.cancel()
+        await machine.run("true")
+    assert (await machine.run("echo alive")).stdout == "alive\n"
+
+
 async def test_a_failed_command_is_reported_with_machine_status_and_output(connections: Connections) -> None:
     machine = await connections.get("kube-2")
     with pytest.raises(Trouble, match=r"kube-2: `echo no such thing.*` failed with status 4: no such thing"):
