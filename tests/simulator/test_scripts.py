@@ -78,6 +78,9 @@ def test_the_list_of_commands_is_complete() -> None:
     files = [path for room in rooms for path in sorted((PRODUCT / room).rglob("*.py"))]
     found = {str(path.relative_to(PRODUCT)): len(sent.findall(path.read_text())) for path in files}
     assert {path: count for path, count in found.items() if count} == {
+        # Simulated machines have no bundles.
+        "cluster/bundled_images.py": 3,
+        "machines/bundle/repository.py": 1,
         "cluster/calico.py": 1,
         "cluster/departure.py": 1,
         "cluster/etcd.py": 3,

@@ -26,6 +26,9 @@ from typing import Any
 from core.providers.openstack.errors import Conflict, NotFound
 from core.support.errors import Refusal
 
+_TOKEN = SimpleNamespace(service_catalog=SimpleNamespace(get_endpoints=lambda region_name: {}))
+"""Of a cloud without services for clusters; `tests/openstack/test_9_services.py` has one with them."""
+
 MANY = {
     "server": "servers",
     "server_group": "server_groups",
@@ -44,7 +47,7 @@ MANY = {
 _COMMON: dict[str, Any] = {"name": "", "description": "", "tags": ()}
 _DEFAULTS: dict[str, dict[str, Any]] = {
     "server": {"metadata": {}, "status": "ACTIVE", "task_state": None, "fault": None, "created_at": "1",
-               "launched_at": "1", "attached_volumes": []},
+               "launched_at": "1", "attached_volumes": [], "availability_zone": "nova", "flavor": {}},
     "server_group": {"policy": "", "policies": []},
     "volume": {"metadata": {}, "attachments": [], "is_bootable": True, "status": "in-use"},
     "port": {"device_id": "", "device_owner": "", "fixed_ips": [], "security_group_ids": []},
@@ -76,7 +79,8 @@ class StandIn:
         """Servers whose cell does not answer."""
         self._numbers = itertools.count(1)
         self.network = self.compute = self.block_storage = self.image = self
-        self.session = SimpleNamespace(get_project_id=lambda: "p")
+        self.session = SimpleNamespace(get_project_id=lambda: "p", auth=SimpleNamespace(get_access=lambda _: _TOKEN))
+        self.config = SimpleNamespace(region_name="")
 
     def __getattr__(self, name: str) -> Callable[..., Any]:
         """Provides `ports(…)`, `get_port(…)`, `create_port(…)` and so on for every kind."""

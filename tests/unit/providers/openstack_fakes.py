@@ -40,6 +40,8 @@ def sdk_server(machine: str, status: str = "ACTIVE", generation: int = 1, **fiel
         "created_at": "2026-01-01T00:00:00Z",
         "launched_at": None if status == "BUILD" else "2026-01-01T00:00:01Z",
         "attached_volumes": [],
+        "availability_zone": "nova",
+        "flavor": {"original_name": "m1.small"},
     }
     return SimpleNamespace(**(values | fields))
 
