@@ -1,4 +1,4 @@
-"""How long a real cluster takes: 1 + 2 + 1 machines on this box, deployed, left alone, scaled up and down.
+"""How long a real cluster takes: 1 + 2 + 1 machines on this box, deployed, left alone, scaled; then 3 + 2 + 1.
 
 Run as `python -m tests.benchmarks.bench_cluster`, as root, with the components of tests/mirror built.
 """
@@ -9,12 +9,15 @@ import re
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 from tests.benchmarks.calibration import calibrate
 from tests.kubernetes.lab import Lab, document, obstacle, registry_running
 
 _REACHED = re.compile(r"^\s*([\d.]+)\s+\S+\s+reach \S+: finished")
+_RUNNING = re.compile(r"^\s*([\d.]+)\s+.*cluster alpha is up and running", re.MULTILINE)
 _ENDED = re.compile(r"^\s*([\d.]+)\s+deploy finished", re.MULTILINE)
 
 
@@ -27,19 +30,29 @@ def main() -> int:
     with tempfile.TemporaryDirectory() as home, registry_running() as url:
         lab = Lab(Path(home), url)
         lab.configure()
-        (lab.home / "lab.yaml").write_text(document(url))
-        lab.run("apply", str(lab.home / "lab.yaml"))
-        try:
+        with _deployed(lab, planes=1, most=25):
             _measure(lab)
-        finally:
-            lab.run("destroy", "lab", "--yes")
+        with _deployed(lab, planes=3, most=45):
+            _say("deploy that changes nothing", _timed(lab, "deploy", "lab")[1])
     return 0
 
 
+@contextmanager
+def _deployed(lab: Lab, planes: int, most: float) -> Iterator[None]:
+    (lab.home / "lab.yaml").write_text(document(lab.registry, control_plane={"count": planes}))
+    lab.run("apply", str(lab.home / "lab.yaml"))
+    try:
+        report, took = _timed(lab, "deploy", "lab")
+        reached = _first_reached(report)
+        _say(f"{planes} + 2 + 1, machines included", took)
+        _say("  from SSH to the cluster's conditions true", _time_of(_RUNNING, report) - reached, most)
+        _say("  from SSH to add-ons and application ready", _time_of(_ENDED, report) - reached)
+        yield
+    finally:
+        lab.run("destroy", "lab", "--yes")
+
+
 def _measure(lab: Lab) -> None:
-    report, took = _timed(lab, "deploy", "lab")
-    _say("deploy, machines included", took)
-    _say("deploy, from SSH to all conditions true", _ended(report) - _first_reached(report), 120)
     _say("deploy that changes nothing", _timed(lab, "deploy", "lab")[1], 5)
     _say("plan that finds nothing", _timed(lab, "plan", "lab")[1])
     _say("scale a worker up", _timed(lab, "action", "lab/alpha", "scale-workers-up")[1], 40)
@@ -56,16 +69,16 @@ def _first_reached(report: str) -> float:
     return min(float(found.group(1)) for line in report.splitlines() if (found := _REACHED.match(line)))
 
 
-def _ended(report: str) -> float:
-    found = _ENDED.search(report)
+def _time_of(line: re.Pattern[str], report: str) -> float:
+    found = line.search(report)
     if found is None:
-        raise RuntimeError(f"the report has no end:\n{report}")
+        raise RuntimeError(f"the report has no line {line.pattern}:\n{report}")
     return float(found.group(1))
 
 
 def _say(what: str, seconds: float, most: float | None = None) -> None:
     limit = f"   at most {most:.0f} s" if most else ""
-    print(f"{what:<42} {seconds:6.1f} s{limit}", flush=True)
+    print(f"{what:<46} {seconds:6.1f} s{limit}", flush=True)
 
 
 if __name__ == "__main__":

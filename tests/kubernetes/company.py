@@ -22,7 +22,13 @@ def proxy_running(address: str, registry: str, project: str = "", login: str = "
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
-            if not self.path.startswith(f"{root}/") or self.headers["Authorization"] != wanted:
+            if self.path.startswith(f"{MIRROR}/v2/") and self.headers["Authorization"] != wanted:
+                # Docker sends a login only to a registry that has asked for it.
+                self.send_response(401)
+                self.send_header("WWW-Authenticate", 'Basic realm="harbor"')
+                self.end_headers()
+                return
+            if not self.path.startswith(f"{root}/"):
                 self.send_error(403)
                 return
             with closing(http.client.HTTPConnection(urlsplit(registry).netloc, timeout=60)) as onward:

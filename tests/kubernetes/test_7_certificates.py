@@ -16,7 +16,8 @@ from tests.simulator.operated import OperatedLab
 
 pytestmark = pytest.mark.long
 
-DAEMONS = "etcd kube-apiserver kube-controller-manager kube-scheduler kubelet kube-proxy calico-node gondolier-gateway"
+DAEMONS = "'etcd*.service' 'kube*.service' 'calico-node*.service' 'gondolier-gateway*.service'"
+"""Patterns, since no machine has all of them."""
 
 
 @pytest.fixture(scope="module")
