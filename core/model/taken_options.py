@@ -24,7 +24,8 @@ TAKEN: dict[str, Mapping[str, str]] = {
         kubelet-preferred-address-types profiling proxy-client-cert-file proxy-client-key-file
         requestheader-allowed-names requestheader-client-ca-file requestheader-extra-headers-prefix
         requestheader-group-headers requestheader-username-headers secure-port service-account-issuer
-        service-account-key-file service-account-signing-key-file tls-cert-file tls-min-version tls-private-key-file"""
+        service-account-key-file service-account-signing-key-file shutdown-send-retry-after
+        shutdown-watch-termination-grace-period tls-cert-file tls-min-version tls-private-key-file"""
     )
     | {
         "admission-control": "api.admission",

@@ -23,6 +23,12 @@ def _said(*command: str) -> str:
     return subprocess.run(command, capture_output=True, text=True, check=True).stdout
 
 
+def test_the_api_server_ends_by_itself_although_it_is_watched(deployed: Lab) -> None:
+    address = deployed.component("lab", "alpha")["nodes"][0]["address"]
+    stop = "systemctl stop kube-apiserver; systemctl show -p Result kube-apiserver; systemctl start kube-apiserver"
+    assert deployed.ssh("lab", address, stop).split() == ["Result=success"]
+
+
 def test_destroy_asks_for_the_name(deployed: Lab) -> None:
     assert "lab" in deployed.run("destroy", "lab", code=None)
     assert [entry["environment"] for entry in deployed.json("environments")] == ["lab"]
