@@ -1,6 +1,6 @@
-"""A cluster in use is upgraded from Kubernetes 1.35 to 1.37 with real programs, past a kill and a broken node.
+"""A cluster in use is upgraded from Kubernetes 1.35 to 1.37 with real programs, past kills and a broken node.
 
-It takes a quarter of an hour, and the programs of the other minors as long to build: `.ci/run` says when it is due.
+It takes minutes, and the programs of the other minors a quarter of an hour to build: `.ci/run` says when it is due.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ import json
 import random
 import time
 from collections.abc import Iterator
+from itertools import islice
 from pathlib import Path
 from typing import Any
 
@@ -89,7 +90,16 @@ def check(lab: Lab, kubeconfig: Path, version: str) -> None:
     assert lab.plan("years") == []
 
 
-def test_a_minor_version_with_a_kill_on_the_way(years: Lab, kubeconfig: Path, requests: Requests) -> None:
+def kill_after(lab: Lab, restarts: int) -> str:
+    """Deploy until daemons were restarted so many times; gives the last line of the report."""
+    with lab.start("deploy", "years") as process:
+        assert process.stdout is not None
+        line = next(islice((line for line in process.stdout if " restarted " in line), restarts - 1, None))
+        process.kill()
+    return line.strip()
+
+
+def test_a_minor_version_with_kills_on_the_way(years: Lab, kubeconfig: Path, requests: Requests) -> None:
     years.kubectl(kubeconfig, "create", "configmap", "kept", "--from-literal=since=1.35")
     before, after = (version_table().versions(minor)["kubernetes"] for minor in ("1.35", "1.36"))
     declare(years, "1.36")
@@ -97,13 +107,9 @@ def test_a_minor_version_with_a_kill_on_the_way(years: Lab, kubeconfig: Path, re
     assert upgrade["changes"][0]["subject"] == f"kubernetes {before} → {after}"
 
     seed = random.randrange(10**6)
-    seconds = random.Random(seed).uniform(2, 90)
-    process = years.start("deploy", "years")
-    time.sleep(seconds)
-    process.kill()
-    print(f"seed {seed}: killed after {seconds:.1f} s, kubelets {kubelets(years, kubeconfig)}")
-    assert process.stdout is not None
-    print("".join(process.stdout.readlines()[-3:]))
+    chance = random.Random(seed)
+    for _ in range(3):
+        print(f"seed {seed}: killed after: {kill_after(years, chance.randint(1, 2))}")
 
     started = time.monotonic()
     years.run("deploy", "years", timeout=PATIENCE)
@@ -121,8 +127,10 @@ def test_a_node_that_does_not_come_back_stops_the_upgrade(years: Lab, kubeconfig
     )
     declare(years, "1.37")
     report = years.run("deploy", "years", code=1, timeout=PATIENCE)
-    print("\n".join(report.splitlines()[-5:]))
-    assert "kube-2" in report.splitlines()[-1]
+    verdict = report.rpartition("deploy failed")[2]
+    print(verdict)
+    assert "kube-2" in verdict
+    assert "journalctl -u kubelet" in verdict
     assert kubelets(years, kubeconfig)["kube-3"] == before
 
     years.ssh("years", worker["address"], f"rm {BROKEN} && systemctl daemon-reload")
