@@ -7,9 +7,13 @@ import re
 import socket
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
+from functools import lru_cache
 
 from .objects import Options, Service, Slice
 from .settings import JSON
+
+REMEMBERED = 4096
+"""For so many ports, the results of a pass are kept for the next one, in which few of them change."""
 
 
 @dataclass(frozen=True)
@@ -156,7 +160,12 @@ def _decide(wish: Publication, service: Service, slices: list[Slice], ports: Por
     state, message = ports.refusal(port, protocol, f"{wish.namespace}/{wish.name}")
     if state:
         return replace(wish, state=state, message=message)
-    found = targets(service, port, protocol, slices)
+    return _with_targets(wish, service, tuple(slices))
+
+
+@lru_cache(maxsize=REMEMBERED)
+def _with_targets(wish: Publication, service: Service, slices: tuple[Slice, ...]) -> Publication:
+    found = targets(service, wish.port, wish.protocol, slices)
     if not found:
         return replace(wish, state="no endpoints", message="no pod behind the Service is ready")
     return replace(wish, targets=found)

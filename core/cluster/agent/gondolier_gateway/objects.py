@@ -52,8 +52,8 @@ class Service:
     load_balancer: bool = False
     classed: bool = False
     local: bool = False
-    ingress: tuple[JSON, ...] = ()
-    conditions: tuple[JSON, ...] = ()
+    ingress: tuple[JSON, ...] = field(default=(), hash=False)
+    conditions: tuple[JSON, ...] = field(default=(), hash=False)
     uid: str = ""
     version: str = field(default="", compare=False)
 

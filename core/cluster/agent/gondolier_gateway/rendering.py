@@ -5,8 +5,9 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Iterable, Iterator
+from functools import lru_cache
 
-from .decisions import Publication
+from .decisions import REMEMBERED, Publication
 from .objects import Options
 from .settings import Settings
 
@@ -60,8 +61,8 @@ def render_haproxy(found: Iterable[Publication], settings: Settings) -> str:
     Its description is a digest of all but the servers, by which a running HAProxy tells whether it needs a reload.
     """
     found = list(found)
-    lines = [*_head(found, settings), *(line for one in found for line in _proxy(one, settings))]
-    layout = "\n".join(line for line in lines if not line.startswith("    server "))
+    head, proxies = list(_head(found, settings)), [_proxy_texts(one, settings.bind) for one in found]
+    lines, layout = [*head, *(whole for whole, _ in proxies)], "\n".join([*head, *(bare for _, bare in proxies)])
     digest = hashlib.sha256(layout.encode()).hexdigest()[:16]
     return "\n".join([FIRST_LINE, "global", f"    description {digest}", *lines, ""])
 
@@ -89,8 +90,15 @@ def _head(found: list[Publication], settings: Settings) -> Iterator[str]:
         yield from ("", "peers successor", f"    peer gateway abns@{settings.haproxy_socket}.peers")
 
 
-def _proxy(one: Publication, settings: Settings) -> Iterator[str]:
-    yield from ("", f"frontend {one.label}", f"    bind {settings.bind}:{one.port}", *_admission(one.options))
+@lru_cache(maxsize=REMEMBERED)
+def _proxy_texts(one: Publication, bind: str) -> tuple[str, str]:
+    """A port's part of the configuration, with its servers and without."""
+    lines = list(_proxy(one, bind))
+    return "\n".join(lines), "\n".join(line for line in lines if not line.startswith("    server "))
+
+
+def _proxy(one: Publication, bind: str) -> Iterator[str]:
+    yield from ("", f"frontend {one.label}", f"    bind {bind}:{one.port}", *_admission(one.options))
     yield from (f"    default_backend {one.label}", "", f"backend {one.label}", "    balance leastconn")
     if one.options.affinity:
         yield f"    stick-table type ip size 100k expire {one.options.affinity}s peers successor"
