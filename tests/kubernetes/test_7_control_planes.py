@@ -1,4 +1,4 @@
-"""Three control planes, each killed in turn while the API and an application are asked all the time; then one."""
+"""One control plane grown to three, each killed in turn under steady requests to API and application; then one."""
 
 from __future__ import annotations
 
@@ -74,7 +74,8 @@ def _deploy(lab: Lab, planes: int) -> None:
 
 @pytest.fixture(scope="module")
 def planes(lab: Lab) -> Iterator[Lab]:
-    """Three control planes, two workers, a gateway, and an application with two replicas."""
+    """Three control planes that were one, two workers, a gateway, and an application with two replicas."""
+    _deploy(lab, 1)
     _deploy(lab, 3)
     yield lab
     lab.run("destroy", "planes", "--yes", code=None)
