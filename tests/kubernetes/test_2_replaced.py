@@ -10,6 +10,8 @@ import pytest
 from tests.kubernetes.lab import Lab, public_url
 from tests.kubernetes.test_1_deployed import fetch
 
+pytestmark = pytest.mark.long
+
 
 @pytest.mark.parametrize("node", ["kube-2", "gateway-1", "kube-1"])
 def test_a_machine_is_replaced(deployed: Lab, kubeconfig: Path, node: str) -> None:

@@ -18,6 +18,8 @@ from core.engine.step import Level
 from core.providers.nspawn.provider import NspawnCloud
 from tests.kubernetes.lab import Lab, document
 
+pytestmark = pytest.mark.long
+
 
 @pytest.fixture(scope="module")
 def mini(lab: Lab) -> Lab:

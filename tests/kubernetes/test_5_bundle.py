@@ -17,6 +17,8 @@ from tests.kubernetes.lab import Lab, document
 from tests.kubernetes.someone import Entry, machines
 from tests.mirror import store
 
+pytestmark = pytest.mark.long
+
 SUBNET, SHARED, NOBODY = "10.86.0.0/24", "10.86.0.5", "10.86.0.6"
 SITE = {"name": "page", "image": "httpd:2.4", "ports": [{"port": 80, "scope": "public"}]}
 

@@ -25,6 +25,8 @@ from tests.openstack.driving import port
 from tests.openstack.inventory import inventory
 from tests.openstack.project import Project
 
+pytestmark = pytest.mark.long
+
 Bare = dict[str, list[str]]
 
 MOST_RUNS = 80

@@ -20,6 +20,8 @@ from tests.openstack.documents import declaration, environment
 from tests.openstack.inventory import inventory
 from tests.openstack.project import Lines, Project
 
+pytestmark = pytest.mark.long
+
 
 def gondolier(*arguments: str) -> subprocess.CompletedProcess[str]:
     """Run the command line with the test's home."""

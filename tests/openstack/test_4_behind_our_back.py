@@ -12,6 +12,8 @@ from tests.openstack.documents import environment
 from tests.openstack.project import Lines, Project
 from tests.openstack.test_3_refused import network_quota
 
+pytestmark = pytest.mark.long
+
 WEB = OpenPort(80, "TCP", True)
 
 

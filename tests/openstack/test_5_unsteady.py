@@ -14,6 +14,8 @@ from tests.openstack.documents import environment
 from tests.openstack.project import Lines, Project
 from tests.openstack.proxy import Proxy, Trick, proxying
 
+pytestmark = pytest.mark.long
+
 SMALL, BIGGER = environment(1, 1), environment(2, 1)
 
 

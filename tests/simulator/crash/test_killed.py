@@ -115,7 +115,6 @@ async def test_a_deployment_that_is_killed_anywhere(lab: CrashLab, chance: rando
     await _deployments(lab, every_point(lab.turns, chance)[share::SHARES])
 
 
-@pytest.mark.long
 @pytest.mark.sweep
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("machine", ["kube-1", "kube-2"])
@@ -125,7 +124,6 @@ async def test_a_replacement_that_is_killed_anywhere(lab: CrashLab, chance: rand
         await lab.recover(action, point, 1, VOTERS[1], frozenset())
 
 
-@pytest.mark.long
 @pytest.mark.sweep
 @pytest.mark.timeout(3600)
 async def test_a_restore_that_is_killed_anywhere(lab: CrashLab, chance: random.Random) -> None:
@@ -141,7 +139,6 @@ async def test_a_scaling_that_is_killed_anywhere(lab: CrashLab, chance: random.R
     await _scalings(lab, lambda turns: every_point(turns, chance))
 
 
-@pytest.mark.long
 @pytest.mark.sweep
 @pytest.mark.timeout(3600)
 async def test_a_rolling_change_that_is_killed_anywhere(lab: CrashLab, chance: random.Random) -> None:
