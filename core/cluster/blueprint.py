@@ -41,7 +41,7 @@ class Quirks:
     `resolv_conf` that pods can reach. `mtu` is the largest packet size to the outside, 0 if unknown. If
     `modules_loadable` is false, the machine's host has loaded the kernel modules. `network_manager` is true if
     NetworkManager runs. `processors` and `memory` (in bytes) are 0 if unknown. `unreserved` is true if
-    its kubelet was set up without resources for daemons.
+    its kubelet was set up without resources for daemons. `shared_disk` is true if its disk is its host's.
     """
 
     cgroup_root: str = ""
@@ -57,6 +57,7 @@ class Quirks:
     processors: int = 0
     memory: int = 0
     unreserved: bool = False
+    shared_disk: bool = False
 
 
 def quirks_of(facts: HostFacts) -> Quirks:
@@ -76,6 +77,8 @@ def quirks_of(facts: HostFacts) -> Quirks:
         processors=facts.processors,
         memory=facts.memory,
         unreserved=facts.unreserved,
+        # Earlier releases do not state it, and they state anything only for machines on the operator's own box.
+        shared_disk=bool(stated.get("shared_disk", stated)),
     )
 
 

@@ -8,7 +8,7 @@ from typing import Any
 from core.cluster.blueprint import Blueprint, Quirks, pair_files, secret_file, unit_file, yaml_file
 from core.cluster.layout import Node
 from core.cluster.node_labels import ROLE_TAINTS, registration_arguments
-from core.cluster.reserved import reserved_resources
+from core.cluster.reserved import disk_thresholds, reserved_resources
 from core.cluster.runtime import SOCKET
 from core.machines.observed import RESOLV_CONF
 from core.machines.state import Binary, DesiredState, Directory, File, Unit
@@ -89,7 +89,7 @@ def kubelet_configuration(blueprint: Blueprint, node: Node, quirks: Quirks) -> d
         "tlsMinVersion": "VersionTLS12",
         "failSwapOn": False,
     }
-    document |= reserved_resources(node, quirks)
+    document |= reserved_resources(node, quirks) | disk_thresholds(quirks)
     resolv_conf = _RESOLV_CONF if blueprint.cluster.nameservers else quirks.resolv_conf
     if resolv_conf != RESOLV_CONF:
         document["resolvConf"] = resolv_conf

@@ -15,6 +15,26 @@ _CONTROL_PLANE: dict[str, Amounts] = {"kubeReserved": (200, 512), "systemReserve
 _OTHERS: dict[str, Amounts] = {"kubeReserved": (100, 256), "systemReserved": (250, 256)}
 """kubespray's values (roles/kubernetes/node/defaults/main.yml); `systemReserved` is mostly for etcd."""
 
+_SHARED_DISK: dict[str, object] = {
+    "evictionHard": {
+        "memory.available": "100Mi",
+        "nodefs.available": "1Gi",
+        "nodefs.inodesFree": "5%",
+        "imagefs.available": "1Gi",
+        "imagefs.inodesFree": "5%",
+    },
+    "imageGCHighThresholdPercent": 100,
+}
+"""The kubelet's defaults, with amounts instead of 10 and 15 % of the disk; a signal that is left out would be off.
+
+Unused images are removed at these thresholds, too (kubernetes.io, "Node-pressure Eviction").
+"""
+
+
+def disk_thresholds(quirks: Quirks) -> dict[str, object]:
+    """When pods are evicted from a node on its host's disk: with 100 GB of 1 TB free, the defaults would run none."""
+    return _SHARED_DISK if quirks.shared_disk else {}
+
 
 def reserved_resources(node: Node, quirks: Quirks) -> dict[str, dict[str, str]]:
     """The kubelet's settings: each at most a tenth of the machine, so that small ones stay usable.

@@ -101,6 +101,7 @@ async def test_a_machine_can_do_what_kubernetes_needs(box: Box) -> None:
     assert await box.ssh(machine, f"sh -s <<'END'\n{script}\nEND") == "everything works"
     assert await box.ssh(machine, "cat /var/cache/gondolier/a") == "artifact"
     told = json.loads(await box.ssh(machine, f"cat {facts.PATH}"))
+    assert told["shared_disk"]
     assert told["artifact_cache"] == "/var/cache/gondolier"
     assert told["cgroup_driver"] in ("cgroupfs", "systemd")
 

@@ -23,7 +23,8 @@ class HostFacts:
     `cgroup_root` is the value for kubelet's `cgroupRoot`; `cgroup_driver` is "cgroupfs" or "systemd", for kubelet,
     containerd and dockerd alike. `restrict_oom_score_adj`: negative OOM scores cannot be set. `conntrack_unwritable`:
     nf_conntrack_max and similar settings belong to the host. `modules_loadable`: modprobe works. `swap`: the host has
-    swap. `artifact_cache` is a read-only directory of artifacts, empty if there is none.
+    swap. `shared_disk`: its file systems are the host's. `artifact_cache` is a read-only directory of artifacts, empty
+    if there is none.
     """
 
     cgroup_version: int
@@ -33,6 +34,7 @@ class HostFacts:
     conntrack_unwritable: bool
     modules_loadable: bool
     swap: bool
+    shared_disk: bool
     artifact_cache: str
 
     def text(self) -> str:
@@ -54,6 +56,7 @@ def gather(artifact_cache: str) -> HostFacts:
         conntrack_unwritable=True,
         modules_loadable=False,
         swap=len(Path("/proc/swaps").read_text(encoding="utf-8").splitlines()) > 1,
+        shared_disk=True,
         artifact_cache=artifact_cache,
     )
 

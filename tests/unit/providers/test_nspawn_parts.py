@@ -28,7 +28,7 @@ from core.providers.nspawn.names import Names
 from core.support.errors import Refusal, Trouble
 
 NAMES = Names(Path("/srv/home"), "lab")
-FACTS = facts.HostFacts(1, "cgroupfs", "/", True, True, False, False, "/var/cache/gondolier")
+FACTS = facts.HostFacts(1, "cgroupfs", "/", True, True, False, False, True, "/var/cache/gondolier")
 SEED = seed.Seed("kube-1", "10.77.0.11", b"PRIVATE", "ssh-ed25519 AAAA me\n", FACTS, ("192.0.2.53",))
 MOUNTINFO = """\
 24 1 254:0 / / rw,relatime - ext4 /dev/vda rw
