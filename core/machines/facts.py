@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import partial
 
+from core.machines.checksums import Checksums
 from core.machines.connection import Connection
 from core.machines.facts_text import parse_facts, parse_host_facts, requests
 from core.machines.observed import Facts, HostFacts, PathFact, SysctlFact, UnitFact
@@ -54,19 +56,20 @@ async def gather_host(connection: Connection) -> HostFacts:
 
 def _requests(connection: Connection) -> BatchedRequests[DesiredState | None, GatheredFacts]:
     if connection.fact_requests is None:
-        connection.fact_requests = BatchedRequests(lambda states: _gather(connection, states))
+        connection.fact_requests = BatchedRequests(partial(_gather, connection, Checksums()))
     return connection.fact_requests
 
 
-async def _gather(connection: Connection, states: Sequence[DesiredState | None]) -> GatheredFacts:
+async def _gather(connection: Connection, known: Checksums, states: Sequence[DesiredState | None]) -> GatheredFacts:
     """Run one request for all desired states; None asks for the facts about the machine itself."""
     desired = combine([state for state in states if state is not None])
     host = None in states
-    answer = await _run_script(connection, "\n".join([*requests(desired), *(["host"] if host else [])]))
+    answer = await _run_script(connection, "\n".join([*requests(desired, known), *(["host"] if host else [])]))
     try:
-        return GatheredFacts(parse_facts(desired, answer), parse_host_facts(answer) if host else None)
+        state, machine = known.complete(parse_facts(desired, answer)), parse_host_facts(answer) if host else None
     except (ValueError, KeyError) as error:
         raise _unexpected_output(connection, error) from error
+    return await _gather(connection, known, states) if state is None else GatheredFacts(state, machine)
 
 
 async def _run_script(connection: Connection, request: str) -> str:

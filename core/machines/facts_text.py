@@ -9,7 +9,7 @@ import base64
 import hashlib
 import json
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
 from typing import Any
 
@@ -22,9 +22,9 @@ _SHOWN_SIZE = 64 * 1024
 Rows = Mapping[str, Sequence[Sequence[str]]]
 
 
-def requests(desired: DesiredState) -> Iterator[str]:
-    """The requests for a desired state, one per line."""
-    yield from (f"path {path}" for path in sorted(_paths(desired)))
+def requests(desired: DesiredState, summed: Container[str] = ()) -> Iterator[str]:
+    """The requests for a desired state, one per line; the checksums of the paths in `summed` are not asked for."""
+    yield from (f"{'entry' if path in summed else 'path'} {path}" for path in sorted(_paths(desired)))
     yield from (f"tree {binary.path}" for binary in desired.binaries if binary.member.endswith("/"))
     for file in desired.files:
         if not file.secret and len(file.content) <= _SHOWN_SIZE:

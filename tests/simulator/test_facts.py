@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import hashlib
 import json
 import time
@@ -123,3 +124,14 @@ async def test_a_new_machine_differs_in_every_desired_property(link: Connection,
         "package socat", "module overlay", "sysctl net.ipv4.ip_forward", "directory /etc/app", "file /etc/app/conf",
         "unit app.service",
     ]  # fmt: skip
+
+
+async def test_a_large_file_that_changes_between_two_looks_has_its_new_checksum(
+    link: Connection, machine: Machine
+) -> None:
+    wish = DesiredState(absent=("/large",))
+    for content in (b"a" * 2**21, b"b" * 2**21):
+        machine.files.write("/large", content)
+        await asyncio.sleep(0.05)
+        for _ in range(2):
+            assert (await gather(link, wish)).paths["/large"].sha256 == hashlib.sha256(content).hexdigest()

@@ -68,6 +68,7 @@ async def test_paths_and_trees_are_reported_in_the_same_format(
     wrong, right = "0" * 64, hashlib.sha256(b"one\n").hexdigest()
     names = ("conf", "with space", "pki", "pki/key", "large", "link", "absent", "")
     asked = [f"path {folder}/{name}".rstrip("/") for name in names]
+    asked += [f"entry {folder}/{name}" for name in ("large", "with space", "pki", "link", "absent")]
     asked += [f"tree {folder}/pki", f"shown {wrong} {folder}/conf", f"shown {right} {folder}/conf"]
     asked += [f"shown {wrong} {folder}/{name}" for name in ("large", "absent", "pki/key")]
     given = "".join(f"{line}\n" for line in asked)

@@ -1,12 +1,12 @@
 # Says what this machine is like; touches nothing. Standard input holds requests, one a line: KIND VALUE.
-#   path P · tree P (all files under P) · shown SHA256 P (its content too, where it differs and is small) ·
-#   unit U · package N · sysctl KEY/AS/PATH · module N · host
+#   path P · entry P (without a checksum) · tree P (all files under P) ·
+#   shown SHA256 P (its content too, where it differs and is small) · unit U · package N · sysctl KEY/AS/PATH · module N · host
 # Answers are lines of fields between tabs, except the checksums ("SHA256 ?PATH") and, at the end, systemd's own words.
 LC_ALL=C
 PATH=$PATH:/usr/sbin:/sbin
 export LC_ALL PATH
 set -f
-shown='' trees='' units='' packages=''
+shown='' entries='' trees='' units='' packages=''
 
 digests() {
     find "$@" -type f ! -size +1024k -exec sha256sum -- {} +
@@ -18,8 +18,12 @@ digests() {
     fi
 }
 
-look() {
+list() {
     find "$@" -printf 'path\t%y\t%m\t%u\t%g\t%s\t%C@\t%p\n' 2>/dev/null
+}
+
+look() {
+    list "$@"
     digests "$@" 2>/dev/null
 }
 
@@ -90,6 +94,8 @@ printf 'arch\t%s\n' "$(uname -m)"
 while read -r kind value; do
     case $kind in
         path) set -- "$@" "$value" ;;
+        entry) entries="$entries$value
+" ;;
         tree) trees="$trees$value
 " ;;
         shown) shown="$shown${value%% *}  ${value#* }
@@ -102,6 +108,8 @@ while read -r kind value; do
     esac
 done
 if [ $# -gt 0 ]; then look "$@" -maxdepth 0; fi
+if [ -n "$entries" ]; then (IFS='
+' && list $entries -maxdepth 0); fi
 printf '%s' "$trees" | while IFS= read -r tree; do look "$tree"; done
 if [ -n "$shown" ]; then differing; fi
 if [ -n "$packages" ]; then

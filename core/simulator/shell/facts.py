@@ -57,6 +57,8 @@ def answer(machine: Machine, requests: Mapping[str, Sequence[str]]) -> Iterator[
     if requests["host"]:
         yield from _host(machine)
     yield from _metadata((path, machine.files.entry(path, follow=False)) for path in requests["path"])
+    entries = ((path, machine.files.entry(path, follow=False)) for path in requests["entry"])
+    yield from (line for line in _metadata(entries) if line.startswith("path\t"))
     for path in requests["tree"]:
         yield from _metadata(machine.files.tree(path))
     yield from _differing(machine, requests["shown"])
