@@ -5,6 +5,7 @@ Run as `python -m tests.benchmarks.bench_cluster`, as root, with the components 
 
 from __future__ import annotations
 
+import os
 import re
 import sys
 import tempfile
@@ -42,11 +43,14 @@ def _deployed(lab: Lab, planes: int, most: float) -> Iterator[None]:
     (lab.home / "lab.yaml").write_text(document(lab.registry, control_plane={"count": planes}))
     lab.run("apply", str(lab.home / "lab.yaml"))
     try:
+        before = _busy()
         report, took = _timed(lab, "deploy", "lab")
+        busy = _busy() - before
         reached = _first_reached(report)
         _say(f"{planes} + 2 + 1, machines included", took)
         _say("  from SSH to the cluster's conditions true", _time_of(_RUNNING, report) - reached, most)
         _say("  from SSH to add-ons and application ready", _time_of(_ENDED, report) - reached)
+        _say(f"  work of each of {os.cpu_count()} processors in all of it", busy)
         yield
     finally:
         lab.run("destroy", "lab", "--yes")
@@ -62,6 +66,12 @@ def _measure(lab: Lab) -> None:
 def _timed(lab: Lab, *arguments: str) -> tuple[str, float]:
     started = time.perf_counter()
     return lab.run(*arguments), time.perf_counter() - started
+
+
+def _busy() -> float:
+    """Seconds that this box's processors have worked, on average (proc_stat(5)); no run is shorter than its work."""
+    user, nice, system, _, _, irq, softirq = map(int, Path("/proc/stat").read_text().split()[1:8])
+    return (user + nice + system + irq + softirq) / os.sysconf("SC_CLK_TCK") / (os.cpu_count() or 1)
 
 
 def _first_reached(report: str) -> float:

@@ -60,6 +60,9 @@ MaxSessions 64
 MaxStartups 64:30:128
 """
 
+# The kernel's log is the host's: each machine would keep a copy of all of it (journald.conf(5)).
+_JOURNAL = "[Journal]\nSystemMaxUse=128M\nReadKMsg=no\n"
+
 # systemd-nspawn mounts version 1 controllers read-only, but container runtimes create groups in them. A plain remount
 # fails as busy, a bind remount changes only this mount.
 _HOST_SCRIPT = """\
@@ -103,7 +106,7 @@ def files(seed: Seed) -> Mapping[str, tuple[int, bytes]]:
         "/etc/hosts": (0o644, f"127.0.0.1 localhost\n::1 localhost\n{seed.address} {seed.name}\n"),
         "/etc/resolv.conf": (0o644, "".join(f"nameserver {server}\n" for server in seed.nameservers)),
         "/etc/ssh/sshd_config.d/10-gondolier.conf": (0o644, _SSHD),
-        "/etc/systemd/journald.conf.d/gondolier.conf": (0o644, "[Journal]\nSystemMaxUse=128M\n"),
+        "/etc/systemd/journald.conf.d/gondolier.conf": (0o644, _JOURNAL),
         "/etc/systemd/system.conf.d/gondolier.conf": (0o644, "[Manager]\nDefaultTimeoutStopSec=10s\n"),
         "/etc/systemd/system/gondolier-host.service": (0o644, _HOST_UNIT),
         "/etc/gondolier/host.sh": (0o644, _HOST_SCRIPT),
