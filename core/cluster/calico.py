@@ -7,11 +7,15 @@ from collections.abc import Sequence
 from typing import Any
 
 from core.cluster.context import ClusterContext, single_change
-from core.cluster.network import calicoctl
+from core.cluster.network import calicoctl, calicoctl_state
 from core.cluster.objects import differing_paths
 from core.engine.step import Change, Report, Step
+from core.machines.apply_state import apply_state
 from core.machines.connection import Connection
+from core.machines.difference import diff
+from core.machines.facts import gather
 from core.machines.outcome import last_lines
+from core.machines.steps import Unknown
 from core.support.errors import Transient
 from core.support.programs import Completed
 
@@ -59,11 +63,18 @@ async def run_calicoctl(
     return await context.ask_control_plane(run)
 
 
-def settings_step(context: ClusterContext, requires: Sequence[str]) -> Step:
-    """Write the configuration of Calico's controllers before they start."""
+def settings_step(context: ClusterContext, requires: Sequence[str], *, first: bool) -> Step:
+    """Write the configuration of Calico's controllers before they start; if it is `first`, it installs calicoctl."""
+
+    async def lacks_calicoctl() -> bool:
+        try:
+            state = calicoctl_state(context.blueprint, context.head)
+        except Unknown:
+            return True
+        return bool(diff(state, await gather(await context.connect(context.head), state), context.artifacts))
 
     async def probe() -> Sequence[Change]:
-        if not context.api_exists:
+        if not context.api_exists or (first and await lacks_calicoctl()):
             return single_change("create", _SUBJECT)
         result = await run_calicoctl(context, "get kubecontrollersconfiguration default -o json")
         if result.status:
@@ -72,6 +83,9 @@ def settings_step(context: ClusterContext, requires: Sequence[str]) -> Step:
         return single_change("update", _SUBJECT, ", ".join(differing)) if differing else []
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
+        if first:
+            connection, state = await context.connect(context.head), calicoctl_state(context.blueprint, context.head)
+            await apply_state(connection, state, await gather(connection, state), context.artifacts, report)
         await run_calicoctl(context, "apply -f -", json.dumps(CONTROLLERS), check=True)
         report("configured Calico's controllers")
 

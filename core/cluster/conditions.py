@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Mapping, Sequence
+from collections.abc import Awaitable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -17,10 +17,10 @@ from core.cluster.expiry import certificates_condition, first_to_end, observe_ce
 from core.cluster.layout import Node
 from core.cluster.membership import Member, quorum, tolerance
 from core.cluster.network import NodeNetwork, observe_network, tunnel_addresses
+from core.cluster.node_status import node_status, shortages
 from core.cluster.publishing import PublishingStatus, read_publishing_status
 from core.cluster.rescue import lost_voters, quorum_lost
 from core.cluster.succession import unfinished
-from core.cluster.turn import UPDATING
 from core.engine.step import Change
 from core.machines.connection import Connection
 from core.machines.steps import Unknown
@@ -51,23 +51,22 @@ class ClusterObservation:
 
     def missing(self) -> list[Change]:
         """The conditions that do not hold yet, as changes to wait for."""
-        return [
-            Change("wait", condition.type, after=condition.message)
-            for condition in self.conditions
-            if condition.status != "True"
-        ]
+        return _missing(self.conditions)
+
+
+def _missing(conditions: Iterable[ConditionStatus]) -> list[Change]:
+    return [Change("wait", one.type, after=one.message) for one in conditions if one.status != "True"]
+
+
+async def still_missing(context: ClusterContext, before: Sequence[Change]) -> list[Change]:
+    """Those of the missing conditions that still do not hold; the others cost commands on every machine."""
+    results = await _run_checks(context, [change.subject for change in before if change.subject in _CHECKS])
+    return _missing(condition for condition, _ in results)
 
 
 async def observe_cluster(context: ClusterContext) -> ClusterObservation:
     """Run all checks at once; a check without an answer gives an `Unknown` condition, never an error."""
-    nodes, etcd, network, dns, gateways, certificates = await asyncio.gather(
-        _run_check("NodesReady", _check_nodes(context)),
-        _run_check("EtcdHealthy", _check_etcd(context)),
-        _run_check("NetworkReady", _check_network(context)),
-        _run_check("DnsReady", _check_dns(context)),
-        _run_check("GatewaysServing", _check_gateways(context)),
-        _run_check("CertificatesValid", _check_certificates(context)),
-    )
+    nodes, etcd, network, dns, gateways, certificates = await _run_checks(context, _CHECKS)
     dns_condition = [dns[0]] if context.blueprint.cluster.dns else []
     conditions = [nodes[0], etcd[0], network[0], *dns_condition, gateways[0], certificates[0]]
     found: Any = nodes[1]
@@ -80,7 +79,7 @@ async def observe_cluster(context: ClusterContext) -> ClusterObservation:
         nodes=found if found is not None else _declared_nodes(context),
         etcd=EtcdStatus(voters or ()),
         seen=found is not None,
-        warnings=(*(unpublished or ()), *expiring),
+        warnings=(*shortages(found or ()), *(unpublished or ()), *expiring),
         certificates_end=ending,
     )
 
@@ -96,6 +95,10 @@ def summary(conditions: Sequence[ConditionStatus]) -> ConditionStatus:
 
 
 CheckResult = tuple[ConditionStatus, object]
+
+
+async def _run_checks(context: ClusterContext, names: Iterable[str]) -> list[CheckResult]:
+    return await asyncio.gather(*(_run_check(name, _CHECKS[name](context)) for name in names))
 
 
 async def _run_check(name: str, check: Awaitable[CheckResult]) -> CheckResult:
@@ -128,28 +131,18 @@ async def _check_nodes(context: ClusterContext) -> CheckResult:
     cluster = await context.api()
     listed = await cluster.get("/api/v1/nodes")
     live = {item["metadata"]["name"]: item for item in (listed or {}).get("items", [])}
-    layout = context.blueprint.layout
-    found = tuple(_node_status(context, node, live.get(node.name)) for node in (*layout.nodes, *layout.leaving))
+    layout, addresses = context.blueprint.layout, context.blueprint.addresses
+    found = tuple(
+        node_status(node, addresses.get(node.name, node.address or ""), live.get(node.name))
+        for node in (*layout.nodes, *layout.leaving)
+    )
     wanted = len(layout.nodes)
     waiting = [node for node in found[:wanted] if not node.ready]
     if waiting:
         message = "; ".join(f"{node.name}: {node.note}" for node in waiting)
         return ConditionStatus("NodesReady", "False", "NodesNotReady", message), found
-    return ConditionStatus("NodesReady", "True", "AllReady", f"{wanted} of {wanted} nodes are ready"), found
-
-
-def _node_status(context: ClusterContext, node: Node, live: dict[str, Any] | None) -> NodeStatus:
-    address = context.blueprint.addresses.get(node.name, node.address or "")
-    if live is None:
-        return NodeStatus(node.name, node.role, False, address, "not registered", node.pool)
-    conditions: list[dict[str, Any]] = live["status"].get("conditions", [])
-    ready = next((c for c in conditions if c["type"] == "Ready"), {})
-    if ready.get("status") != "True":
-        return NodeStatus(node.name, node.role, False, address, str(ready.get("message", "not ready")), node.pool)
-    note = "cordoned" if live.get("spec", {}).get("unschedulable") else ""
-    if UPDATING in live["metadata"].get("annotations", {}):
-        note = "its change has begun: deploy to finish it"
-    return NodeStatus(node.name, node.role, True, address, note, node.pool)
+    message = "; ".join([f"{wanted} of {wanted} nodes are ready", *shortages(found)])
+    return ConditionStatus("NodesReady", "True", "AllReady", message), found
 
 
 def _declared_nodes(context: ClusterContext) -> tuple[NodeStatus, ...]:
@@ -288,3 +281,13 @@ async def _check_certificates(context: ClusterContext) -> CheckResult:
     first, exchanges = first_to_end(found), unfinished(context.blueprint.pki)
     condition = certificates_condition(found, context.environment, time.time(), exchanges)
     return condition, first.ends if first else None
+
+
+_CHECKS = {
+    "NodesReady": _check_nodes,
+    "EtcdHealthy": _check_etcd,
+    "NetworkReady": _check_network,
+    "DnsReady": _check_dns,
+    "GatewaysServing": _check_gateways,
+    "CertificatesValid": _check_certificates,
+}

@@ -10,6 +10,10 @@ from core.model.cluster import KubernetesCluster
 
 _PLAIN = re.compile(r"[\w@+=:,./-]*", re.ASCII)
 
+_CONTROLLERS_RATE = {"kube-api-qps": "50", "kube-api-burst": "100"}
+"""The scheduler's and the kubelet's rate. At its own, 20 and 30 (kubernetes, pkg/controller/apis/config/v1alpha1), the
+controller manager takes six seconds for its service accounts before any controller works."""
+
 
 def control_plane_flags(cluster: KubernetesCluster) -> dict[str, dict[str, str]]:
     """By program: what is added to the flags that every cluster has; those of the document come last and win."""
@@ -18,7 +22,7 @@ def control_plane_flags(cluster: KubernetesCluster) -> dict[str, dict[str, str]]
     common = {"feature-gates": gates} if gates else {}
     return {
         "kube-apiserver": api_flags(cluster.api) | common | daemons.api_server,
-        "kube-controller-manager": common | daemons.controller_manager,
+        "kube-controller-manager": _CONTROLLERS_RATE | common | daemons.controller_manager,
         "kube-scheduler": common | daemons.scheduler,
     }
 

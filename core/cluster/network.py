@@ -73,10 +73,7 @@ async def observe_network(connection: Connection) -> NodeNetwork:
         return NodeNetwork("" if found.status == 0 else "flanneld has no subnet yet")
     if calico != "active":
         return NodeNetwork(f"calico-node is {calico}")
-    try:
-        return NodeNetwork(await _felix_problem(connection), _tunnel_neighbours(neighbours))
-    except Unreachable as error:
-        return NodeNetwork(f"calico-node does not answer: {error.what}")
+    return NodeNetwork(await felix_problem(connection), _tunnel_neighbours(neighbours))
 
 
 def _tunnel_neighbours(table: str) -> frozenset[str]:
@@ -85,10 +82,14 @@ def _tunnel_neighbours(table: str) -> frozenset[str]:
     return frozenset(row[0] for row in rows if row[-1:] == [_TUNNEL] and row[2] != "0x0")
 
 
-async def _felix_problem(connection: Connection) -> str:
-    async with connection.tcp("127.0.0.1", _FELIX_PORT) as (reader, writer):
-        writer.write(b"GET /readiness HTTP/1.0\r\n\r\n")
-        status = (await reader.readline()).split()
+async def felix_problem(connection: Connection) -> str:
+    """Why Calico's agent is not ready on this machine, empty if it is."""
+    try:
+        async with connection.tcp("127.0.0.1", _FELIX_PORT) as (reader, writer):
+            writer.write(b"GET /readiness HTTP/1.0\r\n\r\n")
+            status = (await reader.readline()).split()
+    except Unreachable as error:
+        return f"calico-node does not answer: {error.what}"
     return "" if status[1:2] in ([b"200"], [b"204"]) else "calico-node is not ready"
 
 
@@ -197,6 +198,11 @@ def network_images(blueprint: Blueprint) -> tuple[str, ...]:
 def _calicoctl_binary(node: Node, version: str) -> tuple[Binary, ...]:
     # Gondolier runs calicoctl only on control planes.
     return (Binary("/usr/local/bin/calicoctl", "calicoctl", version),) if node.role == "control-plane" else ()
+
+
+def calicoctl_state(blueprint: Blueprint, node: Node) -> DesiredState:
+    """The part of a control plane's network that calicoctl needs."""
+    return DesiredState(binaries=_calicoctl_binary(node, blueprint.versions["calico"]), files=_credentials(blueprint))
 
 
 def calicoctl(blueprint: Blueprint) -> str:

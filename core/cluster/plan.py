@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 
 from core.cluster import calico, departure, etcd_access, flannel, identity, options, readiness
 from core.cluster import steps as phases
-from core.cluster.conditions import observe_cluster
+from core.cluster.conditions_step import conditions_step
 from core.cluster.context import ClusterContext
 from core.cluster.control_plane_plan import after_control_planes, api_users, control_plane_steps
 from core.cluster.etcd_plan import etcd_steps
@@ -33,15 +33,16 @@ def cluster_steps(
     `machine_spec` returns a machine's spec. `members` are etcd's observed members, None if etcd was never up.
     The nodes in `line` are changed one batch after another.
     """
-    etcd = etcd_steps(context, members)
+    etcd, new = etcd_steps(context, members), members is None
     steps = [
         identity.pki_step(context),
         *_machine_steps(context, machine_spec),
         *etcd,
-        *_daemon_steps(context),
+        *_daemon_steps(context, new=new),
         *_object_steps(context),
+        *_calico_steps(context, new=new),
         *_departure_steps(context, frozenset(step.id for step in etcd)),
-        _conditions_step(context),
+        _conditions_step(context, new=new),
     ]
     return in_line(context, line, with_supplies(context, line, steps))
 
@@ -60,7 +61,7 @@ def _machine_steps(context: ClusterContext, machine_spec: Callable[[Node], Machi
     return steps
 
 
-def _daemon_steps(context: ClusterContext) -> list[Step]:
+def _daemon_steps(context: ClusterContext, *, new: bool) -> list[Step]:
     layout = context.blueprint.layout
     head = context.head
     etcd_up, options_stored = context.id("etcd", head), context.id(options.OPTIONS)
@@ -76,6 +77,8 @@ def _daemon_steps(context: ClusterContext) -> list[Step]:
     if context.blueprint.cluster.network == "flannel":
         steps.append(flannel.flannel_step(context, [options_stored]))
         network_needs = [context.id("flannel")]
+    elif new:
+        network_needs = [context.id("calico-settings")]
     for node in layout.nodes:
         steps += _node_daemon_steps(context, node, network_needs)
     return steps
@@ -107,15 +110,22 @@ def _node_daemon_steps(context: ClusterContext, node: Node, network_needs: Seque
 def _object_steps(context: ClusterContext) -> list[Step]:
     cluster = context.blueprint.cluster
     steps = [phases.gateway_addresses_step(context)]
-    if cluster.network == "calico":
-        network = context.id("network", context.head)
-        steps.append(calico.settings_step(context, [network]))
-        steps.append(phases.calico_step(context, [context.id("access"), context.id("calico-settings")]))
     if cluster.registry.credentials:
         steps.append(phases.registry_step(context, cluster.registry.credentials, [context.id("access")]))
     if cluster.dns:
         steps.append(phases.dns_step(context, [context.id("access"), context.id("ssh", context.head)]))
     return steps
+
+
+def _calico_steps(context: ClusterContext, *, new: bool) -> list[Step]:
+    """Calico's controllers, without which no pod has a network; those of a new cluster start beside calico-node."""
+    if context.blueprint.cluster.network != "calico":
+        return []
+    before = context.id("control-plane" if new else "network", context.head)
+    return [
+        calico.settings_step(context, [before], first=new),
+        phases.calico_step(context, [context.id("access"), context.id("calico-settings")]),
+    ]
 
 
 def _departure_steps(context: ClusterContext, etcd: frozenset[str]) -> list[Step]:
@@ -138,7 +148,7 @@ def _departure_steps(context: ClusterContext, etcd: frozenset[str]) -> list[Step
     return steps
 
 
-def _conditions_step(context: ClusterContext) -> Step:
+def _conditions_step(context: ClusterContext, *, new: bool) -> Step:
     layout = context.blueprint.layout
     ends = [context.id("ready", node) for node in layout.nodes]
     ends += [context.id("gateway", node) for node in layout.of("gateway")]
@@ -146,4 +156,4 @@ def _conditions_step(context: ClusterContext) -> Step:
     ends += [context.id("etcd", node) for node in layout.nodes]
     ends += [context.id("dns")] if context.blueprint.cluster.dns else []
     ends += [context.id("calico")] if context.blueprint.cluster.network == "calico" else []
-    return phases.conditions_step(context, lambda: observe_cluster(context), ends)
+    return conditions_step(context, ends, new=new)

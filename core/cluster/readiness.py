@@ -122,9 +122,15 @@ async def _update_node(context: ClusterContext, node: Node) -> None:
     live = await api.get(path)
     if live and _staying_changes(node, live):
         live = await api.patch(path, {"metadata": {"annotations": {LEAVING: None}}, "spec": {"unschedulable": None}})
-    if live and (patch := _labelling(context, node, live)[1]):
+    if live:
+        await label_node(context, node, live)
+
+
+async def label_node(context: ClusterContext, node: Node, live: Mapping[str, Any]) -> None:
+    """Give the Node object its labels and taints."""
+    if patch := _labelling(context, node, live)[1]:
         with suppress(Conflict):  # Somebody has just changed the taints: the next look finds what is left to do.
-            await api.patch(path, patch)
+            await (await context.api()).patch(paths.node(node.name), patch)
 
 
 def _labelling(context: ClusterContext, node: Node, live: Mapping[str, Any]) -> tuple[list[Change], dict[str, Any]]:

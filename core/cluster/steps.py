@@ -3,19 +3,19 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from core.cluster.balancer import balancer_state, drop_unneeded
 from core.cluster.blueprint import Blueprint
-from core.cluster.conditions import ClusterObservation
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.control_plane import control_plane_state
 from core.cluster.gateway import addresses_object, balancer_addresses, gateway_rbac, gateway_state
 from core.cluster.kubelet import kubelet_state
 from core.cluster.layout import Node
-from core.cluster.network import network_problem, network_state
+from core.cluster.network import felix_problem, network_problem, network_state
 from core.cluster.objects import Manifest, access_objects, calico_objects, differing_paths, dns_objects
+from core.cluster.readiness import label_node
 from core.cluster.registration import KubeletRestarter, pending_registration
 from core.cluster.registry import registry_objects
 from core.cluster.runtime import runtime_state
@@ -91,6 +91,9 @@ def network_step(context: ClusterContext, node: Node, requires: Sequence[str]) -
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         await wait_until_done(probe, report, KubeletRestarter(context, node, report))
+        # Calico's controllers choose their node by its role, which a kubelet may not give itself.
+        if node.role == "control-plane" and (live := await (await context.api()).get(paths.node(node.name))):
+            await label_node(context, node, live)
         await step.apply(changes, report)
 
     return replace(step, apply=apply)
@@ -104,8 +107,11 @@ async def _registration(context: ClusterContext, node: Node) -> list[Change]:
 async def _network_up(connection: Connection, report: Report) -> None:
     """Wait until the network's daemon reports that it is ready; a running process alone is not enough."""
     pauses = Backoff()
-    while await network_problem(connection):
+    while problem := await network_problem(connection):
         await pauses.wait()
+        # Asking Felix alone starts no process on the machine.
+        while problem.startswith("calico-node") and await felix_problem(connection):
+            await pauses.wait()
 
 
 async def _api_server_up(connection: Connection, report: Report) -> None:
@@ -230,26 +236,3 @@ def registry_step(context: ClusterContext, credentials: Credentials, requires: S
 
 def calico_step(context: ClusterContext, requires: Sequence[str]) -> Step:
     return objects_step(context, "calico", "Calico's controllers", lambda: calico_objects(context.blueprint), requires)
-
-
-def conditions_step(
-    context: ClusterContext, observe: Callable[[], Awaitable[ClusterObservation]], requires: Sequence[str]
-) -> Step:
-    """Wait until all conditions of the cluster hold: the last step of a deployment."""
-    warnings: tuple[str, ...] = ()
-
-    async def probe() -> Sequence[Change]:
-        nonlocal warnings
-        observed = await observe()
-        warnings = observed.warnings
-        return observed.missing()
-
-    async def apply(changes: Sequence[Change], report: Report) -> None:
-        await wait_until_done(probe, report)
-        for warning in warnings:
-            report(warning, "warning")
-        report(f"cluster {context.name} is up and running")
-
-    return context.step(
-        "conditions", "wait for all conditions", probe, apply, requires=frozenset(requires), deadline=300
-    )

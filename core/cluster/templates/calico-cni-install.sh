@@ -10,7 +10,13 @@ umount "$tree" 2>/dev/null || true
 $ctr snapshots rm "$tree" 2>/dev/null || true
 $ctr images mount "$image" "$tree" >/dev/null
 for program in calico calico-ipam; do
-    cp "$tree/opt/cni/bin/$program" "/opt/cni/bin/.$program.new"
+    rm -f "/opt/cni/bin/.$program.new"
+    # One program under two names: it decides by its name what it is (calico, cni-plugin/cmd/calico/calico.go).
+    if [ $program = calico-ipam ] && [ "$tree/opt/cni/bin/calico" -ef "$tree/opt/cni/bin/$program" ]; then
+        ln /opt/cni/bin/calico "/opt/cni/bin/.$program.new"
+    else
+        cp "$tree/opt/cni/bin/$program" "/opt/cni/bin/.$program.new"
+    fi
     chmod 0755 "/opt/cni/bin/.$program.new"
     sync "/opt/cni/bin/.$program.new"
     mv "/opt/cni/bin/.$program.new" "/opt/cni/bin/$program"

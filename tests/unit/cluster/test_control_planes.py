@@ -86,3 +86,11 @@ def test_a_control_plane_leaves_after_all_others_have_turned_away_from_it(make_c
     before = needs(found, "alpha/kube-1/etcd-leave")
     assert {"alpha/kube-1/stop-api", "alpha/kube-2/network", "alpha/control-2/control-plane"} <= before
     assert "alpha/kube-1/stop-controllers" in found["alpha/control-2/control-plane"].after
+
+
+def test_calicos_controllers_start_beside_a_new_network_and_follow_a_running_one(make_context: MakeContext) -> None:
+    context = make_context([head(), worker(2), worker(3)])
+    new = {step.id: step for step in cluster_steps(context, lambda node: None, None)}  # type: ignore[arg-type, return-value]
+    assert not any(need.endswith("/network") for need in needs(new, "alpha/calico"))
+    assert "alpha/calico-settings" in needs(new, "alpha/kube-1/network")
+    assert "alpha/kube-1/network" in needs(graph(context, head(), worker(2), worker(3)), "alpha/calico")

@@ -24,6 +24,7 @@ from tests.unit.cluster.conftest import head
 
 DEFAULTS = {
     *("apiVersion", "kind", "serializeImagePulls", "failSwapOn", "kubeReserved", "systemReserved", "mode", "conntrack"),
+    *("kube-api-qps", "kube-api-burst", "evictionHard", "imageGCHighThresholdPercent"),
     *AUDIT_LIMITS,
 }
 """What a document may replace; everything else that is set belongs to `core/model/taken_options.py`."""

@@ -1,0 +1,61 @@
+"""A node on a large disk that is mostly full runs pods, and one that is short of space says so."""
+
+from __future__ import annotations
+
+import base64
+import json
+
+import pytest
+
+from core.cluster.blueprint import quirks_of
+from core.cluster.kubelet import kubelet_configuration
+from core.cluster.node_status import node_status, shortages
+from core.machines.facts_text import parse_host_facts
+from tests.unit.cluster.blueprints import blueprint
+from tests.unit.cluster.conftest import head
+
+_HOST = {
+    "kernel": "6.1", "hostname": "n", "machine-id": "m", "boot-id": "b", "uptime": "9.5", "processors": "2",
+    "memory": "1024", "free./": "10", "free./var/lib": "20", "cgroup": "cgroup2fs",
+}  # fmt: skip
+
+
+def configuration(stated: dict[str, object]) -> dict[str, object]:
+    """The kubelet's configuration on a machine of which its provider states this."""
+    host = _HOST | {"machine": base64.b64encode(json.dumps(stated).encode()).decode()}
+    lines = ["clock\t1.5", "arch\tx86_64", *(f"host\t{key}\t{value}" for key, value in host.items())]
+    quirks = quirks_of(parse_host_facts("\n".join(lines)))
+    return kubelet_configuration(blueprint(quirks), head(), quirks)
+
+
+@pytest.mark.parametrize("stated", [{"shared_disk": True}, {"cgroup_root": "/"}], ids=["now", "earlier release"])
+def test_a_node_on_its_hosts_disk_needs_an_amount_of_space_not_a_share(stated: dict[str, object]) -> None:
+    found = configuration(stated)
+    assert found["evictionHard"] == {
+        "memory.available": "100Mi",
+        "nodefs.available": "1Gi",
+        "nodefs.inodesFree": "5%",
+        "imagefs.available": "1Gi",
+        "imagefs.inodesFree": "5%",
+    }
+    assert found["imageGCHighThresholdPercent"] == 100
+
+
+def test_a_node_with_its_own_disk_keeps_the_kubelets_defaults() -> None:
+    assert not {"evictionHard", "imageGCHighThresholdPercent"} & configuration({}).keys()
+
+
+@pytest.mark.parametrize(
+    ("disk", "memory", "said"),
+    [
+        ("False", "False", []),
+        ("True", "False", ["kube-1 evicts pods: it is short of disk space"]),
+        ("True", "True", ["kube-1 evicts pods: it is short of disk space and memory"]),
+    ],
+)
+def test_a_ready_node_says_what_it_is_short_of(disk: str, memory: str, said: list[str]) -> None:
+    conditions = {"DiskPressure": disk, "MemoryPressure": memory, "Ready": "True"}
+    live = {"metadata": {}, "status": {"conditions": [{"type": kind, "status": it} for kind, it in conditions.items()]}}
+    found = node_status(head(), "10.0.0.11", live)
+    assert found.ready
+    assert shortages([found]) == said
