@@ -11,8 +11,8 @@ from core.model.cluster import KubernetesCluster
 _PLAIN = re.compile(r"[\w@+=:,./-]*", re.ASCII)
 
 _CONTROLLERS_RATE = {"kube-api-qps": "50", "kube-api-burst": "100"}
-"""The scheduler's and the kubelet's rate. At its own, 20 and 30 (kubernetes, pkg/controller/apis/config/v1alpha1), the
-controller manager takes six seconds for its service accounts before any controller works."""
+"""The scheduler's and the kubelet's rate. The controller manager's default is 20 and 30 (kubernetes,
+pkg/controller/apis/config/v1alpha1), and in a new cluster it first creates a service account for each controller."""
 
 
 def control_plane_flags(cluster: KubernetesCluster) -> dict[str, dict[str, str]]:

@@ -73,7 +73,7 @@ async def observe_network(connection: Connection) -> NodeNetwork:
         return NodeNetwork("" if found.status == 0 else "flanneld has no subnet yet")
     if calico != "active":
         return NodeNetwork(f"calico-node is {calico}")
-    return NodeNetwork(await felix_problem(connection), _tunnel_neighbours(neighbours))
+    return NodeNetwork(await _felix_problem(connection), _tunnel_neighbours(neighbours))
 
 
 def _tunnel_neighbours(table: str) -> frozenset[str]:
@@ -82,7 +82,7 @@ def _tunnel_neighbours(table: str) -> frozenset[str]:
     return frozenset(row[0] for row in rows if row[-1:] == [_TUNNEL] and row[2] != "0x0")
 
 
-async def felix_problem(connection: Connection) -> str:
+async def _felix_problem(connection: Connection) -> str:
     """Why Calico's agent is not ready on this machine, empty if it is."""
     try:
         async with connection.tcp("127.0.0.1", _FELIX_PORT) as (reader, writer):

@@ -13,7 +13,7 @@ from core.cluster.control_plane import control_plane_state
 from core.cluster.gateway import addresses_object, balancer_addresses, gateway_rbac, gateway_state
 from core.cluster.kubelet import kubelet_state
 from core.cluster.layout import Node
-from core.cluster.network import felix_problem, network_problem, network_state
+from core.cluster.network import network_problem, network_state
 from core.cluster.objects import Manifest, access_objects, calico_objects, differing_paths, dns_objects
 from core.cluster.readiness import label_node
 from core.cluster.registration import KubeletRestarter, pending_registration
@@ -107,11 +107,8 @@ async def _registration(context: ClusterContext, node: Node) -> list[Change]:
 async def _network_up(connection: Connection, report: Report) -> None:
     """Wait until the network's daemon reports that it is ready; a running process alone is not enough."""
     pauses = Backoff()
-    while problem := await network_problem(connection):
+    while await network_problem(connection):
         await pauses.wait()
-        # Asking Felix alone starts no process on the machine.
-        while problem.startswith("calico-node") and await felix_problem(connection):
-            await pauses.wait()
 
 
 async def _api_server_up(connection: Connection, report: Report) -> None:

@@ -44,8 +44,12 @@ def gathered(lab: Lab, environment: str) -> Iterator[str]:
     file = lab.home / "evidence.kubeconfig"
     cluster = next(component["name"] for component in components if component["kind"] == "KubernetesCluster")
     file.write_text(lab.run("kubeconfig", f"{environment}/{cluster}", code=None))
-    yield lab.kubectl(file, "get", "pods,services,nodes", "-A", "-o", "wide", check=False)
-    yield lab.kubectl(file, "get", "events", "-A", check=False)
+    for kinds in ("pods,services,nodes", "events"):
+        try:
+            yield lab.kubectl(file, "get", kinds, "-A", "-o", "wide", "--request-timeout=10s", check=False)
+        except subprocess.TimeoutExpired:
+            # Raised here, it would end pytest, and the test's own failure would be lost.
+            yield f"no answer about {kinds}"
     for node in (node for component in components for node in component.get("nodes", ())):
         for question in QUESTIONS:
             answer = lab.ssh(environment, node["address"], question, check=False).strip()

@@ -26,7 +26,7 @@ PACKAGES = (
     *("iproute2", "iputils-ping", "iptables", "nftables", "ipset", "conntrack", "ethtool", "socat", "haproxy"),
 )
 
-_WELCOME = ("isal",)
+_OPTIONAL_PACKAGES = ("isal",)
 """containerd unpacks images with its igzip (containerd, pkg/archive/compression), which spares the shared processors.
 
 An image without it works as well, so one that is in the cache is not built again for it.
@@ -123,7 +123,7 @@ async def _build(final: Path, given: str | None, held: int, report: Report) -> N
 async def _bootstrap(fresh: Path, source: archive.Archive, held: int, report: Report) -> None:
     # In a separate mount namespace, the mounts disappear with the processes, however these end.
     private = ("unshare", "--mount", "--propagation", "private")
-    include = f"--include={','.join((*PACKAGES, *_WELCOME))}"
+    include = f"--include={','.join((*PACKAGES, *_OPTIONAL_PACKAGES))}"
     options = ("--variant=minbase", "--force-check-gpg", f"--keyring={archive.KEYRING}", include)
     proxy = {"http_proxy": source.proxy} if source.proxy else {}
     report(f"base image: building Debian {source.suite} once, which takes a minute or two")
