@@ -1,15 +1,20 @@
-"""For all tests: what time may not decide, what the garbage collector need not look at, and no kubeconfig."""
+"""For all tests: what time and chance may not decide, what the garbage collector may skip, and no kubeconfig."""
 
 from __future__ import annotations
 
 import gc
 import os
+import random
 
+import pytest
 from hypothesis import HealthCheck, settings
 
 # How fast examples are made and tried depends on who else uses the machine.
-settings.register_profile("default", deadline=None, max_examples=40, suppress_health_check=[HealthCheck.too_slow])
+settings.register_profile(
+    "default", derandomize=True, deadline=None, max_examples=40, suppress_health_check=[HealthCheck.too_slow]
+)
 settings.register_profile("sweep", settings.get_profile("default"), max_examples=200)
+settings.register_profile("unseeded", settings.get_profile("sweep"), derandomize=False)
 settings.load_profile("default")
 
 
@@ -23,3 +28,9 @@ def pytest_configure() -> None:
 def pytest_collection_finish() -> None:
     """Modules and tests stay to the end: the collector need not walk them."""
     gc.freeze()
+
+
+@pytest.fixture
+def chance() -> random.Random:
+    """Chooses the points at which a run is killed: always the same ones, and others for each GONDOLIER_CRASH_SEED."""
+    return random.Random(os.environ.get("GONDOLIER_CRASH_SEED", ""))

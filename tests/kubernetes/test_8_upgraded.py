@@ -99,17 +99,17 @@ def kill_after(lab: Lab, restarts: int) -> str:
     return line.strip()
 
 
-def test_a_minor_version_with_kills_on_the_way(years: Lab, kubeconfig: Path, requests: Requests) -> None:
+def test_a_minor_version_with_kills_on_the_way(
+    years: Lab, kubeconfig: Path, requests: Requests, chance: random.Random
+) -> None:
     years.kubectl(kubeconfig, "create", "configmap", "kept", "--from-literal=since=1.35")
     before, after = (version_table().versions(minor)["kubernetes"] for minor in ("1.35", "1.36"))
     declare(years, "1.36")
     upgrade = next(step for step in years.plan("years") if step["phase"] == "upgrade")
     assert upgrade["changes"][0]["subject"] == f"kubernetes {before} → {after}"
 
-    seed = random.randrange(10**6)
-    chance = random.Random(seed)
     for _ in range(3):
-        print(f"seed {seed}: killed after: {kill_after(years, chance.randint(1, 2))}")
+        print(f"killed after: {kill_after(years, chance.randint(1, 2))}")
 
     started = time.monotonic()
     years.run("deploy", "years", timeout=PATIENCE)

@@ -1,7 +1,6 @@
 """After a process was killed right after any write, the next one continues without duplicates or losses.
 
-By default each run is killed after a random number of writes, whose seed is printed; `-m sweep` kills after every
-single write.
+By default each run is killed after a seeded random number of writes; `-m sweep` kills after every single write.
 """
 
 from __future__ import annotations
@@ -10,7 +9,6 @@ import itertools
 import json
 import os
 import random
-import secrets
 import signal
 import subprocess
 import sys
@@ -56,14 +54,6 @@ LIFE = (
     Stage("scale down", 1, 1, ("80/TCP/cloud", "5353/UDP/public"), (1, 4), 2),
 )
 DESTROY = Stage("destroy", 1, 1, (), (2, 6), 4)
-
-
-@pytest.fixture
-def chance() -> random.Random:
-    """Chooses when to kill runs; GONDOLIER_CRASH_SEED repeats a choice."""
-    seed = os.environ.get("GONDOLIER_CRASH_SEED") or secrets.token_hex(4)
-    print(f"GONDOLIER_CRASH_SEED={seed}")
-    return random.Random(seed)
 
 
 def _run(order: str, file: Path, ports: Iterable[str], kill_after: int) -> subprocess.CompletedProcess[str]:

@@ -1,14 +1,12 @@
 """The deploying process is killed at every boundary of its steps and inside them; the next run makes all good.
 
-By default a few points by chance, whose seed is printed; `-m sweep` takes every point. One world sees them all: a
+By default a few points by a seeded chance; `-m sweep` takes every point. One world sees them all: a
 deployment is forgotten after its point, scaling up and down take turns.
 """
 
 from __future__ import annotations
 
-import os
 import random
-import secrets
 from collections.abc import AsyncIterator, Callable, Sequence
 from itertools import zip_longest
 from pathlib import Path
@@ -30,14 +28,6 @@ EARLY_HAPROXY = frozenset({("gateway-1", "haproxy.service")})
 """Debian's package starts HAProxy at once, before the gateway's phase has given it anything to serve."""
 
 KUBELETS = frozenset((node, "kubelet.service") for node in ("kube-1", "kube-2", "gateway-1"))
-
-
-@pytest.fixture(scope="module")
-def chance() -> random.Random:
-    """Chooses the points; GONDOLIER_CRASH_SEED repeats a choice."""
-    seed = os.environ.get("GONDOLIER_CRASH_SEED") or secrets.token_hex(4)
-    print(f"GONDOLIER_CRASH_SEED={seed}")
-    return random.Random(seed)
 
 
 @pytest.fixture
