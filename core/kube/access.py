@@ -3,30 +3,26 @@
 from __future__ import annotations
 
 import asyncio
-import os
 from collections.abc import AsyncIterator, Mapping, Sequence
-from contextlib import AbstractAsyncContextManager, asynccontextmanager
+from contextlib import AbstractAsyncContextManager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 from weakref import WeakValueDictionary
-
-import msgspec
 
 from core.kube import paths
 from core.kube.contexts import KubeContext
 from core.kube.forms import JSON, RowFormat, TypedRows, decode
 from core.kube.kubeconfig import Kubeconfig
-from core.kube.library import ensure_library
-from core.kube.problems import Expired, StreamTimeout, api_error
+from core.kube.problems import Expired
 from core.kube.selector_filter import selector_filter
 from core.kube.servers import Servers, Way
-from core.kube.session import Connection, Session
-from core.kube.trust import certificate_error, expired_certificate
-from core.support.errors import Refusal, Trouble, Unreachable
+from core.kube.session import Session
+from core.kube.transport import HEARTBEAT, Query, Transport
+from core.support.errors import Refusal
 from core.support.shared_requests import SharedRequest
 
 if TYPE_CHECKING:
-    from aiohttp import ClientResponse, ClientTimeout, ClientWebSocketResponse
+    from aiohttp import ClientResponse, ClientWebSocketResponse
 
 FIELD_MANAGER = "gondolier"
 PAGE = 500
@@ -34,21 +30,12 @@ SLICE = 100
 """The number of rows decoded before the event loop gets its turn, which takes a few milliseconds."""
 
 Object = dict[str, Any]
-Query = Sequence[tuple[str, str]]
 T = TypeVar("T")
 
 _APPLY = "application/apply-patch+yaml"
 _JSON_PATCH = "application/json-patch+json"
 _MERGE = "application/merge-patch+json"
 _STRATEGIC = "application/strategic-merge-patch+json"
-_CONNECT_SECONDS = 5.0
-_UNREADY = (500, 503)
-
-HEARTBEAT = 40.0
-"""Seconds between pings on an idle connection; few firewalls and load balancers drop one within a minute.
-
-A lost connection is detected after 61 s, as in kubectl (k8s.io/client-go, tools/remotecommand/websocket.go).
-"""
 
 _NO_VERSION = "1"
 """A resourceVersion that no object ever has: the first write to etcd is revision 2.
@@ -56,9 +43,6 @@ _NO_VERSION = "1"
 The API server compares it with the version of an existing object and ignores it for a new one (k8s.io/apiserver,
 pkg/registry/generic/registry/store.go `Update`, pkg/storage/api_object_versioner.go `PrepareObjectForStorage`).
 """
-
-_AT_ONCE = 8
-"""The maximum number of concurrent requests: each needs a connection, whose TLS handshake is expensive."""
 
 
 class Cluster:
@@ -86,8 +70,7 @@ class Cluster:
         self.name = name
         self.namespace = "default"
         self._session = Session(kubeconfig, name, context, Servers(servers) if servers else None)
-        self._timeout = timeout
-        self._slots = asyncio.Semaphore(_AT_ONCE)
+        self._transport = Transport(self._session, name, timeout)
         self._pending: WeakValueDictionary[tuple[str, Query], SharedRequest[bytes | None]] = WeakValueDictionary()
         self._kinds: dict[str, dict[str, tuple[str, bool]]] = {}
 
@@ -133,21 +116,12 @@ class Cluster:
         key = path, tuple(query)
         asked = self._pending.get(key)
         if asked is None:
-            asked = self._pending[key] = SharedRequest(lambda: self._send("GET", path, query, absent_ok=True))
+            asked = self._pending[key] = SharedRequest(lambda: self._transport.send("GET", path, query, absent_ok=True))
         return await asked.answer()
 
     async def fetch_from_all(self, path: str) -> Sequence[bytes]:
         """The answers of all API servers that give one: each has metrics of its own."""
-        await ensure_library()
-        import aiohttp
-
-        async def ask(connection: Connection) -> bytes:
-            limit = aiohttp.ClientTimeout(total=self._timeout, sock_connect=_CONNECT_SECONDS)
-            async with await self._request_once(connection, "GET", path, {"Accept": "*/*"}, timeout=limit) as response:
-                return await response.read() if response.status == 200 else b""
-
-        answers = await asyncio.gather(*map(ask, await self._session.connections()), return_exceptions=True)
-        return [answer for answer in answers if isinstance(answer, bytes)]
+        return await self._transport.fetch_from_all(path)
 
     async def list(self, path: str, row: type[T], *, labels: str = "", fields: str = "") -> Sequence[T]:
         """All rows of a collection that match both selectors."""
@@ -175,7 +149,7 @@ class Cluster:
         while more != "":
             asked = [*selectors(labels, fields), *form.query, *([] if whole else [("limit", str(PAGE))])]
             asked += [("continue", more)] if more else []
-            body = await self._send("GET", path, asked, accept=form.accept)
+            body = await self._transport.send("GET", path, asked, accept=form.accept)
             items, place = form.page(body or b"{}")
             for start in range(0, max(1, len(items)), SLICE):
                 rows = form.rows(items[start : start + SLICE])
@@ -227,7 +201,7 @@ class Cluster:
             options["preconditions"] = wanted
         if grace is not None:
             options["gracePeriodSeconds"] = grace
-        return await self._send("DELETE", path, body=options, absent_ok=True) is not None
+        return await self._transport.send("DELETE", path, body=options, absent_ok=True) is not None
 
     async def evict(self, namespace: str, pod: str, *, uid: str = "", grace: int | None = None) -> bool:
         """Evict a pod; returns False if it does not exist.
@@ -245,7 +219,7 @@ class Cluster:
             "deleteOptions": options,
         }
         path = paths.pod(namespace, pod, "eviction")
-        return await self._send("POST", path, body=eviction, absent_ok=True) is not None
+        return await self._transport.send("POST", path, body=eviction, absent_ok=True) is not None
 
     async def serves(self, manifest: Object) -> bool:
         """Whether the server has the kind of a manifest; one that it lacked is asked for again."""
@@ -268,142 +242,23 @@ class Cluster:
         namespace = metadata.get("namespace", self.namespace) if namespaced else None
         return paths.item(version, resource, namespace, metadata["name"])
 
-    @asynccontextmanager
-    async def stream(
+    def stream(
         self, path: str, query: Query, *, silence: float | None = None, accept: str = JSON
-    ) -> AsyncIterator[ClientResponse]:
-        """A streamed answer; `silence` is the maximum time without data, in seconds."""
-        await ensure_library()
-        import aiohttp
+    ) -> AbstractAsyncContextManager[ClientResponse]:
+        """A streamed answer; see `Transport.stream`."""
+        return self._transport.stream(path, query, silence=silence, accept=accept)
 
-        timeout = aiohttp.ClientTimeout(total=None, sock_connect=_CONNECT_SECONDS, sock_read=silence)
-        async with self._answer("GET", path, query, timeout=timeout, accept=accept) as response:
-            yield response
-
-    @asynccontextmanager
-    async def socket(
+    def socket(
         self, path: str, query: Query, protocols: Sequence[str], *, heartbeat: float | None = HEARTBEAT
-    ) -> AsyncIterator[ClientWebSocketResponse]:
-        """A WebSocket to a subresource (exec, attach, port-forward) with one of the given subprotocols.
-
-        After `heartbeat` idle seconds a ping is sent; the socket is closed if the answer takes longer than half of that
-        time.
-        """
-        await ensure_library()
-        import aiohttp
-
-        connection = await self._session.connection()
-        try:
-            async with connection.pool.ws_connect(
-                f"{connection.host}{path}",
-                params=list(query),
-                headers=connection.headers,
-                protocols=protocols,
-                heartbeat=heartbeat,
-                **connection.options,
-            ) as socket:
-                yield socket
-        except aiohttp.WSServerHandshakeError as error:
-            raise self._error_answer(error.status, b"", {}, "GET", path) from None
-        except (aiohttp.ClientError, OSError, TimeoutError) as error:
-            self._session.leave(connection)
-            raise self._connection_error(error) from None
+    ) -> AbstractAsyncContextManager[ClientWebSocketResponse]:
+        """A WebSocket to a subresource; see `Transport.socket`."""
+        return self._transport.socket(path, query, protocols, heartbeat=heartbeat)
 
     async def _write(
         self, method: str, path: str, body: Object | Sequence[Object], *, query: Query, content: str = ""
     ) -> Object:
-        answer = await self._send(method, path, query, body=body, content=content or JSON)
+        answer = await self._transport.send(method, path, query, body=body, content=content or JSON)
         return decode(answer or b"{}", Object)
-
-    async def _send(
-        self,
-        method: str,
-        path: str,
-        query: Query = (),
-        *,
-        body: Object | Sequence[Object] | None = None,
-        content: str = JSON,
-        accept: str = JSON,
-        absent_ok: bool = False,
-    ) -> bytes | None:
-        answer = self._answer(method, path, query, body=body, content=content, accept=accept, absent_ok=absent_ok)
-        try:
-            async with self._slots, answer as response:
-                return None if response.status == 404 else await response.read()
-        except TimeoutError as error:
-            raise self._unreachable(error) from None
-
-    @asynccontextmanager
-    async def _answer(
-        self,
-        method: str,
-        path: str,
-        query: Query,
-        *,
-        body: Object | Sequence[Object] | None = None,
-        content: str = JSON,
-        accept: str = JSON,
-        absent_ok: bool = False,
-        timeout: ClientTimeout | None = None,
-    ) -> AsyncIterator[ClientResponse]:
-        """A successful answer, or a 404 if `absent_ok`; connection errors are raised as Unreachable."""
-        await ensure_library()
-        import aiohttp
-
-        data = None if body is None else msgspec.json.encode(body)
-        limit = timeout or aiohttp.ClientTimeout(total=self._timeout, sock_connect=_CONNECT_SECONDS)
-        own = {"Content-Type": content, "Accept": accept}
-        try:
-            async with await self._request(method, path, own, params=list(query), data=data, timeout=limit) as response:
-                if response.status >= 400 and not (absent_ok and response.status == 404):
-                    raise self._error_answer(response.status, await response.read(), response.headers, method, path)
-                yield response
-        except aiohttp.SocketTimeoutError:
-            raise StreamTimeout(f"{path}: no data was received for too long", where=self.name) from None
-        except (aiohttp.ClientError, OSError, TimeoutError) as error:
-            raise self._connection_error(error) from None
-
-    async def _request(self, method: str, path: str, own: Mapping[str, str], **options: Any) -> ClientResponse:
-        """Send a request; where there are several API servers, again to another one if the first fails.
-
-        What changes something is sent again only if it has not reached a server.
-        """
-        from aiohttp import ClientConnectorError, ClientError, ConnectionTimeoutError
-
-        for left in reversed(range(self._session.attempts)):
-            connection = await self._session.connection()
-            try:
-                response = await self._request_once(connection, method, path, own, **options)
-            except (ClientError, OSError) as error:
-                self._session.leave(connection)
-                unsent = isinstance(error, (ClientConnectorError, ConnectionTimeoutError))
-                if not left or not (unsent or (method == "GET" and not isinstance(error, TimeoutError))):
-                    raise
-            else:
-                if not left or method != "GET" or response.status not in _UNREADY or not await self._moves(connection):
-                    return response
-                response.release()
-        raise AssertionError("the last attempt returns or raises")
-
-    async def _moves(self, connection: Connection) -> bool:
-        """After an answer that an API server without etcd gives, too: whether another server is ready instead."""
-        self._session.leave(connection)
-        return await self._session.server() != connection.server
-
-    async def _request_once(
-        self, connection: Connection, method: str, path: str, own: Mapping[str, str], **options: Any
-    ) -> ClientResponse:
-        """Send a request; if the credentials are rejected, again with those of a new login."""
-        for last in (False, True):
-            connection.headers.update(own)
-            response = await connection.pool.request(
-                method, f"{connection.host}{path}", headers=connection.headers, **options, **connection.options
-            )
-            if response.status != 401 or last or not self._session.renew(connection):
-                break
-            response.release()
-            connection = await self._session.connection()
-        return response
 
     async def _discover(self, version: str) -> dict[str, tuple[str, bool]]:
         root = f"/apis/{version}" if "/" in version else f"/api/{version}"
@@ -413,28 +268,6 @@ class Cluster:
             for entry in found.get("resources", ())
             if "/" not in entry["name"]
         }
-
-    def _error_answer(self, status: int, body: bytes, headers: Mapping[str, str], method: str, path: str) -> Trouble:
-        expired = expired_certificate(self._session, self.name) if status == 401 else None
-        return expired or api_error(status, body, headers, method=method, path=path, where=self.name)
-
-    def _connection_error(self, error: BaseException) -> Trouble:
-        distrusted = getattr(error, "certificate_error", None)
-        if distrusted is None:
-            return self._unreachable(error)
-        return certificate_error(distrusted, self._session, self.name)
-
-    def _unreachable(self, error: BaseException) -> Unreachable:
-        return Unreachable(f"the API server does not answer: {_describe_error(error)}", where=self.name)
-
-
-def _describe_error(error: BaseException) -> str:
-    """The error message of the operating system with the address, without the text that the HTTP library adds."""
-    cause = getattr(error, "os_error", None)
-    number = cause.errno if isinstance(cause, OSError) else None
-    if number is None or number <= 0:
-        return str(error) or type(error).__name__
-    return f"{getattr(error, 'host', '')}:{getattr(error, 'port', '')}: {os.strerror(number)}"
 
 
 def selectors(labels: str, fields: str) -> list[tuple[str, str]]:

@@ -15,9 +15,10 @@ from typing import TYPE_CHECKING, Any
 from core.api.objects import Target
 from core.api.operations import Forward
 from core.kube import paths
-from core.kube.access import HEARTBEAT, Cluster
+from core.kube.access import Cluster
 from core.kube.objects import read
 from core.kube.rows import PodRow
+from core.kube.transport import HEARTBEAT
 from core.kube.words import pod_ready
 from core.support.errors import Refusal, Trouble
 
