@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from core.cluster.authorities import authority_host, read_authorities
 from core.engine.step import Report
@@ -23,6 +22,7 @@ from core.store.keys import private_draft
 from core.store.secrets import read_secret
 from core.store.settings import read_settings
 from core.support.errors import Refusal
+from core.support.scratch import scratch_directory
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,13 +47,11 @@ async def make_bundle(context: EnvironmentContext, file: Path, order: BundleOrde
     index = Index(order.arch, local_system() if order.packages else "", tuple(map(full_name, order.further)))
     needs = needs_of(context, index.further)
     # Beside the bundle, where there has to be room anyway.
-    with TemporaryDirectory(prefix=f".{file.name}.", dir=file.absolute().parent) as folder:
-        files = await _images(needs, order.arch, Path(folder), report) | await _programs(
-            context, needs, order.arch, report
-        )
+    with scratch_directory(file.absolute().parent) as folder:
+        files = await _images(needs, order.arch, folder, report) | await _programs(context, needs, order.arch, report)
         if order.packages:
             report(f"downloading packages of {index.system}: {', '.join(sorted(needs.packages))}")
-            files |= await download_packages(sorted(needs.packages), order.arch, Path(folder) / "apt")
+            files |= await download_packages(sorted(needs.packages), order.arch, folder / "apt")
         with private_draft(file) as stream:
             await asyncio.to_thread(write_bundle, stream, index, files)
     digest = await asyncio.to_thread(file_digest, file)

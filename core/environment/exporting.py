@@ -25,6 +25,7 @@ from core.store.keys import keys_directory, write_private
 from core.store.sealed import seal
 from core.store.store import Store
 from core.support.errors import Refusal
+from core.support.scratch import is_scratch
 
 NAME = "gondolier-export"
 """The first word of the file; format, size of the rest and its SHA-256 follow."""
@@ -80,7 +81,7 @@ def _members(store: Store, environment: str) -> Iterator[tuple[str, bytes]]:
         yield HOSTS, hosts.read_bytes()
     keys = keys_directory(store.home, environment)
     for path in sorted(keys.rglob("*")):
-        if path.is_file():
+        if path.is_file() and not is_scratch(path.relative_to(keys)):
             yield f"{KEYS}{path.relative_to(keys).as_posix()}", path.read_bytes()
 
 

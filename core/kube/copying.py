@@ -19,6 +19,7 @@ from core.kube.exec import ERROR, STDERR, STDOUT, V5, exit_status, send_input
 from core.kube.problems import decode_status
 from core.kube.terminal import NO_PROGRAM
 from core.support.errors import Refusal, Trouble
+from core.support.scratch import scratch_directory
 from core.support.tar import tarfile
 
 _CHUNK = 64 * 1024
@@ -73,13 +74,13 @@ def _pack(local: Path, name: str, spool: IO[bytes]) -> None:
 
 def _unpack(spool: IO[bytes], name: str, local: Path) -> None:
     """Unpack the archive next to `local`, then move it there; names outside of the directory are refused."""
-    with tempfile.TemporaryDirectory(dir=local.parent, prefix=".gondolier-") as folder:
+    with scratch_directory(local.parent) as folder:
         try:
             with tarfile.open(fileobj=spool, mode="r|") as archive:
                 archive.extractall(folder, filter="data")
         except (tarfile.TarError, OSError) as error:
             raise Trouble(f"the archive from the container cannot be unpacked: {error}") from None
-        found = Path(folder) / name
+        found = folder / name
         if not found.exists():
             raise Trouble(f"the archive from the container does not contain {name}")
         found.rename(local)

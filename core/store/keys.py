@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 import os
-import secrets
 import shutil
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
 from typing import BinaryIO
 
 from core.store.home import private_directory
 from core.support.errors import Refusal, Trouble
+from core.support.scratch import scratch_directory
 
 
 def keys_directory(home: Path, environment: str) -> Path:
@@ -60,20 +60,17 @@ def private_draft(path: Path) -> Iterator[BinaryIO]:
     Raises:
         Trouble: it cannot be written; the message contains the path, never the content.
     """
-    draft = path.with_name(f".{path.name}.{secrets.token_hex(6)}")
     try:
         private_directory(path.parent)
-        with _new_file(draft) as file:
-            yield file
-            file.flush()
-            os.fsync(file.fileno())
-        draft.rename(path)
+        with scratch_directory(path.parent) as folder:
+            with _new_file(folder / path.name) as file:
+                yield file
+                file.flush()
+                os.fsync(file.fileno())
+            (folder / path.name).rename(path)
         _sync_directory(path.parent)
     except OSError as error:
         raise Trouble(f"the file cannot be written: {error.strerror}", where=str(path)) from error
-    finally:
-        with suppress(OSError):
-            draft.unlink(missing_ok=True)
 
 
 def _new_file(path: Path) -> BinaryIO:

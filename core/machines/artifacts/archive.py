@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import shutil
-import tempfile
 from pathlib import Path, PurePosixPath
 
 from core.machines.artifacts.checks import check_architecture, file_digest
 from core.machines.artifacts.index import MEMBERS, Member
 from core.machines.artifacts.table import Release
 from core.support.errors import Trouble
+from core.support.scratch import scratch_directory
 from core.support.tar import tarfile
 
 _ARCHIVES = (".tar.gz", ".tgz", ".tar.xz", ".tar")
@@ -26,15 +26,12 @@ def unpack(cache: Path, release: Release, artifact: Path) -> dict[str, Member]:
         check_architecture(artifact, release.arch, str(release))
         return {release.file: Member(release.path, artifact.stat().st_size, file_digest(artifact))}
     target = cache / f"{release.path}{MEMBERS}"
-    temporary = Path(tempfile.mkdtemp(prefix=f".{target.name}.", dir=target.parent))
-    try:
+    with scratch_directory(target.parent) as temporary:
         _extract(artifact, temporary, release)
         members = _list_members(temporary, release)
         temporary.chmod(0o755)
         shutil.rmtree(target, ignore_errors=True)
         temporary.rename(target)
-    finally:
-        shutil.rmtree(temporary, ignore_errors=True)
     return members
 
 

@@ -28,8 +28,8 @@ def test_the_file_has_its_mode_before_it_has_its_content(tmp_path: Path, monkeyp
     seen: list[tuple[int, int]] = []
     opened = os.open
 
-    def watched(path: str, flags: int, permissions: int = 0o777) -> int:
-        handle = opened(path, flags, permissions)
+    def watched(path: str, flags: int, permissions: int = 0o777, *, dir_fd: int | None = None) -> int:
+        handle = opened(path, flags, permissions, dir_fd=dir_fd)
         if flags & os.O_CREAT:
             seen.append((stat.S_IMODE(os.fstat(handle).st_mode), os.fstat(handle).st_size))
         return handle
