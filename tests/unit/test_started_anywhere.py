@@ -7,6 +7,7 @@ import fcntl
 import os
 import pty
 import select
+import signal
 import struct
 import subprocess
 import sys
@@ -27,6 +28,7 @@ provider: {kind: simulated}  # Grüße, 你好
 components: [{kind: DockerStandaloneHost, name: box}]
 """
 GONE = "mkdir gone; cd gone; rmdir ../gone;"
+ALTERNATE_SCREEN = b"\x1b[?1049h"
 QUIT = b"\x11"
 
 
@@ -140,8 +142,14 @@ def test_the_console_opens_in_every_terminal(
     assert (b"lab" in shown, status) == (True, 0), shown
 
 
-def _console(script: str, variables: dict[str, str], folder: Path) -> tuple[bytes, int]:
-    """What a console paints until the environment is there, and how it ends when it is left.
+def test_a_console_that_is_told_to_continue_can_still_be_left(variables: dict[str, str], tmp_path: Path) -> None:
+    shell("gondolier apply lab.yaml", variables, tmp_path)
+    shown, status = _console("exec gondolier", variables, tmp_path, signal.SIGCONT)
+    assert (shown.count(ALTERNATE_SCREEN), status) == (1, 0)
+
+
+def _console(script: str, variables: dict[str, str], folder: Path, *signals: int) -> tuple[bytes, int]:
+    """What a console paints until the environment is there, and how it ends when it is left after these signals.
 
     The terminal does not control the process: for it there is no /dev/tty.
     """
@@ -158,6 +166,8 @@ def _console(script: str, variables: dict[str, str], folder: Path) -> tuple[byte
     ) as process:
         os.close(terminal)
         shown = _read(screen, b"lab")
+        for number in signals:
+            process.send_signal(number)
         os.write(screen, QUIT)
         shown += _read(screen)
         try:

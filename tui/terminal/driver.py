@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import os
+import signal
 import sys
+import termios
 from codecs import getincrementaldecoder
 from collections.abc import Iterator
+from contextlib import suppress
 from selectors import EVENT_READ, SelectSelector
 from time import monotonic
 from typing import Any
@@ -24,10 +27,24 @@ class BlockingDriver(LinuxDriver):
 
     def __init__(self, *args: Any, **kwargs: Any) -> None:
         super().__init__(*args, **kwargs)
+        # Textual starts a reader at every SIGCONT, also after a SIGSTOP; a second one keeps the process from ending.
+        signal.signal(signal.SIGCONT, signal.SIG_DFL)
         if not (sys.__stderr__ and sys.__stderr__.isatty()):
             # Textual draws on standard error, which `2>errors.log` redirects.
             self._file = sys.__stdout__
         self._wake_reader, self._wake_writer = os.pipe()
+
+    def _sigtstp_application(self, *_: object) -> None:
+        """Give the terminal up while the process is stopped; Textual's handler returns when it is continued."""
+        super()._sigtstp_application()
+        if self._auto_restart:
+            self.resume_application_mode()
+
+    def start_application_mode(self) -> None:
+        """Take the terminal; in the background, `tcdrain` stops the process until it is in the foreground (POSIX)."""
+        with suppress(termios.error):
+            termios.tcdrain(self.fileno)
+        super().start_application_mode()  # type: ignore[no-untyped-call]
 
     def disable_input(self) -> None:
         """Stop the reader; Textual then waits for its thread."""
