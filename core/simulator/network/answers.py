@@ -10,8 +10,8 @@ from dataclasses import dataclass
 
 from core.simulator.machine.ports import Handler, Reader, Writer
 
-_FIRST_WORD = 0.3
-"""Seconds to wait for the client to speak first; then the application sends its banner."""
+_FIRST_WORD = 3.0
+"""Seconds until an application sends its banner to a silent client; a web client on a busy machine must not get it."""
 
 _METHODS = (b"GET ", b"HEAD ", b"POST ", b"PUT ", b"DELETE ", b"OPTIONS ", b"PATCH ")
 _LOST = (OSError, asyncio.IncompleteReadError, EOFError)
