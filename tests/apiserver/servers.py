@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import base64
-import socket
 import subprocess
 import time
 from collections.abc import Iterator, Sequence
@@ -18,6 +17,7 @@ from core.cluster.pki import Leaf, Pki
 from core.kube.access import Cluster
 from core.support.errors import Trouble
 from tests.mirror.build import programs_of
+from tests.ports import free_port
 
 ADDRESS = "127.0.0.1"
 _PATIENCE = 120.0
@@ -40,7 +40,7 @@ def running(directory: Path, minor: str = "", flags: Sequence[str] = ()) -> Iter
 
     `flags` are further ones of the API server.
     """
-    pki, ports = _keys(directory), _free(3)
+    pki, ports = _keys(directory), [free_port() for _ in range(3)]
     config = _kubeconfig(pki, ports[2])
     (directory / "kubeconfig").write_text(yaml.safe_dump(config))
     with ExitStack() as stack:
@@ -145,14 +145,6 @@ def _process(directory: Path, words: list[str]) -> Iterator[None]:
         finally:
             process.terminate()
             process.wait(20)
-
-
-def _free(count: int) -> list[int]:
-    found = [socket.create_server((ADDRESS, 0)) for _ in range(count)]
-    ports = [int(one.getsockname()[1]) for one in found]
-    for one in found:
-        one.close()
-    return ports
 
 
 async def _answers(config: dict[str, Any]) -> None:

@@ -16,6 +16,7 @@ from core.api.status import ComponentStatus
 from core.kube import paths
 from core.operations.stored_connections import StoredConnections
 from core.store.store import Store
+from core.support.errors import Unreachable
 from tests.simulator.home import document
 from tests.simulator.lab import deployed, is_ready
 from tests.simulator.operated import OperatedLab
@@ -67,7 +68,8 @@ async def test_any_control_plane_may_die(lab: OperatedLab) -> None:
     console = (await connections.client(ALPHA)).cluster
     for name in PLANES:
         assert await console.get(paths.node(name))
-        await (await lab.link(name)).run("systemctl poweroff", check=False)
+        with pytest.raises(Unreachable):
+            await (await lab.link(name)).run("systemctl poweroff; sleep 600")
         assert await console.get(paths.node(name))
         async with await lab.api() as api:
             assert await api.get(paths.node(name))

@@ -3,16 +3,11 @@
 from __future__ import annotations
 
 import json
-import socket
 import subprocess
 from pathlib import Path
 
+from tests.ports import free_port
 from tests.simulator.home import document, home_at
-
-
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as found:
-        return int(found.getsockname()[1])
 
 
 def test_an_environment_lives_on_one_address(tmp_path: Path) -> None:

@@ -27,7 +27,8 @@ async def test_crashes_are_told_and_rollouts_with_the_user(alpha: World) -> None
     async with aclosing(changes.timeline(ChangesQuery((ALPHA,), ("default",)))) as timelines:
         async for timeline in timelines:
             told = {change.what: change for change in timeline.changes}
-            if timeline.complete and "restart" in told and len(told["restart"].details) == 2:
+            restarts = told["restart"].details if "restart" in told else ()
+            if timeline.complete and len({restart.partition(",")[0] for restart in restarts}) == 2:
                 break
     assert (told["restart"].owner, told["restart"].text) == ("Deployment bad", "main: exit 3")
     assert (told["rollout"].text, told["rollout"].who) == ("main image nginx:1.29 → 1.30", current_user())

@@ -17,6 +17,7 @@ from typing import Any
 import pytest
 
 from core.cluster.agent.gondolier_gateway.runtime import Servers, servers_of
+from tests.ports import free_port
 from tests.unit.agent.conftest import PATIENCE, Agent, until
 from tests.unit.agent.fake_api import FakeApi
 from tests.unit.agent.objects import endpoint_slice, service
@@ -65,11 +66,6 @@ def ask(connection: socket.socket) -> str:
 def ask_once(port: int, source: str = "127.0.0.1") -> str:
     with socket.create_connection(("127.0.0.1", port), PATIENCE, (source, 0)) as connection:
         return ask(connection)
-
-
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return int(probe.getsockname()[1])
 
 
 @pytest.fixture

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import os
 import shutil
-import socket
 import ssl
 from collections.abc import AsyncIterator
 from contextlib import suppress
@@ -15,6 +14,7 @@ import pytest
 
 from core.cluster.blueprint import render
 from core.cluster.pki import Leaf, Pki
+from tests.ports import free_port
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("haproxy"), reason="needs root and haproxy")
 
@@ -87,9 +87,7 @@ async def servers(tmp_path: Path) -> AsyncIterator[tuple[dict[str, ApiServer], C
     pki.issue(Leaf("client", "ca", "system:node:kube-2"))
     pair = pki.pair("client")
     (tmp_path / "client.pem").write_bytes(pair.certificate + pair.key)
-    with socket.socket() as free:
-        free.bind(("127.0.0.1", 0))
-        port = free.getsockname()[1]
+    port = free_port()
     text = render("balancer.cfg.j2", folder=tmp_path, bind="127.0.0.1", port=port, servers=HOSTS)
     (tmp_path / "haproxy.cfg").write_bytes(text)
     found = {name: ApiServer() for name in HOSTS}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import socket
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,8 +19,12 @@ class Agent:
     def start(self) -> None:
         """Start it and wait until it listens."""
         self.process = subprocess.Popen(["ssh-agent", "-D", "-a", str(self.socket)], stdout=subprocess.DEVNULL)
-        while not self.socket.exists() and self.process.poll() is None:
+        while not self._listens() and self.process.poll() is None:
             pass
+
+    def _listens(self) -> bool:
+        with socket.socket(socket.AF_UNIX) as probe:
+            return probe.connect_ex(str(self.socket)) == 0
 
     def stop(self) -> None:
         """Stop it."""

@@ -14,6 +14,7 @@ from pathlib import Path
 import asyncssh
 
 from core.machines.access import Access
+from tests.ports import free_port
 from tests.unit.machines.visitor import NAME, Visitor
 
 SSHD = Path("/usr/sbin/sshd")
@@ -46,7 +47,7 @@ class Sshd:
 
     def stop(self) -> None:
         """Stop it and all its connections, and wait until its port is free."""
-        if self.process is None:
+        if self.process is None or self.process.poll() is not None:
             return
         # Suspended, so that it starts no child after its children were listed.
         self.process.send_signal(signal.SIGSTOP)
@@ -76,9 +77,7 @@ class Sshd:
             key.write_public_key(self.folder / f"{name}.pub")
             (self.folder / name).chmod(0o600)
         (self.folder / "authorized_keys").write_bytes((self.folder / "login.pub").read_bytes())
-        with socket.socket() as free:
-            free.bind(("127.0.0.1", 0))
-            self.port = free.getsockname()[1]
+        self.port = free_port()
         (self.folder / "sshd_config").write_text(self._configuration())
 
     def _configuration(self) -> str:
