@@ -1,4 +1,4 @@
-"""One control plane grown to three, each killed in turn under steady requests to API and application; then one."""
+"""One control plane grown to three; each of them and a worker killed in turn under steady requests; then one."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ import pytest
 
 from core.api.objects import ClusterRef
 from core.kube import paths
+from core.kube.access import Cluster
 from core.operations.stored_connections import StoredConnections
 from core.providers.nspawn import machine
 from core.providers.nspawn.processes import send_signal
@@ -81,6 +82,16 @@ def planes(lab: Lab) -> Iterator[Lab]:
     lab.run("destroy", "planes", "--yes", code=None)
 
 
+@pytest.fixture
+def revived(planes: Lab) -> Iterator[None]:
+    """Brings the dead machine back, also after a failure: the next death would cost the quorum."""
+    yield
+    started = time.monotonic()
+    planes.run("deploy", "planes")
+    print(f"back after {time.monotonic() - started:.1f} s")
+    assert _voters(planes) == set(PLANES)
+
+
 def _voters(lab: Lab) -> set[str]:
     return {member["name"] for member in lab.component("planes", "gamma")["etcd"]["members"]}
 
@@ -105,21 +116,29 @@ def _alongside(work: Callable[[threading.Event], None]) -> Iterator[None]:
 
 
 def _ask_from_outside(lab: Lab, answered: list[float], over: threading.Event) -> None:
-    """Read and write through the connection that the console has."""
+    """Read and write through the connection that the console has, without waiting for earlier answers.
+
+    A write that etcd has just forwarded to its dying leader fails after 7 s, long after the next ones are answered
+    (etcd 3.6 and 3.7, server/config/config.go, `ReqTimeout`).
+    """
+
+    async def ask_once(cluster: Cluster) -> None:
+        try:
+            await cluster.get(paths.node("kube-3"))
+            await cluster.patch(paths.node("kube-3"), {"metadata": {"annotations": {"seen": str(time.time())}}})
+            answered.append(time.monotonic())
+        except Trouble as trouble:
+            print(f"from outside: {trouble}")
 
     async def ask() -> None:
         with Store(lab.home) as store:
             connections = StoredConnections(store)
             cluster = (await connections.client(ClusterRef("planes", "gamma"))).cluster
-            while not over.is_set():
-                try:
-                    await cluster.get(paths.node("kube-3"))
-                    await cluster.patch(paths.node("kube-3"), {"metadata": {"annotations": {"seen": str(time.time())}}})
-                    answered.append(time.monotonic())
-                except Trouble as trouble:
-                    print(f"from outside: {trouble}")
-                await asyncio.sleep(0.1)
-            answered.append(time.monotonic())
+            async with asyncio.TaskGroup() as asking:
+                while not over.is_set():
+                    asking.create_task(ask_once(cluster))
+                    await asyncio.sleep(0.25)
+                answered.append(time.monotonic())
             await connections.close()
 
     asyncio.run(ask())
@@ -146,6 +165,7 @@ def _cut_power(lab: Lab, name: str) -> None:
     asyncio.run(cut())
 
 
+@pytest.mark.usefixtures("revived")
 @pytest.mark.parametrize("name", PLANES)
 def test_a_control_plane_dies_and_nobody_waits_for_long(planes: Lab, name: str) -> None:
     worker = next(node["address"] for node in planes.component("planes", "gamma")["nodes"] if node["name"] == "kube-2")
@@ -173,10 +193,24 @@ def test_a_control_plane_dies_and_nobody_waits_for_long(planes: Lab, name: str) 
     )
     assert max(_longest(inside), _longest(outside)) <= LONGEST
     assert not failed
-    started = time.monotonic()
-    planes.run("deploy", "planes")
-    print(f"{name} is back after {time.monotonic() - started:.1f} s")
-    assert _voters(planes) == set(PLANES)
+
+
+@pytest.mark.usefixtures("revived")
+def test_a_worker_dies_and_its_requests_go_to_the_other_replica(planes: Lab) -> None:
+    """Only a request that the dead pod had accepted can be lost: the gateway does not know what it may send twice."""
+    assert {pod["node"] for pod in planes.component("planes", "web")["instances"]} == {"kube-2", "kube-3"}
+    url = public_url(planes.json("endpoints", "planes"))
+    pages: list[str] = []
+    with _alongside(lambda over: _ask_application(url, pages, over)):
+        time.sleep(_BEFORE)
+        _cut_power(planes, "kube-2")
+        later: list[str] = []
+        with _alongside(lambda over: _ask_application(url, later, over)):
+            time.sleep(_AFTER)
+    lost = [page for page in pages if page]
+    print(f"kube-2 without power: {len(lost)} of {len(pages) + len(later)} requests failed: {lost}")
+    assert len(lost) <= 1
+    assert set(later) == {""}
 
 
 def test_three_become_one(planes: Lab) -> None:
