@@ -19,7 +19,7 @@ from core.providers.opening import ProviderContext, open_provider
 from core.providers.openstack.names import Marks
 from core.providers.openstack.provider import OpenStackCloud
 from core.store import migrations, sealed
-from core.store.keys import keys_directory, write_private
+from core.store.keys import keys_directory, private_draft, write_private
 from core.store.lines import Line
 from core.store.machines import MachineRecord
 from core.store.store import Store
@@ -94,6 +94,17 @@ def test_an_imported_environment_is_the_one_that_was_exported(file: Path, tmp_pa
         assert [entry.action for entry in bob.operations.find()] == ["import"]
     key = keys_directory(tmp_path / "bob", "lab") / "clusters/alpha/ca.key"
     assert (key.read_bytes(), key.stat().st_mode & 0o777) == (b"the authority's key", 0o600)
+
+
+def test_an_unfinished_key_is_not_exported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("GONDOLIER_PASSPHRASE", "open sesame")
+    deployed(tmp_path / "ada")
+    monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path / "ada"))
+    with private_draft(keys_directory(tmp_path / "ada", "lab") / "clusters/alpha/half.key"):
+        assert run("export", "lab", str(tmp_path / "lab.export")).exit_code == 0
+    monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path / "bob"))
+    assert run("import", str(tmp_path / "lab.export")).exit_code == 0
+    assert [path.name for path in (keys_directory(tmp_path / "bob", "lab") / "clusters/alpha").iterdir()] == ["ca.key"]
 
 
 def test_the_file_is_its_owners_alone_and_is_never_overwritten(
