@@ -13,7 +13,7 @@ from core.backend.foreground import ForegroundRuns
 from core.backend.outcome import Outcome
 from core.backend.records import Records
 from core.cluster.rescue import lost_voters, refuse_recovery
-from core.cluster.restoring import cancel_restore, order_restore
+from core.cluster.restore_order import cancel_restore, order_restore
 from core.cluster.upgrade import download_programs
 from core.engine.consent import Consent, loss_lines
 from core.engine.lock import holding, refuse_active

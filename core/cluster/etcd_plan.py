@@ -8,7 +8,7 @@ from core.cluster import voters
 from core.cluster.context import ClusterContext
 from core.cluster.layout import Node
 from core.cluster.membership import Member, Move, plan_moves
-from core.cluster.restoring import pending_restore
+from core.cluster.restore_order import pending_restore
 from core.engine.step import Step
 
 

@@ -14,7 +14,7 @@ from dataclasses import replace
 from core.cluster.context import ClusterContext
 from core.cluster.needs import needed_artifacts
 from core.cluster.removals import removals, used_removals
-from core.cluster.restoring import pending_restore
+from core.cluster.restore_order import pending_restore
 from core.cluster.snapshots import take_snapshot
 from core.cluster.versions import INSTALLED, recorded_versions
 from core.engine.step import Change, Report, Step

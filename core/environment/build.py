@@ -18,7 +18,8 @@ from core.cluster.installed import keep_versions, running_versions, settle_versi
 from core.cluster.membership import Member, all_voters_started, first_unsafe_move
 from core.cluster.plan import cluster_steps
 from core.cluster.rescue import lost_voters
-from core.cluster.restoring import pending_restore, with_restore
+from core.cluster.restore_order import pending_restore
+from core.cluster.restoring import with_restore
 from core.cluster.rolling import observed_line
 from core.cluster.upgrade import with_upgrade
 from core.cluster.versions import lagging, recorded_versions

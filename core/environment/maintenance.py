@@ -12,7 +12,7 @@ from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus
 from core.cluster.context import ClusterContext
 from core.cluster.etcd_care import tidy_etcd
 from core.cluster.expiry import certificates_condition, ends_soon, observe_certificates
-from core.cluster.restoring import pending_restore
+from core.cluster.restore_order import pending_restore
 from core.cluster.snapshots import take_snapshot, thin_out_snapshots
 from core.cluster.succession import unfinished
 from core.engine.step import Level

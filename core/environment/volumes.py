@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 
 from core.cluster.context import ETCD_STARTED, ClusterContext
-from core.cluster.restoring import pending_restore
+from core.cluster.restore_order import pending_restore
 from core.cluster.volumes.leaving import Leaving
 from core.cluster.volumes.local import local_volumes
 from core.cluster.volumes.steps import LOSE, Around, with_cluster_volumes

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from core.cluster.rescue import _SCRIPT
-from core.cluster.restoring import LEAP, Restore
+from core.cluster.restore_order import LEAP, Restore
 from core.cluster.snapshots import ON_MACHINE
 from tests.mirror.build import programs_of
 from tests.simulator.etcd.record import RealMembers

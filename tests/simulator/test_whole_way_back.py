@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from core.cluster import restoring
+from core.cluster.restore_order import LEAP
 from core.cluster.context import ClusterContext
 from core.cluster.layout import Node
 from core.cluster.turn import turn_step
@@ -81,7 +82,7 @@ def test_a_snapshot_without_a_label_is_restored_and_the_revision_leaps_again(sto
     assert "does not say which versions" in story.refused("restore", old, "--yes", "--roll-back")
     before = revision(story)
     story.run("restore", old, "--yes")
-    assert revision(story) > before + restoring.LEAP // 2
+    assert revision(story) > before + LEAP // 2
     assert story.secrets() == {"first"}
 
 

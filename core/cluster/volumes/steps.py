@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 
 from core.cluster.context import ClusterContext
 from core.cluster.layout import Node
-from core.cluster.restoring import KUBELETS
+from core.cluster.restore_order import KUBELETS
 from core.cluster.volumes import moving
 from core.cluster.volumes.copies import Survey, survey_volumes
 from core.cluster.volumes.leaving import PHASE as MOVE

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.encryption.keyring import Keyring
 from core.cluster.rescue import rescue_snapshot
-from core.cluster.restoring import Restore, new_restore, order_restore, pending_restore
+from core.cluster.restore_order import Restore, new_restore, order_restore, pending_restore
 from core.cluster.secrets_at_rest import secrets_step
 from core.cluster.snapshots import revision_of, take_snapshot
 from core.engine.run import Stage

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from core.cluster.encryption.keyring import Keyring
 from core.cluster.encryption.snapshot_keys import needs_of
-from core.cluster.restoring import order_rebuild
+from core.cluster.restore_order import order_rebuild
 from core.cluster.snapshots import cluster_of, is_whole
 from core.engine.lock import acquire
 from core.environment.trash.discarding import DOCUMENT, HOSTS, KEYS, ROWS, SNAPSHOTS, forget_values, snapshots_of

@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 
-from core.cluster.restoring import pending_restore
+from core.cluster.restore_order import pending_restore
 from core.engine.step import Loss
 from core.environment.as_installed import is_there
 from core.environment.backups import Source

@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from core.cluster.restoring import begin_restore
+from core.cluster.restore_order import begin_restore
 from core.engine.step import Change, Report, Step
 from core.environment.context import EnvironmentContext
 from core.environment.volume_backups.credentials import restore_credentials

@@ -10,8 +10,8 @@ from pydantic import Field
 
 from core.model.base import Decimal, Path
 from core.model.contradiction import Contradiction
-from core.model.machine_checks import subnet_contradictions
 from core.model.providers.base import ProviderModel
+from core.model.providers.subnet import subnet_contradictions
 from core.model.text import FilePath, Subnet
 
 if TYPE_CHECKING:

@@ -13,9 +13,9 @@ from core.model.cluster import KubernetesCluster
 from core.model.contradiction import Contradiction
 from core.model.host import DockerStandaloneHost
 from core.model.login import Login, login_contradictions
-from core.model.machine_checks import subnet_contradictions
 from core.model.naming import MachineName, machines
 from core.model.providers.base import Options, ProviderModel, Reach
+from core.model.providers.subnet import subnet_contradictions
 from core.model.text import Address, Line, LoginName, Network, Subnet
 
 if TYPE_CHECKING:
