@@ -6,10 +6,10 @@ import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.watch import Added, Deleted, Synced, watch
-from core.workloads.writers import Replica
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.watch import Added, Deleted, Synced, watch
+from core.workloads.pods.writers import Replica
 
 
 @asynccontextmanager

@@ -29,7 +29,7 @@ _DRIVER = "TEXTUAL_DRIVER"
 FRAME_RATE = ("TEXTUAL_FPS", "120")
 """Textual's frame rate: with the default of 60, a key may wait for the next frame as long as a page takes to paint."""
 
-_PRELOADED = ("tui.actions.perform", "tui.dialogs.text", "tui.main.commands", "core.kube.filters")
+_PRELOADED = ("tui.actions.perform", "tui.dialogs.text", "tui.main.commands", "core.kube.tables.filters")
 """Modules for the first question, imported after the first view, so that the first key does not have to wait."""
 
 GC_THRESHOLDS = (2_000, 5, 100)
@@ -74,7 +74,7 @@ async def connect() -> BackendApi:
     """Create the backend; its libraries are imported in a thread, so that the screen stays responsive."""
     import asyncio
 
-    from core.kube.library import load_library
+    from core.kube.client.library import load_library
 
     # Beside the backend: a third of the time, it reads certificates and leaves the interpreter to others.
     asyncio.get_running_loop().run_in_executor(None, load_library)

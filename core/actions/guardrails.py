@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from core.api.objects import ClusterRef, Target
-from core.model.guardrails import Guardrail, Guardrails, matches
+from core.model.schema.guardrails import Guardrail, Guardrails, matches
 
 if TYPE_CHECKING:
     from core.actions.registry import Action, Selection

@@ -9,7 +9,7 @@ from typing import Any, Literal
 from core.actions import guardrails
 from core.api.objects import CONTEXT, Right, Rights, Target
 from core.api.status import ComponentStatus, EnvironmentStatus
-from core.model.guardrails import Guardrails
+from core.model.schema.guardrails import Guardrails
 
 Subject = Literal[
     "environment",

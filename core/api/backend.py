@@ -22,8 +22,8 @@ from core.api.search import SearchApi
 from core.api.status import EndpointStatus, EnvironmentStatus
 
 if TYPE_CHECKING:
-    from core.model.catalogue import Entry
-    from core.model.composition import Order
+    from core.model.catalogue.composition import Order
+    from core.model.catalogue.entry import Entry
 
 
 class BackendApi(Protocol):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from core.model.guardrails import Guardrails
+from core.model.schema.guardrails import Guardrails
 
 
 class GuardsApi(Protocol):

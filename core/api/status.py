@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Literal
 
-from core.model.role import Role
+from core.model.schema.role import Role
 
 Truth = Literal["True", "False", "Unknown"]
 

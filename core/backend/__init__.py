@@ -8,7 +8,7 @@ from contextlib import asynccontextmanager, suppress
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from core.kube.contexts import ContextFiles
+from core.kube.client.contexts import ContextFiles
 from core.operations.connections import Connections
 from core.operations.contexts import ContextConnections, UserContexts
 from core.operations.guards import Guards

@@ -7,8 +7,8 @@ from contextlib import asynccontextmanager
 
 from core.backend.records import Records
 from core.environment.context import EnvironmentContext
+from core.environment.plan.volumes import nodes_with_data
 from core.environment.runs import FEWER_WORKERS, LIVE, REPLACE, SCALINGS
-from core.environment.volumes import nodes_with_data
 from core.model.counts import Limit, without_a_worker
 from core.model.environment import Environment
 from core.store.machines import MachineRecord

@@ -6,15 +6,15 @@ from collections.abc import Mapping
 from typing import Any
 
 from core.catalogue import library
-from core.environment.document_checks import find_mistakes
-from core.model.catalogue import Entry
-from core.model.composition import Addition, NotSupported, Order, append_components, build_addition
-from core.model.declaration import Declaration
+from core.environment.checks.document import find_mistakes
+from core.model.catalogue.composition import Addition, NotSupported, Order, append_components, build_addition
+from core.model.catalogue.entry import Entry
 from core.model.document import dump, parse
 from core.model.environment import Environment
-from core.model.host import DockerStandaloneHost
-from core.model.plain import plain, to_yaml
-from core.model.scalars import document_scalar
+from core.model.parsing.plain import plain, to_yaml
+from core.model.parsing.scalars import document_scalar
+from core.model.schema.declaration import Declaration
+from core.model.schema.host import DockerStandaloneHost
 from core.support.errors import Refusal
 
 

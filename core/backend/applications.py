@@ -12,10 +12,10 @@ from core.api.status import UsageStatus
 from core.backend.logs import lines_of, pod_log
 from core.backend.records import Records
 from core.environment.deployed import deployed_far_enough
-from core.environment.host_actions import log_of_host, usage_of_host
-from core.kube.log_streams import Records as LogRecords
-from core.kube.log_streams import sort_records
-from core.model.pod import KubernetesPod
+from core.environment.docker_hosts.actions import log_of_host, usage_of_host
+from core.kube.logs.merging import Records as LogRecords
+from core.kube.logs.merging import sort_records
+from core.model.schema.pod import KubernetesPod
 from core.support.errors import Refusal
 
 

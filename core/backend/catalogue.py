@@ -9,8 +9,8 @@ from core.backend.documents import Documents
 from core.backend.records import Records
 from core.catalogue import entries as known_entries
 from core.catalogue import library
-from core.model.catalogue import Entry
-from core.model.composition import Order
+from core.model.catalogue.composition import Order
+from core.model.catalogue.entry import Entry
 
 
 class Catalogue:

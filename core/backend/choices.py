@@ -15,7 +15,7 @@ TIMEOUT = 15
 
 def _import_library() -> None:
     """The cloud's library takes most of a second to import, which an event loop must not wait for."""
-    import core.providers.openstack.calls  # noqa: F401
+    import core.providers.openstack.client.calls  # noqa: F401
 
 
 async def cloud_choices(cloud: str, region: str | None = None, project: str | None = None) -> CloudChoices:
@@ -25,11 +25,11 @@ async def cloud_choices(cloud: str, region: str | None = None, project: str | No
         Refusal: there is no such cloud, or it does not accept the login. Transient: it does not answer.
     """
     await asyncio.to_thread(_import_library)
-    from core.providers.openstack.access import Login
-    from core.providers.openstack.calls import Calls
-    from core.providers.openstack.catalogue import Catalogue
-    from core.providers.openstack.listing import network_row
-    from core.providers.openstack.quotas import quotas
+    from core.providers.openstack.client.calls import Calls
+    from core.providers.openstack.client.login import Login
+    from core.providers.openstack.objects.catalogue import Catalogue
+    from core.providers.openstack.objects.listing import network_row
+    from core.providers.openstack.preflight.quotas import quotas
 
     calls = Calls(Login(cloud, region, project, TIMEOUT), patience=PATIENCE)
     catalogue = Catalogue(calls)

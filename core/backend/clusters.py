@@ -9,12 +9,12 @@ from pathlib import Path
 import yaml
 
 from core.backend.records import Records
-from core.cluster.api_server import named_server
 from core.cluster.context import ClusterContext
+from core.cluster.daemons.api_server import named_server
 from core.environment.context import EnvironmentContext
 from core.environment.deployed import deployed_far_enough
 from core.environment.pods import pod_site
-from core.kube.session import private_kubeconfig
+from core.kube.client.session import private_kubeconfig
 from core.support.errors import NotFound, Refusal
 from core.workloads.managed import ManagedCluster
 

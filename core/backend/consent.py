@@ -10,9 +10,9 @@ from core.engine.consent import Consent, NotAccepted, accepting_options, distinc
 from core.engine.lock import refuse_active
 from core.engine.plan import plan_losses
 from core.engine.step import Loss
-from core.environment.build import planned_steps
 from core.environment.context import EnvironmentContext
-from core.environment.leftovers import gone_clusters
+from core.environment.plan.graph import planned_steps
+from core.environment.plan.leftovers import gone_clusters
 from core.model.environment import Environment
 from core.store.protection import is_protected
 from core.support.errors import Refusal, Trouble

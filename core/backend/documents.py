@@ -14,11 +14,11 @@ from core.api.documents import DocumentState, OtherDraft
 from core.backend.choices import cloud_choices
 from core.backend.records import Records
 from core.catalogue import find_warnings, library
-from core.environment.document_checks import find_mistakes
+from core.environment.checks.document import find_mistakes
+from core.model.catalogue.expansion import expand
 from core.model.document import DocumentError, Problem, dump, parse
-from core.model.encoding import EncodingError, decode_text
-from core.model.expansion import expand
-from core.model.nodes import LONGEST
+from core.model.parsing.encoding import EncodingError, decode_text
+from core.model.parsing.nodes import LONGEST
 from core.store.drafts import Draft
 from core.store.export_file import NAME as EXPORT
 from core.store.own_draft import draft_of

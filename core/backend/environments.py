@@ -11,7 +11,7 @@ from dataclasses import asdict, replace
 from core.api.status import LIVE_RUN, EndpointStatus, EnvironmentStatus
 from core.backend.records import Records
 from core.environment.context import EnvironmentContext
-from core.environment.status import declared_status, live_status
+from core.environment.status.summary import declared_status, live_status
 
 LOOK_PAUSE = 2.0
 """Seconds between two status updates."""
@@ -37,7 +37,7 @@ class Environments:
             return await live_status(context, self._records.record(environment))
 
     async def changes(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
-        from core.environment.changes import Changes
+        from core.environment.status.changes import Changes
 
         while True:
             record = self._records.record(environment)

@@ -9,8 +9,8 @@ from core.actions import Selection, action, guardrails
 from core.api.objects import ClusterRef, Target
 from core.backend.records import Records
 from core.environment.context import EnvironmentContext
-from core.environment.replacements import replaced_places
-from core.kube.kinds import NODE
+from core.environment.plan.replacements import replaced_places
+from core.kube.tables.kinds import NODE
 from core.operations.guards import read_guardrails
 from core.operations.guards.removals import removed_by
 from core.support.errors import Refusal, Trouble

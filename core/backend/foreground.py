@@ -16,9 +16,9 @@ from core.backend.removal import forget
 from core.engine.consent import UNASKED, Consent, NotAccepted
 from core.engine.events import StepReported
 from core.engine.run import Run
-from core.environment.build import refuse_early
 from core.environment.context import EnvironmentContext
 from core.environment.machine_ownership import refuse_destruction, refuse_others
+from core.environment.plan.graph import refuse_early
 from core.environment.runs import (
     LIVE,
     REPLACE,

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator, AsyncIterator, Sequence
 from contextlib import aclosing
 
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.log_follow import follow
-from core.kube.log_lines import LogBack, LogDeleted, LogItem, LogLine, LogLost, LogRestarted, source_name
-from core.kube.logs import history, sources
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.logs.following import follow
+from core.kube.logs.lines import LogBack, LogDeleted, LogItem, LogLine, LogLost, LogRestarted, source_name
+from core.kube.logs.reading import history, sources
 from core.kube.rows import PodRow
 from core.workloads.place import Place
 

@@ -9,11 +9,11 @@ from core.backend.foreground import ForegroundRuns
 from core.backend.outcome import Outcome
 from core.backend.records import Records
 from core.engine.lock import holding
-from core.environment.backup_files.keeping import Destination
-from core.environment.backup_files.writing import keep_backup
+from core.environment.backups.directories.keeping import Destination
+from core.environment.backups.directories.writing import keep_backup
 from core.environment.maintenance import Jobs, Keep, judge, renewal_due
 from core.environment.rotation import refuse_rotation, renewal, rotation
-from core.environment.status import live_status
+from core.environment.status.summary import live_status
 from core.operations.journal import OpenEntry
 from core.support.errors import NotFound, Refusal, Trouble
 

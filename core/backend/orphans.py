@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from core.engine.step import Report
-from core.model.providers import OpenStack
+from core.model.schema.providers import OpenStack
 from core.store.documents import parsed
 from core.store.home import home_identity
 from core.store.store import Store
@@ -17,7 +17,7 @@ from core.support.errors import Refusal, Trouble
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator
 
-    from core.providers.openstack.calls import Calls
+    from core.providers.openstack.client.calls import Calls
 
 SHORT = 12
 """How many hexadecimal digits of an environment's id are in its mark."""
@@ -117,8 +117,8 @@ async def _remains(calls: Calls) -> Any:
 
 @asynccontextmanager
 async def _entered(provider: OpenStack) -> AsyncIterator[Calls]:
-    from core.providers.openstack.access import Login
-    from core.providers.openstack.calls import Calls
+    from core.providers.openstack.client.calls import Calls
+    from core.providers.openstack.client.login import Login
 
     calls = Calls(Login(provider.cloud, provider.region, provider.project))
     try:

@@ -7,10 +7,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from core.api.runs import PlanStep, Preview, Quorum
 from core.backend.plan_steps import plan_steps
-from core.cluster.membership import cluster_voters, tolerance
+from core.cluster.spec.membership import cluster_voters, tolerance
 from core.engine.plan import PlannedStep
 from core.model.environment import Environment
-from core.model.naming import machines
+from core.model.schema.naming import machines
 
 
 def preview_of(

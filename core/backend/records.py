@@ -10,12 +10,12 @@ from core.actions import Action, Selection, action, guardrails
 from core.api.status import EnvironmentStatus
 from core.engine.lock import mark_interrupted
 from core.engine.step import Loss
+from core.environment.access.logins import Ask, unlock
 from core.environment.context import EnvironmentContext
-from core.environment.logins import Ask, unlock
-from core.environment.status import declared_status
-from core.model.connections import ApplicationHost, application_hosts
+from core.environment.status.summary import declared_status
 from core.model.environment import Environment
-from core.model.naming import machines
+from core.model.ports.connections import ApplicationHost, application_hosts
+from core.model.schema.naming import machines
 from core.operations.guards import READ_ONLY, read_guardrails
 from core.operations.journal import Journal, OpenEntry
 from core.store.documents import parsed

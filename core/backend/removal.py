@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from core.backend.consent import refuse_removal
 from core.backend.records import Records
 from core.engine.lock import acquire
-from core.environment.existing_cluster import place_of_objects
+from core.environment.access.existing_cluster import place_of_objects
 from core.environment.trash.discarding import snapshots_of, trash_environment, whereabouts
 from core.providers.files import assignments_file
 from core.store.keys import delete_keys, discard_directory

@@ -12,27 +12,27 @@ from core.backend.consent import consent_to
 from core.backend.foreground import ForegroundRuns
 from core.backend.outcome import Outcome
 from core.backend.records import Records
-from core.cluster.rescue import lost_voters, refuse_recovery
-from core.cluster.restore_order import cancel_restore, order_restore
-from core.cluster.upgrade import download_programs
+from core.cluster.etcd.quorum_recovery import lost_voters, refuse_recovery
+from core.cluster.etcd.restore_order import cancel_restore, order_restore
+from core.cluster.updates.upgrade import download_programs
 from core.engine.consent import Consent, loss_lines
 from core.engine.lock import holding, refuse_active
 from core.engine.run import Order, Run, Stage
 from core.engine.step import Graph, Level, Loss, Report
-from core.environment.backups import Source, lost_keys, named_cluster, taken_in
-from core.environment.build import check
-from core.environment.context import EnvironmentContext
-from core.environment.machine_ownership import take_back
-from core.environment.restoring.checks import Target, count_newer, doubts, examine, restore_losses
-from core.environment.restoring.roll_back import former_document, record_former, rolled_back, version_changes
-from core.environment.restoring.stages import make_ready, ordered_stages, recovery_stages, restore_stages
-from core.environment.volume_backups.order import (
+from core.environment.backups.contents import Source, lost_keys, named_cluster, taken_in
+from core.environment.backups.volumes.order import (
     omitted_volumes,
     record_order,
     volume_losses,
     volume_notes,
     volume_order,
 )
+from core.environment.context import EnvironmentContext
+from core.environment.machine_ownership import take_back
+from core.environment.plan.graph import check
+from core.environment.restoring.checks import Target, count_newer, doubts, examine, restore_losses
+from core.environment.restoring.roll_back import former_document, record_former, rolled_back, version_changes
+from core.environment.restoring.stages import make_ready, ordered_stages, recovery_stages, restore_stages
 from core.operations.journal import OpenEntry
 from core.store.documents import parsed
 from core.store.keys import keys_directory

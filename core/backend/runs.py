@@ -24,7 +24,7 @@ from core.engine.lock import refuse_active
 from core.engine.plan import plan
 from core.engine.session import follow, request_cancel, request_pause
 from core.engine.step import Loss
-from core.environment.build import planned_steps
+from core.environment.plan.graph import planned_steps
 from core.environment.runs import LIVE, live_graph
 from core.model.environment import Environment
 from core.store.documents import parsed

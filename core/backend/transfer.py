@@ -10,13 +10,13 @@ from pathlib import Path
 from core.backend.records import Records
 from core.engine.lock import holding
 from core.engine.step import Report
-from core.environment.backup_files.writing import write_backup
-from core.environment.backups import take_snapshots
-from core.environment.exporting import describe_file, export_to
-from core.environment.importing import Carried, whole
+from core.environment.backups.contents import take_snapshots
+from core.environment.backups.directories.writing import write_backup
+from core.environment.backups.exporting import describe_file, export_to
+from core.environment.backups.importing import Carried, whole
+from core.environment.backups.volumes.saved import saved_volumes
+from core.environment.backups.volumes.saving import find_volumes
 from core.environment.machine_ownership import claim
-from core.environment.volume_backups.saved import saved_volumes
-from core.environment.volume_backups.saving import find_volumes
 from core.operations.journal import OpenEntry
 from core.store.documents import parsed
 from core.store.home import refuse_place

@@ -9,12 +9,12 @@ from tempfile import TemporaryDirectory
 
 from core.api.versions import ClusterVersions, KnownVersions, NewerVersion
 from core.backend.records import Records
-from core.cluster.versions import newest, recorded_versions
+from core.cluster.spec.versions import newest, recorded_versions
 from core.machines.artifacts import VersionTable, known_table, version_table
 from core.machines.artifacts.download import Downloads
 from core.machines.artifacts.updates import accept_update, list_newer
-from core.model.cluster import KubernetesCluster
-from core.model.versions import VERSIONS, minor_of, version_order
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.versions import VERSIONS, minor_of, version_order
 from core.store.home import expand_path
 from core.store.store import Store
 from core.support.errors import Trouble

@@ -7,12 +7,12 @@ from collections.abc import Mapping
 from pydantic import Field
 
 from core.model.base import suggestion
-from core.model.catalogue import Entry, Parameter
-from core.model.catalogue_checks import entry_contradictions
-from core.model.encoding import EncodingError, decode_text
+from core.model.catalogue.entry import Entry, Parameter
+from core.model.catalogue.entry_checks import entry_contradictions
+from core.model.parsing.encoding import EncodingError, decode_text
+from core.model.parsing.syntax import Tree, Unreadable, read
+from core.model.parsing.validation import mistake_to_problem, problem_at, validate
 from core.model.problem import DocumentError, Problem
-from core.model.syntax import Tree, Unreadable, read
-from core.model.validation import mistake_to_problem, problem_at, validate
 
 
 class _EntryFile(Entry):

@@ -16,18 +16,18 @@ from core.catalogue.classes.application import DockerApplication
 from core.catalogue.classes.class_entry import ClassEntry
 from core.catalogue.entry_file import read_entry
 from core.model.base import SENTENCE, dotted_path
-from core.model.catalogue import Entry, EntryFailed, Parameter
-from core.model.catalogue_checks import entry_contradictions
-from core.model.checks import contradictions
-from core.model.connections import connection_contradictions
+from core.model.catalogue.entry import Entry, EntryFailed, Parameter
+from core.model.catalogue.entry_checks import entry_contradictions
+from core.model.catalogue.expansion import expand, expand_pod, expansion_contradictions
+from core.model.checks.declaration import contradictions
 from core.model.contradiction import Contradiction
-from core.model.declaration import Declaration
 from core.model.environment import Environment
-from core.model.expansion import expand, expand_pod, expansion_contradictions
-from core.model.pod import KubernetesPod
+from core.model.parsing.schema_lookup import look_up
+from core.model.parsing.syntax import read
+from core.model.ports.connections import connection_contradictions
 from core.model.problem import DocumentError
-from core.model.schema_lookup import look_up
-from core.model.syntax import read
+from core.model.schema.declaration import Declaration
+from core.model.schema.pod import KubernetesPod
 from core.store.settings import settings_file
 from core.support.errors import Refusal
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from core.catalogue.library import library
-from core.model.catalogue import Entry
-from core.model.container import Application
-from core.model.endpoint import Endpoint
-from core.model.scope import Scope
+from core.model.catalogue.entry import Entry
+from core.model.ports.endpoint import Endpoint
+from core.model.schema.container import Application
+from core.model.schema.scope import Scope
 
 
 def application_lines(application: Application, endpoints: Iterable[Endpoint]) -> list[str]:

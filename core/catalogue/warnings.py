@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from core.catalogue.library import library
-from core.model.connections import ApplicationHost, application_hosts
-from core.model.container import Application
-from core.model.declaration import Declaration
-from core.model.pod import KubernetesPod
-from core.model.scope import Scope
+from core.model.ports.connections import ApplicationHost, application_hosts
+from core.model.schema.container import Application
+from core.model.schema.declaration import Declaration
+from core.model.schema.pod import KubernetesPod
+from core.model.schema.scope import Scope
 
 
 def find_warnings(expanded: Declaration) -> list[str]:

@@ -14,7 +14,7 @@ from core.cli.transfer import passphrase_option, read_passphrase
 
 if TYPE_CHECKING:
     from core.backend import Backend
-    from core.environment.backup_files.listing import Listed
+    from core.environment.backups.directories.listing import Listed
 
 _HEADER = ("FILE", "ENVIRONMENT", "WRITTEN", "SIZE", "CLUSTERS", "VOLUMES", "STATE")
 
@@ -33,8 +33,8 @@ def backups(places: tuple[Path, ...], verify: bool, passphrase_file: Path | None
     """
 
     async def work(backend: Backend) -> list[Listed]:
-        from core.environment.backup_files.listing import list_backups
-        from core.environment.backup_files.verifying import verified
+        from core.environment.backups.directories.listing import list_backups
+        from core.environment.backups.directories.verifying import verified
 
         listed = list_backups(places)
         if not (verify and listed):

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 def _image_names(_context: click.Context, _option: click.Parameter, names: tuple[str, ...]) -> tuple[str, ...]:
     from pydantic import TypeAdapter, ValidationError
 
-    from core.model.image import ImageReference
+    from core.model.schema.image import ImageReference
 
     try:
         return TypeAdapter(tuple[ImageReference, ...]).validate_python(names)
@@ -41,7 +41,7 @@ def bundle(environment: str, file: Path, arch: str, further: tuple[str, ...], wi
     """
 
     async def work(backend: Backend) -> str:
-        from core.environment.bundling import BundleOrder, make_bundle
+        from core.environment.bundles.writing import BundleOrder, make_bundle
 
         declared = backend.records.wanted(environment)[0]
         refuse_place(file)

@@ -12,7 +12,7 @@ from core.cli.running import json_option, print_json, run
 
 if TYPE_CHECKING:
     from core.backend import Backend
-    from core.model.catalogue import Entry, Parameter
+    from core.model.catalogue.entry import Entry, Parameter
 
 
 @click.group(invoke_without_command=True)
@@ -75,7 +75,7 @@ def add(environment: str, entry: str, given: tuple[str, ...], name: str | None, 
 
     async def work(backend: Backend) -> str:
         from core.backend.adding import entry_of, typed
-        from core.model.composition import Order
+        from core.model.catalogue.composition import Order
 
         found = entry_of(entry)
         parameters = {key: typed(found, key, value) for key, value in map(_pair, given)}
@@ -93,7 +93,7 @@ def _pair(text: str) -> tuple[str, str]:
 
 
 def _plain(found: Any) -> Any:
-    from core.model.plain import plain
+    from core.model.parsing.plain import plain
 
     return plain(found)
 
@@ -114,7 +114,7 @@ def _lines(entry: Entry) -> Iterator[str]:
 
 
 def _about(parameter: Parameter) -> str:
-    from core.model.expansion import describe_allowed
+    from core.model.catalogue.expansion import describe_allowed
 
     said = describe_allowed(parameter)
     if parameter.entry:

@@ -55,7 +55,7 @@ def changes(places: tuple[str, ...], since: str, as_json: bool) -> None:
 
 async def _read_named(backend: Backend, query: ChangesQuery) -> Timeline:
     """The changes of a place; a namespace that does not exist is misspelt, unless something is remembered of it."""
-    from core.kube.objects import require_namespace
+    from core.kube.objects.editing import require_namespace
 
     timeline = await backend.changes.read(query)
     remembered = {change.namespace for change in timeline.changes}

@@ -76,7 +76,7 @@ def main() -> None:
 
 def _text(file: Path) -> str:
     from core.backend.documents import document_text
-    from core.model.encoding import EncodingError
+    from core.model.parsing.encoding import EncodingError
     from core.support.errors import Refusal
 
     try:

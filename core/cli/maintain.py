@@ -44,7 +44,7 @@ def maintain(
         raise click.UsageError("--volumes and --passphrase-file are for a backup: name its directory with --to")
 
     async def work(backend: Backend, out: Printer) -> Outcome:
-        from core.environment.backup_files.keeping import Destination
+        from core.environment.backups.directories.keeping import Destination
         from core.environment.maintenance import Keep
 
         backend.records.ask = None

@@ -16,7 +16,7 @@ from core.cli.output import columns, confirm, prompt, say
 from core.cli.prompts import at_terminal
 from core.cli.running import REFUSED, json_option, print_json, run, stop
 from core.engine.step import Level
-from core.model.versions import VERSIONS
+from core.model.schema.versions import VERSIONS
 from core.providers.openstack.image.distributions import BUILDER, DISTRIBUTIONS
 from core.store.settings import read_settings
 from core.support.errors import Refusal, Trouble
@@ -78,7 +78,7 @@ Place = tuple[str, str | None, str | None]
 
 async def _found(backend: Backend, places: Sequence[Place], ids: Sequence[str]) -> list[Orphan]:
     from core.backend.orphans import clouds_of, orphans
-    from core.model.providers import OpenStack
+    from core.model.schema.providers import OpenStack
 
     named = [OpenStack(cloud=cloud, region=region, project=project) for cloud, region, project in places]
     found = await orphans(backend.store, named or clouds_of(backend.store))

@@ -14,7 +14,7 @@ from core.cli.transfer import passphrase_option, read_passphrase
 
 if TYPE_CHECKING:
     from core.backend import Backend
-    from core.environment.backups import Source
+    from core.environment.backups.contents import Source
 
 
 @click.command()
@@ -66,8 +66,8 @@ def recover(target: str, yes: bool, accepted: tuple[str, ...], as_json: bool) ->
 
 
 async def _source(backend: Backend, file: Path, passphrase_file: Path | None, *, with_volumes: bool) -> Source:
-    from core.environment.backups import snapshot_source, source_of
-    from core.environment.importing import Carried, whole
+    from core.environment.backups.contents import snapshot_source, source_of
+    from core.environment.backups.importing import Carried, whole
 
     if source := snapshot_source(backend.store, file):
         return source

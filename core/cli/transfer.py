@@ -59,7 +59,7 @@ def tell(text: str, level: Level = "info") -> None:
 
 async def read_passphrase(file: Path | None, *, new: bool, asking: bool = True) -> str:
     """The passphrase from the file, the variable or the terminal, which asks for a new one twice."""
-    from core.model.secret import SecretReference
+    from core.model.schema.secret import SecretReference
     from core.store.secrets import read_secret
 
     if file is not None:

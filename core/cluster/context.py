@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import TypeVar, cast
 
-from core.cluster.blueprint import Blueprint, quirks_of
-from core.cluster.etcd import etcdctl
-from core.cluster.versions import recorded_versions
-from core.kube.access import Cluster
+from core.cluster.daemons.etcd import etcdctl
+from core.cluster.spec.blueprint import Blueprint, quirks_of
+from core.cluster.spec.versions import recorded_versions
+from core.kube.client.api import Cluster
 from core.machines.connection import Connection
 from core.machines.facts import HostFacts
 from core.providers.base import CloudMachine

@@ -6,10 +6,10 @@ import time
 from collections.abc import Sequence
 
 from core.cluster.context import ClusterContext, single_change
-from core.cluster.layout import Node
-from core.cluster.network import remove_tunnel
+from core.cluster.daemons.network import remove_tunnel
+from core.cluster.spec.layout import Node
 from core.engine.step import Change, Report
-from core.kube import paths
+from core.kube.client import paths
 from core.kube.rows import AnyRow
 
 REGISTRATION_TIMEOUT = 15.0

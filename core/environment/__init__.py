@@ -1,1 +1,4 @@
-"""One environment: its context, its graph of steps, and its status."""
+"""One environment as a whole: its context, its runs, its status and its backups.
+
+It puts the steps of providers, clusters and workloads together; `runs` is the way in.
+"""

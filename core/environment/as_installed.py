@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 
-from core.cluster.addons import ADDONS
+from core.cluster.daemons.addons import ADDONS
 from core.engine.step import Change, Report, Step
 from core.providers.base import CloudMachine
 from core.support.errors import Refusal

@@ -8,11 +8,11 @@ from contextlib import asynccontextmanager, suppress
 
 from core.engine.step import Change, Loss, Report, Step
 from core.environment.context import EnvironmentContext
-from core.environment.host_heirs import heirs_of
-from core.kube import paths
+from core.environment.docker_hosts.volume_handover import heirs_of
+from core.kube.client import paths
 from core.machines.steps import Unknown
 from core.model.environment import Environment
-from core.model.naming import declared_machines
+from core.model.schema.naming import declared_machines
 from core.store.documents import parsed
 from core.support.errors import Trouble
 from core.workloads.docker.engine import open_engine

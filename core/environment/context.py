@@ -12,32 +12,32 @@ from pathlib import Path
 import yaml
 
 from core.catalogue import expand_applications
-from core.cluster.blueprint import Blueprint
 from core.cluster.context import ClusterContext
-from core.cluster.layout import Layout, Node, assign_addresses
-from core.cluster.options import with_service_range
-from core.cluster.pki import Pki
-from core.cluster.versions import ROLLING_BACK, newest, recorded_versions
-from core.environment.addresses import Ways
+from core.cluster.fixed_options import with_service_range
+from core.cluster.spec.blueprint import Blueprint
+from core.cluster.spec.layout import Layout, Node, assign_addresses
+from core.cluster.spec.pki import Pki
+from core.cluster.spec.versions import ROLLING_BACK, newest, recorded_versions
+from core.environment.access.addresses import Ways
+from core.environment.access.existing_cluster import ExistingCluster
+from core.environment.access.former_hosts import former_hosts, former_login
+from core.environment.access.ssh_keys import host_key, login_key
 from core.environment.as_installed import AsInstalled, is_there
 from core.environment.docker_host import HostContext
-from core.environment.existing_cluster import ExistingCluster
-from core.environment.former_hosts import former_hosts, former_login
-from core.environment.identity import host_key, login_key
 from core.environment.machine_ownership import look_at_host, ownership_of
-from core.kube.access import Cluster
-from core.kube.embedded import API_PORT
-from core.kube.library import load_library
+from core.kube.client.api import Cluster
+from core.kube.client.embedded_kubeconfig import API_PORT
+from core.kube.client.library import load_library
 from core.machines.artifacts import Artifacts, VersionTable, known_table, mirror_urls
 from core.machines.bundle.archive import Bundle
 from core.machines.connections import Connections
 from core.machines.facts import HostFacts, gather_host
-from core.model.cluster import KubernetesCluster
 from core.model.environment import Environment
-from core.model.host import DockerStandaloneHost
-from core.model.naming import MachineName, declared_machines
-from core.model.naming import machines as machine_names
-from core.model.providers import Kubeconfig
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.naming import MachineName, declared_machines
+from core.model.schema.naming import machines as machine_names
+from core.model.schema.providers import Kubeconfig
 from core.providers.base import Cloud, CloudMachine, MachineSpec
 from core.providers.machines import MachineContext
 from core.providers.nspawn.image import cache_root

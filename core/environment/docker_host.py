@@ -10,14 +10,14 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
-from core.cluster.authorities import authority_host, read_authorities
-from core.cluster.blueprint import Quirks, quirks_of
+from core.cluster.spec.blueprint import Quirks, quirks_of
+from core.cluster.spec.trusted_authorities import authority_host, read_authorities
 from core.engine.step import Step
 from core.machines.facts import HostFacts
 from core.machines.state import DesiredState, Directory, File, Unit
 from core.machines.steps import Unknown
-from core.model.host import DockerStandaloneHost
-from core.model.registry import Registry
+from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.registry import Registry
 from core.providers.base import MachineSpec
 from core.providers.machines import MachineContext, Node
 from core.providers.provisioning import create_step, ssh_step

@@ -8,7 +8,7 @@ from dataclasses import asdict
 import msgspec
 
 from core.environment.context import EnvironmentContext
-from core.model.endpoint import Endpoint
+from core.model.ports.endpoint import Endpoint
 from core.store.endpoints import EndpointRecord
 
 

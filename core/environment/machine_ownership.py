@@ -11,11 +11,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from core.cluster.encryption.adoption import adopt_keys
-from core.cluster.retire import retire
-from core.cluster.succession import FIRST_AUTHORITY, has_later_authority
+from core.cluster.nodes.cleanup import retire
+from core.cluster.spec.key_rotation import FIRST_AUTHORITY, has_later_authority
 from core.engine.step import Report
-from core.environment.addresses import host_way
-from core.environment.logins import refuse_unusable_keys
+from core.environment.access.addresses import host_way
+from core.environment.access.logins import refuse_unusable_keys
 from core.machines.connections import Connections
 from core.machines.observed import HostFacts
 from core.providers.base import MachineSpec

@@ -10,11 +10,11 @@ from pathlib import Path
 from core.api.printer import Printer
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus
 from core.cluster.context import ClusterContext
-from core.cluster.etcd_care import tidy_etcd
-from core.cluster.expiry import certificates_condition, ends_soon, observe_certificates
-from core.cluster.restore_order import pending_restore
-from core.cluster.snapshots import take_snapshot, thin_out_snapshots
-from core.cluster.succession import unfinished
+from core.cluster.etcd.maintenance import tidy_etcd
+from core.cluster.etcd.restore_order import pending_restore
+from core.cluster.etcd.snapshots import take_snapshot, thin_out_snapshots
+from core.cluster.health.certificate_expiry import certificates_condition, ends_soon, observe_certificates
+from core.cluster.spec.key_rotation import unfinished
 from core.engine.step import Level
 from core.environment.context import EnvironmentContext
 from core.support.errors import Trouble

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from core.engine.step import Change, Report, Step
 from core.environment.context import EnvironmentContext
-from core.model.scope import Scope
+from core.model.schema.scope import Scope
 from core.providers.base import ManagesNetwork, OpenPort
 
 

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from core.cluster.context import ClusterContext
+from core.environment.access.existing_cluster import ExistingCluster
 from core.environment.context import EnvironmentContext
 from core.environment.endpoints import record_endpoints
-from core.environment.existing_cluster import ExistingCluster
-from core.environment.surroundings import surroundings
-from core.model.endpoint import GatewayAddress
-from core.workloads.site import AddressPatience, Site
+from core.environment.variables import surroundings
+from core.model.ports.endpoint import GatewayAddress
+from core.workloads.pods.context import AddressPatience, Site
 
 ADDRESS_PATIENCE = AddressPatience()
 

@@ -5,16 +5,16 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 
-from core.cluster.pki import Pki
-from core.cluster.secrets_at_rest import secrets_step
-from core.cluster.snapshots import snapshot_step
-from core.cluster.succession import ROTATIONS, Succession, begin, finish, turn
+from core.cluster.encryption.reencryption import secrets_step
+from core.cluster.etcd.snapshots import snapshot_step
+from core.cluster.spec.key_rotation import ROTATIONS, Succession, begin, finish, turn
+from core.cluster.spec.pki import Pki
 from core.engine.run import Order, Run, Stage
 from core.engine.step import Graph, Report
 from core.environment.as_installed import missing_machines
-from core.environment.build import absent_nodes, check, deployment_graph, observed_members
 from core.environment.context import EnvironmentContext
 from core.environment.machine_ownership import adopt_encryption_keys
+from core.environment.plan.graph import absent_nodes, check, deployment_graph, observed_members
 
 
 async def renewal(context: EnvironmentContext) -> Run:

@@ -8,24 +8,24 @@ from functools import partial
 from core.catalogue import with_known_replicas
 from core.engine.run import Order, Run, Stage
 from core.engine.step import Change, Graph, Report, Step
-from core.environment.build import deployment_graph
 from core.environment.context import EnvironmentContext
-from core.environment.host_actions import HOST_ACTIONS, act_on_host
+from core.environment.docker_hosts.actions import HOST_ACTIONS, act_on_host
 from core.environment.machine_ownership import adopt_encryption_keys
-from core.environment.removal import destroy_graph
-from core.environment.replacements import replaced_places, replacement_graph
-from core.environment.surroundings import variables_of
+from core.environment.plan.graph import deployment_graph
+from core.environment.plan.removal import destroy_graph
+from core.environment.plan.replacements import replaced_places, replacement_graph
+from core.environment.variables import variables_of
 from core.model.counts import with_gateway_count, with_replicas, with_worker_count, without_machine
 from core.model.document import dump
 from core.model.environment import Environment
-from core.model.pod import KubernetesPod
+from core.model.schema.pod import KubernetesPod
 from core.store.drafts import Draft
 from core.store.environments import EnvironmentRecord
 from core.store.protection import keep_protection
 from core.store.replacements import keep_unwanted
 from core.store.store import Store
 from core.support.errors import Trouble
-from core.workloads.actions import recreate_pod, restart_containers
+from core.workloads.pods.actions import recreate_pod, restart_containers
 
 SIMULATED = "simulated: this environment has no real machines"
 

@@ -1,1 +1,4 @@
-"""Access to a live cluster: the API client, typed rows, watches, logs, exec, scaling and draining."""
+"""Everything that needs only a cluster's API server: its client, live tables, logs, shells and operations.
+
+Nothing here knows of machines, SSH or the database.
+"""

@@ -14,7 +14,7 @@ from typing import TypeAlias
 
 from core.machines.access import Access
 from core.machines.ssh_library import asyncssh
-from core.model.encoding import EncodingError, decode_text
+from core.model.parsing.encoding import EncodingError, decode_text
 from core.support.errors import Refusal
 
 LoginKey: TypeAlias = "asyncssh.SSHKeyPair | asyncssh.SSHKey | tuple[asyncssh.SSHKey, asyncssh.SSHCertificate]"

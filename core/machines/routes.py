@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from core.model.providers import Reach
+from core.model.schema.providers import Reach
 from core.store.machines import MachineRecord
 from core.support.errors import Unreachable
 

@@ -6,12 +6,12 @@ from collections.abc import Collection
 from typing import Any
 
 from core.model.base import Declared
-from core.model.cluster import KubernetesCluster
 from core.model.environment import Environment
-from core.model.naming import machines
-from core.model.node_groups import Pool
-from core.model.pod import MOST_REPLICAS, Autoscaled, KubernetesPod
-from core.model.role import Role
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.naming import machines
+from core.model.schema.node_groups import Pool
+from core.model.schema.pod import MOST_REPLICAS, Autoscaled, KubernetesPod
+from core.model.schema.role import Role
 
 
 class Limit(ValueError):

@@ -8,16 +8,16 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from core.model.checks import contradictions
+from core.model.checks.declaration import contradictions
 from core.model.contradiction import Contradiction
-from core.model.declaration import Declaration
 from core.model.environment import Environment
-from core.model.plain import plain, to_yaml
+from core.model.parsing.plain import plain, to_yaml
+from core.model.parsing.syntax import Tree, Unreadable, read
+from core.model.parsing.validation import mistake_to_problem, problem_at, validate
+from core.model.parsing.wrong_files import identify_wrong_file
 from core.model.problem import DocumentError, Problem
 from core.model.salvage import remaining_contradictions
-from core.model.syntax import Tree, Unreadable, read
-from core.model.validation import mistake_to_problem, problem_at, validate
-from core.model.wrong_files import identify_wrong_file
+from core.model.schema.declaration import Declaration
 
 __all__ = ["DocumentError", "Problem", "dump", "parse"]
 

@@ -7,8 +7,8 @@ from typing import Self
 from pydantic import model_validator
 
 from core.model.base import dotted_path
-from core.model.checks import contradictions
-from core.model.declaration import Declaration
+from core.model.checks.declaration import contradictions
+from core.model.schema.declaration import Declaration
 
 
 class Environment(Declaration):

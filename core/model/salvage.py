@@ -9,13 +9,13 @@ from typing import Any
 from pydantic import ValidationError
 
 from core.model.base import Path
-from core.model.checks import contradictions
+from core.model.checks.declaration import contradictions
 from core.model.contradiction import Contradiction
-from core.model.declaration import Declaration
-from core.model.error_text import causes, document_path
-from core.model.schema_lookup import look_up
-from core.model.syntax import Tree
-from core.model.versions import VERSIONS
+from core.model.parsing.error_text import causes, document_path
+from core.model.parsing.schema_lookup import look_up
+from core.model.parsing.syntax import Tree
+from core.model.schema.declaration import Declaration
+from core.model.schema.versions import VERSIONS
 
 _ROUNDS = 4
 _MOST_MISTAKES = 100

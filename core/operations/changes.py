@@ -11,7 +11,7 @@ from core.api.changes import ChangesQuery, Timeline, Version
 from core.api.objects import Target
 from core.kube.changes.feed import SeenSpec
 from core.kube.changes.versions import compare, list_versions
-from core.kube.objects import read
+from core.kube.objects.editing import read
 from core.operations.change_records import seen_versions
 from core.operations.change_session import ChangeSession
 from core.operations.connections import ClusterConnections, client_of

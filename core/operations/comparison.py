@@ -12,10 +12,10 @@ from core.api.search import Unread
 from core.kube.comparison.applied import last_applied
 from core.kube.comparison.comparing import Sides
 from core.kube.comparison.fields import most_important
-from core.kube.declared_kinds import importance, is_record
-from core.kube.discovery import serves
-from core.kube.namespace_objects import declared_names, read_objects
-from core.kube.objects import read, require_namespace
+from core.kube.objects.discovery import serves
+from core.kube.objects.editing import read, require_namespace
+from core.kube.objects.namespaces import declared_names, read_objects
+from core.kube.tables.declared_kinds import importance, is_record
 from core.operations.connections import ClusterClient, ClusterConnections, client_of
 from core.support.errors import Trouble
 

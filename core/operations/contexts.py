@@ -12,14 +12,14 @@ import msgspec
 
 from core.api.contexts import ContextDetails, ContextStatus
 from core.api.objects import ClusterRef
-from core.kube.access import Cluster
-from core.kube.contexts import ContextFiles, KubeContext
-from core.kube.discovery import Kinds
-from core.kube.kinds import NAMESPACE
-from core.kube.paths import collection
-from core.kube.problems import Forbidden
-from core.kube.reviews import Reviews
+from core.kube.client.api import Cluster
+from core.kube.client.contexts import ContextFiles, KubeContext
+from core.kube.client.errors import Forbidden
+from core.kube.client.paths import collection
+from core.kube.objects.discovery import Kinds
+from core.kube.rights.reviews import Reviews
 from core.kube.rows import AnyRow
+from core.kube.tables.kinds import NAMESPACE
 from core.operations.connections import ClusterClient
 from core.operations.own_contexts import is_same_login, own_clusters
 from core.support.errors import NotFound, Refusal, Trouble

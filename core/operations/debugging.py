@@ -9,11 +9,11 @@ from contextlib import aclosing
 from core.api.debugging import DebugSession, Profile
 from core.api.objects import Target
 from core.api.operations import Progress
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.containers import container_of, read_pod
-from core.kube.debugging import LABELS, add_container, debug_container, node_pod, waiting_reasons
-from core.kube.kinds import POD
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.streams.containers import container_of, read_pod
+from core.kube.streams.debugging import LABELS, add_container, debug_container, node_pod, waiting_reasons
+from core.kube.tables.kinds import POD
 from core.operations.commands import command_line
 from core.operations.connections import ClusterConnections, client_of
 from core.operations.debug_pods import DebugPod, DebugPods

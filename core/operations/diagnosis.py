@@ -11,12 +11,12 @@ from datetime import UTC, datetime
 from core.actions import action, subjects_of
 from core.api.diagnosis import Diagnosis, Evidence, Finding, Way
 from core.api.objects import Target
-from core.kube import paths
-from core.kube.access import Cluster
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.watch import Added, Modified, watch
 from core.kube.diagnosis.explaining import explain
 from core.kube.diagnosis.phrases import one_line
 from core.kube.rows import AnyRow, EventRow
-from core.kube.watch import Added, Modified, watch
 from core.operations.connections import ClusterConnections, client_of
 from core.operations.machine_evidence import ask_machine
 from core.support.cleaning import without_escapes

@@ -9,8 +9,8 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from core.api.views import EtcdView, MemberView
-from core.cluster.etcd import etcdctl
-from core.cluster.membership import quorum, tolerance
+from core.cluster.daemons.etcd import etcdctl
+from core.cluster.spec.membership import quorum, tolerance
 from core.machines.connection import Connection
 from core.support.errors import Trouble
 

@@ -10,7 +10,7 @@ from datetime import datetime
 from typing import Any
 
 from core.api.views import GatewayView, PublicationView
-from core.cluster.conditions import GATEWAY_STATUS
+from core.cluster.health.conditions import GATEWAY_STATUS
 from core.machines.connection import Connection
 from core.operations.haproxy import COMMANDS, HaproxyStatus, parse
 from core.support.errors import Trouble

@@ -11,12 +11,13 @@ from typing import Any
 from core.api.live import Arguments
 from core.api.objects import Target
 from core.api.operations import Level
-from core.kube import gitops, paths, rollout
-from core.kube.access import Cluster
-from core.kube.copying import copy_from, copy_to
-from core.kube.drain import cordon, drain, uncordon
-from core.kube.objects import path_of, read
-from core.kube.scale import desired_replicas, scale
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.objects.editing import path_of, read
+from core.kube.operations import gitops, rollout
+from core.kube.operations.drain import cordon, drain, uncordon
+from core.kube.operations.scale import desired_replicas, scale
+from core.kube.streams.copying import copy_from, copy_to
 from core.operations.connections import ClusterConnections
 from core.support.errors import Refusal, Trouble
 

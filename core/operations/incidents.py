@@ -11,16 +11,16 @@ from functools import partial
 from core.api.diagnosis import DiagnosisApi
 from core.api.incidents import Incident
 from core.api.objects import Target
-from core.kube import rollout
-from core.kube.access import Cluster, Object
+from core.kube.client.api import Cluster, Object
+from core.kube.client.errors import Forbidden
 from core.kube.describe.describing import description
 from core.kube.incidents import parts
 from core.kube.incidents.secrets import public_words, read_pod_manifests, read_secret_values
-from core.kube.kinds import POD
-from core.kube.objects import read, to_yaml
-from core.kube.problems import Forbidden
-from core.kube.relations import owners, used_by
+from core.kube.objects.editing import read, to_yaml
+from core.kube.objects.relations import owners, used_by
+from core.kube.operations import rollout
 from core.kube.rows import PodRow
+from core.kube.tables.kinds import POD
 from core.operations.connections import ClusterClient, ClusterConnections, client_of
 from core.operations.log_groups import pod_selector
 from core.support.cleaning import clean_line, clean_text

@@ -7,14 +7,14 @@ from collections.abc import Awaitable, Callable, Mapping
 
 from core.api.objects import Target
 from core.engine.step import Report
-from core.kube import paths
-from core.kube.access import Cluster
+from core.kube.client import paths
+from core.kube.client.api import Cluster
 from core.kube.rows import PodRow
-from core.kube.words import pod_ready, pod_summary
+from core.kube.rows.status_text import pod_ready, pod_summary
 from core.support.errors import Refusal, Trouble
-from core.workloads.actions import container_ids, list_command, own_containers, stop_command
-from core.workloads.missing_images import PodCondition, wait_for_pods
-from core.workloads.writers import replace_replicas, sole_writer
+from core.workloads.pods.actions import container_ids, list_command, own_containers, stop_command
+from core.workloads.pods.missing_images import PodCondition, wait_for_pods
+from core.workloads.pods.writers import replace_replicas, sole_writer
 
 READY_SECONDS = 300.0
 """The time that pods have to become ready again."""

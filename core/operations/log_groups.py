@@ -8,12 +8,12 @@ import msgspec
 
 from core.api.logs import LogQuery
 from core.api.objects import Target
-from core.kube import paths
-from core.kube.log_streams import Group
-from core.kube.objects import read
-from core.kube.readable import only_namespace
+from core.kube.client import paths
+from core.kube.client.selectors import selector_of
+from core.kube.logs.merging import Group
+from core.kube.objects.editing import read
+from core.kube.rights.readable import only_namespace
 from core.kube.rows import Selector
-from core.kube.selectors import selector_of
 from core.operations.connections import ClusterConnections, client_of
 from core.support.errors import Refusal
 

@@ -13,7 +13,7 @@ from core.api.diagnosis import Diagnosis, Evidence, Finding, Way
 from core.api.logs import LogRecord
 from core.api.objects import ClusterRef, Kind, Target
 from core.kube.diagnosis.phrases import one_line
-from core.kube.kinds import NODE
+from core.kube.tables.kinds import NODE
 from core.machines.connection import Connection
 from core.operations.connections import ClusterConnections
 from core.operations.machines import unit_log

@@ -9,10 +9,10 @@ from dataclasses import replace
 from core.actions.managers import APPLICATION, HELM_RELEASE, declared_managers
 from core.api.objects import Target
 from core.api.releases import RELEASE, Manager
-from core.kube import paths
-from core.kube.access import Cluster
+from core.kube.client import paths
+from core.kube.client.api import Cluster
 from core.kube.diagnosis.objects import Autoscaler
-from core.kube.objects import path_of
+from core.kube.objects.editing import path_of
 from core.kube.rows import AnyRow
 from core.kube.rows.gitops import ApplicationRow, ChartTemplate, FluxRow, SourceReference
 from core.kube.tables.gitops import application_sources, is_automated, source_text

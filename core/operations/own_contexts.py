@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from core.api.objects import ClusterRef
-from core.kube.contexts import KubeContext, embedded_or_file
+from core.kube.client.contexts import KubeContext, embedded_or_file
 from core.store.keys import keys_directory
 
 _END = b"-----END CERTIFICATE-----"

@@ -5,10 +5,10 @@ from __future__ import annotations
 from core.api.objects import ClusterRef
 from core.api.releases import RELEASE
 from core.api.tables import TableQuery
-from core.kube.access import Cluster
-from core.kube.applied import applied_listing, objects_listing
+from core.kube.client.api import Cluster
+from core.kube.helm.applied import applied_listing, objects_listing
 from core.kube.helm.listing import ReleaseListing
-from core.kube.listing import Listing
+from core.kube.listings.tables import Listing
 from core.operations.connections import ClusterConnections
 
 

@@ -8,7 +8,8 @@ from functools import partial
 
 from core.api.objects import Target
 from core.api.releases import Manager, Revision, Section
-from core.kube.access import Cluster, Object
+from core.kube.client.api import Cluster, Object
+from core.kube.client.errors import Forbidden
 from core.kube.helm.manifests import (
     hooks_text,
     live_part,
@@ -22,8 +23,7 @@ from core.kube.helm.manifests import (
 from core.kube.helm.revisions import read_history, read_revision
 from core.kube.helm.storage import Release
 from core.kube.helm.values import computed
-from core.kube.objects import to_yaml
-from core.kube.problems import Forbidden
+from core.kube.objects.editing import to_yaml
 from core.operations.connections import ClusterConnections, client_of
 from core.operations.journal import Journal
 from core.operations.managing import find_managers

@@ -8,13 +8,13 @@ from dataclasses import dataclass, field
 
 from core.api.objects import ClusterRef, Kind
 from core.api.search import Found, SearchProgress, SearchQuery, Unread
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.declared_kinds import importance, is_record
-from core.kube.forms import TableRows
-from core.kube.problems import Forbidden
-from core.kube.readable import only_namespace
-from core.kube.search import search_rows
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.decoding import TableRows
+from core.kube.client.errors import Forbidden
+from core.kube.rights.readable import only_namespace
+from core.kube.tables.declared_kinds import importance, is_record
+from core.kube.tables.search import search_rows
 from core.operations.connections import ClusterConnections
 from core.support.errors import Trouble
 

@@ -18,18 +18,18 @@ from core.api.operations import EditConflict, Finished, Forward, JournalEntry, J
 from core.api.releases import RELEASE
 from core.api.status import EndpointStatus
 from core.api.views import EtcdView, GatewayView, Reachability
-from core.kube import rollout
-from core.kube.access import Cluster
-from core.kube.access_rules import read_access_rules
-from core.kube.containers import container_names, read_pod, running_debug_containers
+from core.kube.client.api import Cluster
 from core.kube.describe.describing import describe
-from core.kube.kinds import SECRET
-from core.kube.log_streams import LogOptions, follow_groups, read_groups
-from core.kube.log_streams import container_names as container_names_of
-from core.kube.objects import declared_replicas, read, read_yaml, replace_yaml, secret_values
-from core.kube.port_forward import Forwards, declared_ports
-from core.kube.relations import owners, used_by
-from core.kube.terminal import PodTerminal, open_attached, open_shell
+from core.kube.logs.merging import LogOptions, follow_groups, read_groups
+from core.kube.logs.merging import container_names as container_names_of
+from core.kube.objects.editing import declared_replicas, read, read_yaml, replace_yaml, secret_values
+from core.kube.objects.relations import owners, used_by
+from core.kube.operations import rollout
+from core.kube.rights.rules import read_access_rules
+from core.kube.streams.containers import container_names, read_pod, running_debug_containers
+from core.kube.streams.port_forward import Forwards, declared_ports
+from core.kube.streams.terminal import PodTerminal, open_attached, open_shell
+from core.kube.tables.kinds import SECRET
 from core.operations.commands import command_line
 from core.operations.connections import ClusterConnections, client_of
 from core.operations.endpoints import reachability

@@ -7,11 +7,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from core.api.objects import ClusterRef
-from core.kube.access import Cluster
-from core.kube.discovery import Kinds
-from core.kube.embedded import API_PORT, EmbeddedCertificates, embedded_kubeconfig
-from core.kube.reviews import Reviews
-from core.kube.servers import fixed
+from core.kube.client.api import Cluster
+from core.kube.client.embedded_kubeconfig import API_PORT, EmbeddedCertificates, embedded_kubeconfig
+from core.kube.client.servers import fixed
+from core.kube.objects.discovery import Kinds
+from core.kube.rights.reviews import Reviews
 from core.machines.access import Access
 from core.machines.connection import Connection
 from core.machines.routes import route
@@ -124,7 +124,7 @@ class StoredConnections:
             Trouble: none of them answers; the error is that of the last one.
         """
         from core.cluster.context import ETCD_ROSTER
-        from core.cluster.etcd import etcdctl
+        from core.cluster.daemons.etcd import etcdctl
 
         await self._with_machines(ref)
         context = await self._context(ref)

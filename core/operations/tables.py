@@ -13,13 +13,13 @@ from core.api.releases import RELEASE, RELEASE_OBJECTS
 from core.api.tables import TableQuery
 from core.api.trees import TREE
 from core.api.views import Usage
-from core.kube.access import Cluster
-from core.kube.kinds import NAMESPACE, known_kind
-from core.kube.listing import Listing, Witness
-from core.kube.metrics import watch_usage
-from core.kube.paths import collection
-from core.kube.problems import Forbidden
+from core.kube.client.api import Cluster
+from core.kube.client.errors import Forbidden
+from core.kube.client.paths import collection
+from core.kube.listings.tables import Listing, Witness
+from core.kube.objects.metrics import watch_usage
 from core.kube.rows import AnyRow
+from core.kube.tables.kinds import NAMESPACE, known_kind
 from core.operations.connections import ClusterConnections
 from core.support.errors import Refusal, Trouble
 

@@ -9,7 +9,7 @@ from typing import Protocol, runtime_checkable
 
 from core.engine.step import Change, Report
 from core.machines.artifacts import Artifacts
-from core.model.allocation import PortRoom
+from core.model.ports.allocation import PortRoom
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,7 @@ from core.machines.connections import Connections
 from core.machines.facts import HostFacts
 from core.machines.state import DesiredState
 from core.machines.steps import Verify, machine_step
-from core.model.role import Role
+from core.model.schema.role import Role
 from core.providers.base import Cloud, CloudMachine
 from core.providers.ownership import Ownership
 from core.store.keys import delete_host_key

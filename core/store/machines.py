@@ -5,7 +5,7 @@ from __future__ import annotations
 import sqlite3
 from dataclasses import dataclass, fields
 
-from core.model.role import Role
+from core.model.schema.role import Role
 from core.store.database import Database
 from core.store.environments import Environments
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import os
 
-from core.model.encoding import EncodingError, decode_text
-from core.model.secret import SecretReference
+from core.model.parsing.encoding import EncodingError, decode_text
+from core.model.schema.secret import SecretReference
 from core.store.home import expand_path
 from core.support.errors import Refusal
 

@@ -23,8 +23,8 @@ from pathlib import Path
 
 import platformdirs
 
-from core.model.guardrails import READ_ONLY, Guardrail, parse_guardrails, parse_patterns
-from core.model.toml import parse_toml
+from core.model.parsing.toml import parse_toml
+from core.model.schema.guardrails import READ_ONLY, Guardrail, parse_guardrails, parse_patterns
 from core.store.home import expand_path
 from core.support.errors import Refusal
 

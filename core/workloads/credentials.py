@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 
-from core.model.connections import ApplicationHost, application_hosts, scope_id
-from core.model.container import Application
-from core.model.declaration import Declaration
-from core.model.host import DockerStandaloneHost
-from core.model.value import GeneratedValue
+from core.model.ports.connections import ApplicationHost, application_hosts, scope_id
+from core.model.schema.container import Application
+from core.model.schema.declaration import Declaration
+from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.value import GeneratedValue
 from core.store.vault import MarkedSecret, Vault
 
 FormerDocuments = Callable[[], Iterable[Declaration]]

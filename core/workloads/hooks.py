@@ -15,8 +15,8 @@ from core.catalogue.classes.host import DockerContainerHost
 from core.catalogue.library import library
 from core.engine.step import Change, Report, Step
 from core.machines.steps import Unknown
-from core.model.connections import ApplicationHost
-from core.model.container import Application
+from core.model.ports.connections import ApplicationHost
+from core.model.schema.container import Application
 from core.store.vault import MarkedSecret, mask_secrets
 from core.support.errors import Trouble
 from core.workloads.variables import Resolver, Value, ValueSources

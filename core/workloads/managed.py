@@ -11,25 +11,25 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from core.engine.step import Report
-from core.kube import paths
-from core.kube.access import Cluster, Object
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
+from core.kube.client.selectors import parse_selector, selector_text
+from core.kube.client.waiting import wait_until
+from core.kube.operations.scale import scale
 from core.kube.rows import PodRow, ReplicationControllerRow, ServiceRow
-from core.kube.scale import scale
-from core.kube.selectors import parse_selector, selector_text
-from core.kube.waiting import wait_until
-from core.model.endpoint import Endpoint
-from core.model.manifest import KubernetesManifest
-from core.model.manifest_checks import manifest_contradictions
-from core.model.pod import KubernetesPod
+from core.model.checks.manifests import manifest_contradictions
+from core.model.ports.endpoint import Endpoint
+from core.model.schema.manifest import KubernetesManifest
+from core.model.schema.pod import KubernetesPod
 from core.support.errors import Refusal, Trouble
-from core.workloads.actions import RunOnNode, restart_containers
-from core.workloads.endpoints import pod_endpoints
-from core.workloads.ownership import apply_owned, labels_of
 from core.workloads.place import APPLICATION, BY_HAND, MANAGED_BY, MANAGER, MANIFEST, OWN, Marks
-from core.workloads.ports import wanted_services
-from core.workloads.site import Site
+from core.workloads.pods.actions import RunOnNode, restart_containers
+from core.workloads.pods.context import Site
+from core.workloads.pods.endpoints import pod_endpoints
+from core.workloads.pods.ownership import apply_owned, labels_of
+from core.workloads.pods.ports import wanted_services
+from core.workloads.pods.workload import remove_workload, workload_path
 from core.workloads.variables import Resolver
-from core.workloads.workload import remove_workload, workload_path
 
 _PATIENCE = 120.0
 NAMESPACE = OWN.namespace

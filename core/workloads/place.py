@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
-from core.kube.paths import selector
+from core.kube.client.paths import selector
 
 ID = "id"
 MANAGED_BY = "app.kubernetes.io/managed-by"

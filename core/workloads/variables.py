@@ -6,12 +6,12 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from core.machines.steps import Unknown
-from core.model.connections import ApplicationHost, find_target, required_scope
-from core.model.container import Application
-from core.model.declaration import Declaration
-from core.model.endpoint import LOOPBACK, Endpoint, nearest
-from core.model.pod import KubernetesPod
-from core.model.value import ConnectionValue, EnvValue, GeneratedValue, SecretValue, SharedValue
+from core.model.ports.connections import ApplicationHost, find_target, required_scope
+from core.model.ports.endpoint import LOOPBACK, Endpoint, nearest
+from core.model.schema.container import Application
+from core.model.schema.declaration import Declaration
+from core.model.schema.pod import KubernetesPod
+from core.model.schema.value import ConnectionValue, EnvValue, GeneratedValue, SecretValue, SharedValue
 from core.store.vault import UNMARKED, MarkedSecret, Vault
 from core.workloads.credentials import Credential, FormerDocuments
 

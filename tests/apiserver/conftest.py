@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from tests.apiserver.servers import guest, obstacle, running
 
 

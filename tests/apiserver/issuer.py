@@ -16,7 +16,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
 
-from core.cluster.pki import Leaf, Pki
+from core.cluster.spec.pki import Leaf, Pki
 
 ADDRESS = "127.0.0.1"
 

@@ -13,7 +13,7 @@ from typing import Any
 
 import yaml
 
-from core.cluster.pki import Leaf, Pki
+from core.cluster.spec.pki import Leaf, Pki
 from tests.apiserver.servers import user_of
 
 AWAY = {"server": "https://127.0.0.1:1"}

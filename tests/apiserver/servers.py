@@ -13,8 +13,8 @@ from typing import Any
 
 import yaml
 
-from core.cluster.pki import Leaf, Pki
-from core.kube.access import Cluster
+from core.cluster.spec.pki import Leaf, Pki
+from core.kube.client.api import Cluster
 from core.support.errors import Trouble
 from tests.mirror.build import programs_of
 from tests.ports import free_port

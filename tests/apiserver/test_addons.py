@@ -10,14 +10,14 @@ from typing import Any
 
 import pytest
 
-from core.cluster.addon_steps import addon_steps
-from core.cluster.certificates import cluster_leaves
 from core.cluster.context import ClusterContext
-from core.cluster.node_labels import label_changes
-from core.cluster.node_renewal import renewal_step
+from core.cluster.nodes.renewal import renewal_step
+from core.cluster.plan.addons import addon_steps
+from core.cluster.spec.certificates import cluster_leaves
+from core.cluster.spec.node_labels import label_changes
 from core.engine.step import Step
-from core.kube import paths
-from core.kube.access import Cluster
+from core.kube.client import paths
+from core.kube.client.api import Cluster
 from core.machines.artifacts import version_table
 from core.machines.state import File
 from core.model.document import parse

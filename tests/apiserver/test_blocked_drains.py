@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from core.cluster.draining import BlockedDrain, drain_changes
-from core.cluster.layout import Node
-from core.kube.access import Cluster
-from core.model.cluster import KubernetesCluster
+from core.cluster.spec.layout import Node
+from core.cluster.updates.draining import BlockedDrain, drain_changes
+from core.kube.client.api import Cluster
+from core.model.schema.cluster import KubernetesCluster
 from core.support.errors import Transient
 
 PODS = "/api/v1/namespaces/default/pods"

@@ -10,9 +10,9 @@ import pytest
 
 from core.api.changes import ChangesQuery, Timeline
 from core.api.objects import ClusterRef, Target
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.kinds import DEPLOYMENT
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.tables.kinds import DEPLOYMENT
 from core.operations.changes import Changes
 from core.store.store import Store
 from tests.simulator.live.world import SingleConnection

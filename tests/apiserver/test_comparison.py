@@ -7,9 +7,9 @@ from typing import Any
 from core.api.comparison import Place
 from core.api.objects import Target
 from core.api.search import SearchQuery
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.kinds import DEPLOYMENT
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.tables.kinds import DEPLOYMENT
 from core.operations.comparison import Comparison
 from core.operations.search import Search
 from tests.apiserver.test_live import REAL

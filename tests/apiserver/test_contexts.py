@@ -13,7 +13,7 @@ from core.api.objects import ClusterRef
 from core.api.search import SearchQuery
 from core.api.tables import TableQuery
 from core.backend import Backend
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from core.support.errors import Unreachable
 from tests.apiserver.kubeconfigs import http_proxy, write_kubeconfig
 from tests.tui.driving import until

@@ -11,9 +11,9 @@ import pytest
 
 from core.api.diagnosis import Diagnosis
 from core.api.objects import Target
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.kinds import CLAIM, POD
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.tables.kinds import CLAIM, POD
 from core.operations.diagnosis import Diagnoses
 from tests.apiserver.servers import scheduling
 from tests.simulator.live.world import ALPHA, SingleConnection

@@ -13,11 +13,11 @@ from typing import Any
 
 import pytest
 
-from core.cluster.encryption.keyring import ENCRYPTION, Keyring, new_key
 from core.cluster.encryption.label import Label
 from core.cluster.encryption.snapshot_keys import Needs, needs_of
-from core.cluster.snapshots import is_whole
-from core.kube.access import Cluster
+from core.cluster.etcd.snapshots import is_whole
+from core.cluster.spec.keyring import ENCRYPTION, Keyring, new_key
+from core.kube.client.api import Cluster
 from tests.apiserver.servers import ADDRESS, _answers, _api_server, _etcd, _keys, _kubeconfig, _process
 from tests.mirror.build import programs_of
 from tests.ports import free_port

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.rescue import _SCRIPT
-from core.cluster.restore_order import LEAP, Restore
-from core.cluster.snapshots import ON_MACHINE
+from core.cluster.etcd.quorum_recovery import _SCRIPT
+from core.cluster.etcd.restore_order import LEAP, Restore
+from core.cluster.etcd.snapshots import ON_MACHINE
 from tests.mirror.build import programs_of
 from tests.simulator.etcd.record import RealMembers
 from tests.simulator.etcd.recorded_commands import ADDRESSES, FOUNDERS, Asked, _command

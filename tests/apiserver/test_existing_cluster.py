@@ -11,13 +11,13 @@ from typing import Any
 import pytest
 import yaml
 
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.problems import Forbidden
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.errors import Forbidden
 from core.kube.rows import AnyRow, PodRow
 from core.store.store import Store
 from core.support.errors import Trouble
-from core.workloads.manifest import workload_manifest
+from core.workloads.pods.manifest import workload_manifest
 from tests.apiserver.servers import guest
 from tests.simulator.lab import Lab
 from tests.writers import one_writer
@@ -179,7 +179,7 @@ async def test_a_deployment_that_rolled_gets_recreate_before_its_next_pod(
         return manifest
 
     with monkeypatch.context() as former_release:
-        former_release.setattr("core.workloads.workload.workload_manifest", without_strategy)
+        former_release.setattr("core.workloads.pods.workload.workload_manifest", without_strategy)
         assert (await shop.deploy(_database("blue", ledger))).good, shop.report.texts
     before = await cluster.get(path) or {}
     assert "rollingUpdate" in before["spec"]["strategy"]

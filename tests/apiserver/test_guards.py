@@ -9,12 +9,12 @@ from typing import Any
 import pytest
 
 from core.api.objects import ClusterRef, Target
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.access_rules import read_access_rules
-from core.kube.debugging import add_container, debug_container, node_pod
-from core.kube.kinds import POD
-from core.kube.problems import Forbidden
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.errors import Forbidden
+from core.kube.rights.rules import read_access_rules
+from core.kube.streams.debugging import add_container, debug_container, node_pod
+from core.kube.tables.kinds import POD
 from core.operations.incidents import Incidents
 from core.support.errors import Refusal
 from tests.simulator.live.world import SingleConnection

@@ -14,10 +14,10 @@ from click.testing import CliRunner
 from core.api.objects import Target
 from core.api.releases import RELEASE, Section
 from core.cli.main import main
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from core.kube.describe.describing import describe
-from core.kube.kinds import SECRET
-from core.kube.objects import read, read_yaml, replace_yaml
+from core.kube.objects.editing import read, read_yaml, replace_yaml
+from core.kube.tables.kinds import SECRET
 from core.operations.journal import Journal
 from core.operations.releases import Releases
 from core.store.store import Store

@@ -13,18 +13,19 @@ import pytest
 from core.api.objects import ClusterRef, Kind, Right, Target
 from core.api.operations import EditConflict, Finished, Replaced
 from core.api.tables import TableQuery
-from core.kube import paths, rollout
-from core.kube.access import Cluster
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.errors import Conflict
 from core.kube.describe.describing import describe
-from core.kube.discovery import Kinds, discover
-from core.kube.kinds import CONFIG_MAP, DEPLOYMENT, POD, SECRET, TYPED, TypedKind, typed_kind
-from core.kube.listing import Listing
-from core.kube.metrics import watch_usage
-from core.kube.objects import read_yaml, replace_yaml
-from core.kube.problems import Conflict
-from core.kube.relations import owners, used_by
-from core.kube.reviews import Reviews
-from core.kube.scale import scale
+from core.kube.listings.tables import Listing
+from core.kube.objects.discovery import Kinds, discover
+from core.kube.objects.editing import read_yaml, replace_yaml
+from core.kube.objects.metrics import watch_usage
+from core.kube.objects.relations import owners, used_by
+from core.kube.operations import rollout
+from core.kube.operations.scale import scale
+from core.kube.rights.reviews import Reviews
+from core.kube.tables.kinds import CONFIG_MAP, DEPLOYMENT, POD, SECRET, TYPED, TypedKind, typed_kind
 from core.kube.trees.listing import TreeListing
 from core.operations.service import Live
 from core.store.store import Store

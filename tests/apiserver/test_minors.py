@@ -13,7 +13,7 @@ import yaml
 from core.api.objects import ClusterRef, Target
 from core.api.tables import TableQuery
 from core.backend import Backend
-from core.kube.kinds import NAMESPACE
+from core.kube.tables.kinds import NAMESPACE
 from tests.apiserver.servers import running
 from tests.mirror.build import programs_of
 from tests.mirror.components import OTHER_MINORS

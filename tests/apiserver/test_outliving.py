@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 import yaml
 
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from core.store.store import Store
 from tests.apiserver.test_existing_cluster import run_pods
 from tests.outliving import STORAGE, STORIES, Object, Stage, claim, manifest, raw
+from tests.simulator.deployments.test_manifests import DEFINITION
 from tests.simulator.lab import Lab
-from tests.simulator.test_whole_manifests import DEFINITION
 
 SPACE = "outliving"
 

@@ -9,15 +9,15 @@ from typing import Any
 import pytest
 
 from core.engine.step import Level
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.drain import drain
-from core.kube.problems import Conflict, Leaving
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.errors import Conflict, Leaving
+from core.kube.operations.drain import drain
+from core.kube.operations.scale import scale
 from core.kube.rows import PodRow
-from core.kube.scale import scale
 from core.support.errors import Refusal
-from core.workloads.ownership import apply_owned, labels_of
 from core.workloads.place import OWN
+from core.workloads.pods.ownership import apply_owned, labels_of
 
 Object = dict[str, Any]
 

@@ -14,7 +14,7 @@ from core.actions import action as action_of
 from core.api.objects import ClusterRef, Target
 from core.api.releases import RELEASE
 from core.api.tables import TableQuery
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from core.kube.helm.listing import ReleaseListing
 from core.kube.helm.revisions import read_history
 from core.operations.handlers import HANDLERS, Operation

@@ -12,10 +12,10 @@ from typing import Any
 import pytest
 import yaml
 
-from core.cluster.api_server import api_files, api_flags
-from core.kube.access import Cluster
-from core.kube.problems import Forbidden
-from core.model.api_server import Api
+from core.cluster.daemons.api_server import api_files, api_flags
+from core.kube.client.api import Cluster
+from core.kube.client.errors import Forbidden
+from core.model.schema.api_server import Api
 from core.support.errors import Trouble
 from tests.apiserver.issuer import Issuer, issuing
 from tests.apiserver.servers import running

@@ -15,11 +15,11 @@ from pathlib import Path
 from statistics import median
 
 from core.catalogue import library
-from core.model.allocation import PortKey, allocate, published_ports
-from core.model.composition import Order, build_addition
-from core.model.container import Application, ApplicationPort
-from core.model.declaration import Declaration
-from core.model.endpoint import GatewayAddress, PublishedPort, endpoints
+from core.model.catalogue.composition import Order, build_addition
+from core.model.ports.allocation import PortKey, allocate, published_ports
+from core.model.ports.endpoint import GatewayAddress, PublishedPort, endpoints
+from core.model.schema.container import Application, ApplicationPort
+from core.model.schema.declaration import Declaration
 from tests.benchmarks.calibration import calibrate
 from tests.simulator.home import Home, home_at
 

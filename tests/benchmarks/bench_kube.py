@@ -21,12 +21,12 @@ from typing import Any
 
 from core.api.objects import ClusterRef
 from core.api.tables import TableQuery
-from core.kube.access import Cluster
-from core.kube.kinds import POD
-from core.kube.kubeconfig import open_client
-from core.kube.listing import Listing
-from core.kube.log_fields import severity
-from core.kube.log_streams import Group, LogOptions, follow_groups
+from core.kube.client.api import Cluster
+from core.kube.client.kubeconfig import open_client
+from core.kube.listings.tables import Listing
+from core.kube.logs.fields import severity
+from core.kube.logs.merging import Group, LogOptions, follow_groups
+from core.kube.tables.kinds import POD
 from tests.benchmarks.calibration import calibrate
 
 ALPHA = ClusterRef("lab", "alpha")

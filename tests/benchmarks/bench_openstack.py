@@ -26,10 +26,10 @@ from unittest.mock import patch
 from keystoneauth1.session import Session
 
 from core.model.environment import Environment
-from core.model.naming import machines
-from core.model.providers import OpenStack
+from core.model.schema.naming import machines
+from core.model.schema.providers import OpenStack
 from core.providers.base import MachineSpec
-from core.providers.openstack.names import Marks
+from core.providers.openstack.objects.names import Marks
 from core.providers.openstack.provider import OpenStackCloud
 from core.store.store import Store
 from tests.benchmarks.calibration import calibrate

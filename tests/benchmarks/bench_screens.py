@@ -25,10 +25,10 @@ from textual.events import Key
 from core.api.status import NodeStatus
 from core.api.tables import TableChanged
 from tests.benchmarks.calibration import calibrate
-from tests.tui.data import NOON, X2, alpha, lab, landscape, record
 from tests.tui.driving import Driven, settled
-from tests.tui.fake_backend import FakeBackend
-from tests.tui.live_data import listing, listings, pod
+from tests.tui.fakes.backend import FakeBackend
+from tests.tui.fakes.data import NOON, X2, alpha, lab, landscape, record
+from tests.tui.fakes.live_data import listing, listings, pod
 from tui.__main__ import _PRELOADED, GC_THRESHOLDS
 from tui.app import GondolierApp
 from tui.logs.log_lines import LogLines

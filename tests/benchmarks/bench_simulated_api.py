@@ -13,7 +13,7 @@ from typing import Any
 
 import psutil  # type: ignore[import-untyped]
 
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from core.kube.rows import PodRow
 from core.simulator.kubernetes.objects import Objects
 from tests.benchmarks.calibration import calibrate

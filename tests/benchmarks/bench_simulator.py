@@ -19,10 +19,10 @@ from typing import Any
 
 import psutil  # type: ignore[import-untyped]
 
-from core.kube import paths
-from core.kube.access import Cluster
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.watch import Deleted, Synced, watch
 from core.kube.rows import PodRow
-from core.kube.watch import Deleted, Synced, watch
 from core.simulator.kubernetes.controllers.manager import Controllers
 from core.simulator.kubernetes.kubelet.addresses import PodNetwork
 from core.simulator.kubernetes.kubelet.fleet import Fleet

@@ -17,15 +17,15 @@ from contextlib import asynccontextmanager
 from importlib import import_module
 from pathlib import Path
 
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from core.operations.service import Live
 from core.store.store import Store
 from tests.benchmarks.bench_kube import Load, _resident
 from tests.benchmarks.bench_screens import PODS, Lateness, p95, tab
 from tests.benchmarks.calibration import calibrate
 from tests.simulator.live.world import SingleConnection
-from tests.tui.data import NOON, landscape
 from tests.tui.driving import Driven, settled
+from tests.tui.fakes.data import NOON, landscape
 from tui.__main__ import _PRELOADED, GC_THRESHOLDS
 from tui.app import GondolierApp
 from tui.logs.log_lines import LogLines

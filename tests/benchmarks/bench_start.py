@@ -24,7 +24,7 @@ from typing import Any
 
 import yaml
 
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from tests.apiserver.servers import obstacle, running
 
 _DEADLINE = 60.0

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from core.environment.importing import Carried, whole
-from core.environment.volume_backups.saved import saved_volumes
+from core.environment.backups.importing import Carried, whole
+from core.environment.backups.volumes.saved import saved_volumes
 from tests.docker.conftest import ENVIRONMENT, DockerLab
 
 WRITER: dict[str, Any] = {

@@ -8,16 +8,16 @@ from pathlib import Path
 from typing import Any
 
 from core.catalogue import expand_applications, find_mistakes, library
-from core.model.composition import Order, build_addition
+from core.model.catalogue.composition import Order, build_addition
 from core.model.document import parse
-from core.model.endpoint import Endpoint
 from core.model.environment import Environment
-from core.model.pod import KubernetesPod
-from core.model.scope import Scope
+from core.model.ports.endpoint import Endpoint
+from core.model.schema.pod import KubernetesPod
+from core.model.schema.scope import Scope
 from core.store.vault import Vault
-from core.workloads.claims import claim_manifests, local_volume
-from core.workloads.manifest import Manifest, files_manifest, secret_manifest, workload_manifest
-from core.workloads.ports import wanted_services
+from core.workloads.pods.claims import claim_manifests, local_volume
+from core.workloads.pods.manifest import Manifest, files_manifest, secret_manifest, workload_manifest
+from core.workloads.pods.ports import wanted_services
 from core.workloads.variables import Resolver, ValueSources
 from tests.kubernetes.lab import Lab, document
 

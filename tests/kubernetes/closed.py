@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from ipaddress import IPv4Network
 
-from core.model.cluster import POD_NETWORKS, SERVICE_NETWORKS
+from core.model.schema.cluster import POD_NETWORKS, SERVICE_NETWORKS
 
 _NOTING = """
 table ip closed {{

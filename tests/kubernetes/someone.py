@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from core.engine.step import Level
-from core.environment.identity import host_key, login_key
+from core.environment.access.ssh_keys import host_key, login_key
 from core.machines.access import Access
 from core.machines.connection import Connection
 from core.providers.base import MachineSpec

@@ -18,7 +18,7 @@ from core.api.objects import ClusterRef, Target
 from core.api.operations import Finished, JournalQuery
 from core.api.tables import TableQuery
 from core.backend import Backend
-from core.kube.kinds import DEPLOYMENT, NODE
+from core.kube.tables.kinds import DEPLOYMENT, NODE
 from core.store.store import Store
 from tests.kubernetes.lab import Lab
 

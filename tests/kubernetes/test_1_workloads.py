@@ -14,8 +14,8 @@ from typing import Any
 
 import pytest
 
-from core.cluster.gateway import STATUS
-from core.cluster.pki import Leaf, Pki
+from core.cluster.daemons.gateway import STATUS
+from core.cluster.spec.pki import Leaf, Pki
 from core.cluster.volumes.local import node_affinity
 from tests.kubernetes.applications import pod
 from tests.kubernetes.asking import Requests

@@ -12,7 +12,7 @@ from datetime import timedelta
 
 import pytest
 
-from core.cluster import pki
+from core.cluster.spec import pki
 from core.store.store import Store
 from tests.kubernetes.lab import Lab, document, public_url
 from tests.kubernetes.test_1_deployed import fetch

@@ -15,8 +15,8 @@ from itertools import pairwise
 import pytest
 
 from core.api.objects import ClusterRef
-from core.kube import paths
-from core.kube.access import Cluster
+from core.kube.client import paths
+from core.kube.client.api import Cluster
 from core.operations.stored_connections import StoredConnections
 from core.providers.nspawn import machine
 from core.providers.nspawn.processes import send_signal

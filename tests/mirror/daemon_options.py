@@ -1,4 +1,4 @@
-"""Write what the daemons of a Kubernetes minor can be told, as `core/model/daemon_options/MINOR.json`.
+"""Write what the daemons of a Kubernetes minor can be told, as `core/model/checks/daemon_options/MINOR.json`.
 
 Run as ``python -m tests.mirror.daemon_options 1.36``. Flags, feature gates and admission plug-ins are those of the
 built programs' `--help`; the fields of kubelet and kube-proxy are those of their configuration's Go types.
@@ -16,7 +16,7 @@ from tests.mirror import store
 from tests.mirror.build import module_folder, programs_of
 from tests.mirror.components import COMPONENTS, OTHER_MINORS
 
-FOLDER = Path(__file__).parents[2] / "core/model/daemon_options"
+FOLDER = Path(__file__).parents[2] / "core/model/checks/daemon_options"
 
 _FLAGGED = {
     "api_server": "kube-apiserver",

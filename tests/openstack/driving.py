@@ -19,22 +19,22 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from core.cluster.departure import machine_step
+from core.cluster.nodes.removal import machine_step
 from core.engine.events import StepReported, StepRetried
 from core.engine.graph_run import Result
 from core.engine.plan import PlannedStep, plan
 from core.engine.policy import Policy
 from core.engine.run import Order, Run
 from core.engine.step import Graph, Report, Step
-from core.environment.build import check
 from core.environment.context import EnvironmentContext
 from core.environment.network_steps import ports_steps, with_network_step
-from core.environment.removal import abandoned_steps, destroy_graph
+from core.environment.plan.graph import check
+from core.environment.plan.removal import abandoned_steps, destroy_graph
 from core.model.document import dump, parse
 from core.model.environment import Environment
 from core.providers.base import OpenPort
 from core.providers.machines import MachineContext, Node
-from core.providers.openstack.calls import Calls
+from core.providers.openstack.client.calls import Calls
 from core.providers.provisioning import create_step
 from core.store.store import Store
 

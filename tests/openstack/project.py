@@ -9,10 +9,10 @@ from typing import Any, TypeVar
 
 from core.engine.plan import PlannedStep
 from core.engine.step import Level
+from core.environment.access.ssh_keys import host_key, login_key
 from core.environment.context import EnvironmentContext
-from core.environment.identity import host_key, login_key
 from core.model.environment import Environment
-from core.model.naming import machines
+from core.model.schema.naming import machines
 from core.providers.base import MachineSpec, OpenPort
 from core.providers.openstack.provider import OpenStackCloud
 from core.store.keys import keys_directory

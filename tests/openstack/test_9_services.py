@@ -13,7 +13,7 @@ import openstack
 import pytest
 import yaml
 
-from core.cluster.cloud_access import CloudAccess
+from core.cluster.plan.cloud_access import CloudAccess
 from core.model.document import dump, parse
 from core.providers.cloud_services import CloudClient, ServesClusters
 from tests.openstack.driving import Unmet

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from core.engine.step import Level
-from core.environment.identity import host_key, login_key
+from core.environment.access.ssh_keys import host_key, login_key
 from core.providers.base import MachineSpec
 from core.providers.simulated.provider import SimulatedCloud
 from core.simulator.client import Client

@@ -7,14 +7,14 @@ from pathlib import Path
 
 import yaml
 
-from core.cluster.certificates import cluster_leaves, node_leaves
-from core.cluster.control_plane import control_plane_state
-from core.cluster.etcd import etcd_state, etcdctl, list_members
-from core.cluster.kubelet import kubelet_state
-from core.cluster.membership import Member
-from core.cluster.network import network_state
+from core.cluster.daemons.control_plane import control_plane_state
+from core.cluster.daemons.etcd import etcd_state, etcdctl, list_members
+from core.cluster.daemons.kubelet import kubelet_state
+from core.cluster.daemons.network import network_state
+from core.cluster.spec.certificates import cluster_leaves, node_leaves
+from core.cluster.spec.membership import Member
 from core.environment.context import EnvironmentContext
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from core.machines.connection import Connection
 from core.model.document import parse
 from core.store.store import Store

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.gateway import STATUS
+from core.cluster.daemons.gateway import STATUS
 from core.environment import context
 from core.providers.simulated.artifacts import StandInArtifacts
 from core.simulator.addresses import SSH_PORT

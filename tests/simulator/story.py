@@ -12,8 +12,8 @@ from typing import Any
 from click.testing import CliRunner
 
 from core.cli.main import main
-from core.cluster.encryption.keyring import Key, Keyring, read_keys
-from core.cluster.snapshots import revision_of, taken_at
+from core.cluster.etcd.snapshots import revision_of, taken_at
+from core.cluster.spec.keyring import Key, Keyring, read_keys
 from core.store.store import Store
 from tests.simulator.lab import is_ready
 from tests.simulator.operated import OperatedLab

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.tui.data import NOON, landscape
 from tests.tui.driving import Driven, drained, settled
-from tests.tui.fake_backend import FakeBackend
+from tests.tui.fakes.backend import FakeBackend
+from tests.tui.fakes.data import NOON, landscape
 from tui.app import GondolierApp
 from tui.state.context import Context
 from tui.state.tree import Key

@@ -13,7 +13,7 @@ from textual.events import Key as KeyPress
 from textual.keys import _character_to_key
 from textual.pilot import Pilot
 
-from tests.tui.fake_backend import FakeBackend
+from tests.tui.fakes.backend import FakeBackend
 from tui.app import GondolierApp
 from tui.dialogs.answer import Answer
 from tui.dialogs.confirm import ConfirmScreen

@@ -16,9 +16,9 @@ from textual.pilot import Pilot
 
 from core.api.status import ConditionStatus, EnvironmentStatus, NodeStatus
 from core.support.errors import Unreachable
-from tests.tui.data import NOON, alpha, jobs, lab, landscape, web
 from tests.tui.driving import settled, until
-from tests.tui.fake_backend import FakeBackend
+from tests.tui.fakes.backend import FakeBackend
+from tests.tui.fakes.data import NOON, alpha, jobs, lab, landscape, web
 from tui.app import GondolierApp
 from tui.state.context import Context
 from tui.widgets.glyphs import ASCII, UNICODE

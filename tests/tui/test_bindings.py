@@ -8,7 +8,7 @@ from textual.dom import DOMNode
 
 from core.actions import ACTIONS
 from tests.tui.conftest import Open
-from tests.tui.fake_backend import FakeBackend
+from tests.tui.fakes.backend import FakeBackend
 from tui.keymap import classes_with_bindings
 from tui.state.console_actions import CONSOLE_ACTIONS, KEYED_ACTIONS
 

@@ -9,8 +9,8 @@ import pytest
 
 from core.api.status import EnvironmentStatus
 from core.support.errors import Trouble
-from tests.tui.data import NOON, landscape
-from tests.tui.fake_backend import FakeBackend
+from tests.tui.fakes.backend import FakeBackend
+from tests.tui.fakes.data import NOON, landscape
 from tui.state.board import Board
 from tui.state.context import Context
 from tui.state.feeds import Feeds

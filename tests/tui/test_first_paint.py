@@ -56,7 +56,13 @@ FORBIDDEN = (
     "core.machines",
 )
 
-LIGHT = {"core.model", "core.model.encoding", "core.model.guardrails", "core.model.role", "core.model.toml"}
+LIGHT = {
+    "core.model",
+    "core.model.parsing.encoding",
+    "core.model.schema.guardrails",
+    "core.model.schema.role",
+    "core.model.parsing.toml",
+}
 """Modules that import only the standard library."""
 
 

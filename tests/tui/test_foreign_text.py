@@ -11,8 +11,8 @@ from core.api.contexts import ContextDetails, ContextStatus
 from core.api.objects import ClusterRef
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven
-from tests.tui.fake_backend import FakeBackend
-from tests.tui.live_data import listings
+from tests.tui.fakes.backend import FakeBackend
+from tests.tui.fakes.live_data import listings
 from tui.terminal.saving import save
 from tui.widgets.messages import Notice
 

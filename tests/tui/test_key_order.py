@@ -7,8 +7,8 @@ import pytest
 from core.support.errors import Trouble
 from tests.tui.conftest import Open
 from tests.tui.driving import burst
-from tests.tui.fake_backend import FakeBackend
-from tests.tui.live_data import listings
+from tests.tui.fakes.backend import FakeBackend
+from tests.tui.fakes.live_data import listings
 from tui.dialogs.choose import ChooseScreen
 from tui.dialogs.text import TextScreen
 from tui.logs.logs_screen import LogScreen

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from core.support.errors import Trouble
-from tests.tui.data import NOON, landscape
 from tests.tui.driving import Driven, settled, text_of
-from tests.tui.fake_backend import FakeBackend
+from tests.tui.fakes.backend import FakeBackend
+from tests.tui.fakes.data import NOON, landscape
 from themes import DIRECTORY
 from tui.app import GondolierApp
 from tui.dialogs.choose import ChooseScreen

@@ -11,12 +11,12 @@ from core.api.runs import Preview
 from core.api.status import ReportLine
 from core.engine.events import EventsMissed, RunCancelled, RunPaused, RunResumed, StepRetried
 from core.support.errors import Refusal, Unreachable
+from tests.tui.actions.test_live_acting import back, form
 from tests.tui.conftest import Open
-from tests.tui.data import EVENTS, NOON, PREVIEW, RECORD, RUN, finished, lab, told
 from tests.tui.driving import Driven, dialog, text_of
-from tests.tui.fake_backend import FakeBackend
-from tests.tui.test_live_acting import back, form
-from tests.tui.test_objects import command
+from tests.tui.fakes.backend import FakeBackend
+from tests.tui.fakes.data import EVENTS, NOON, PREVIEW, RECORD, RUN, finished, lab, told
+from tests.tui.objects.test_objects import command
 from tui.actions.environments import show_plan
 from tui.app import GondolierApp
 from tui.dialogs.text import TextScreen

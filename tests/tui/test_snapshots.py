@@ -12,13 +12,13 @@ import pytest
 from core.api.changes import Timeline
 from core.api.operations import JournalEntry
 from core.api.views import Usage, UsagePoint
-from tests.tui.data import NOON, landscape
 from tests.tui.driving import Driven, settled, text_of
-from tests.tui.fake_backend import FakeBackend
-from tests.tui.live_data import listings
+from tests.tui.fakes.backend import FakeBackend
+from tests.tui.fakes.data import NOON, landscape
+from tests.tui.fakes.live_data import listings
+from tests.tui.objects.test_changes import DONE, RESTART, ROLLOUT
 from tests.tui.picture import main_scene
 from tests.tui.snapshots import difference, screen_styles, screen_text
-from tests.tui.test_changes import DONE, RESTART, ROLLOUT
 from tui.app import GondolierApp
 from tui.main.main_screen import MainScreen
 from tui.state.context import Context

@@ -12,8 +12,8 @@ from hypothesis import strategies as some
 from textual.color import Color
 from textual.css.stylesheet import Stylesheet
 
-from tests.tui.data import landscape
 from tests.tui.driving import settled
+from tests.tui.fakes.data import landscape
 from themes import DIRECTORY
 from tui.app import GondolierApp
 from tui.themes.theming import ThemeError, chosen_theme, load_theme, load_themes

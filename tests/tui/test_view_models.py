@@ -8,9 +8,9 @@ import pytest
 
 from core.api.status import ConditionStatus, NodeStatus, ReportLine
 from core.cli.main import main as command_line
-from tests.tui.data import ENDPOINTS, NOON, lab, shop, web
+from tests.tui.fakes.data import ENDPOINTS, NOON, lab, shop, web
 from tui.main.header import header_line
-from tui.main.overview import overview_lines, start_lines
+from tui.main.pane.overview import overview_lines, start_lines
 from tui.objects.endpoints import endpoint_lines, endpoints_of
 from tui.runs.report import report_lines
 from tui.state.board import Board, Branch

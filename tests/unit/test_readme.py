@@ -22,18 +22,18 @@ from core.api.status import (
     UsageStatus,
 )
 from core.cli.main import main
-from core.model.api_server import Api, Oidc
-from core.model.cluster import Etcd, KubernetesCluster
-from core.model.container import Application, ApplicationPort
-from core.model.daemons import Daemons
-from core.model.declaration import Declaration
 from core.model.document import parse
-from core.model.host import DockerStandaloneHost
-from core.model.manifest import KubernetesManifest
-from core.model.node_groups import ControlPlane, Gateways, NodeGroup, Pool, Workers
-from core.model.pod import KubernetesPod
-from core.model.providers import InventoryMachine, Kubeconfig, Nspawn, OpenStack
-from core.model.registry import Registry
+from core.model.schema.api_server import Api, Oidc
+from core.model.schema.cluster import Etcd, KubernetesCluster
+from core.model.schema.container import Application, ApplicationPort
+from core.model.schema.daemons import Daemons
+from core.model.schema.declaration import Declaration
+from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.manifest import KubernetesManifest
+from core.model.schema.node_groups import ControlPlane, Gateways, NodeGroup, Pool, Workers
+from core.model.schema.pod import KubernetesPod
+from core.model.schema.providers import InventoryMachine, Kubeconfig, Nspawn, OpenStack
+from core.model.schema.registry import Registry
 from core.simulator.faults import KINDS
 from tests.kubernetes.lab import document
 from tests.readme_keys import BEGIN, END, key_table

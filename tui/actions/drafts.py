@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from core.api.documents import DocumentState, OtherDraft
-from core.model.document_merge import merge_documents
+from core.model.parsing.document_merge import merge_documents
 from tui.state.console_actions import Offer
 from tui.widgets.conflict import Conflict, difference
 from tui.widgets.messages import Notice

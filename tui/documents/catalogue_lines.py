@@ -7,8 +7,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby
 
-from core.model.catalogue import Entry, Parameter
-from core.model.expansion import describe_allowed
+from core.model.catalogue.entry import Entry, Parameter
+from core.model.catalogue.expansion import describe_allowed
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.text import EMPTY, Line, Span, cell, fit, format_count, spread, wrap_text
 

@@ -12,7 +12,7 @@ from textual.binding import Binding, BindingType
 from textual.containers import Container
 from textual.widget import Widget
 
-from core.model.catalogue import Entry
+from core.model.catalogue.entry import Entry
 from core.model.document import parse
 from tui.dialogs.choose import Choice, ChooseScreen
 from tui.dialogs.page import Page

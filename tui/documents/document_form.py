@@ -16,11 +16,11 @@ from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
 from core.model.base import Path, dotted_path
-from core.model.declaration import Declaration
-from core.model.instance import Instance
-from core.model.plain import on_one_line, to_yaml
+from core.model.parsing.plain import on_one_line, to_yaml
 from core.model.problem import Problem
-from core.model.providers import OpenStack
+from core.model.schema.declaration import Declaration
+from core.model.schema.instance import Instance
+from core.model.schema.providers import OpenStack
 
 REQUIRED = "required"
 """The placeholder of an empty required field."""
@@ -303,7 +303,7 @@ def _default_text(found: Any) -> str:
 
 def _read(text: str) -> tuple[Any, bool]:
     """The document's data, and whether it is complete."""
-    from core.model.syntax import Unreadable, read
+    from core.model.parsing.syntax import Unreadable, read
 
     try:
         tree = read(text)
@@ -324,8 +324,8 @@ def _parse_value(entry: Entry, text: str) -> Any:
 
 def _typed(text: str, path: Path) -> Any:
     """The value that this text has at this path of a document."""
-    from core.model.scalars import document_scalar
-    from core.model.syntax import Unreadable, read
+    from core.model.parsing.scalars import document_scalar
+    from core.model.parsing.syntax import Unreadable, read
 
     try:
         tree = read(text, lambda scalar, inner: document_scalar(scalar, (*path, *inner)))

@@ -9,12 +9,12 @@ from pydantic import TypeAdapter, ValidationError
 
 from core.backend.adding import typed
 from core.model.base import Path
-from core.model.catalogue import Entry, Parameter
-from core.model.composition import Order
-from core.model.declaration import Declaration
-from core.model.expansion import accepts, describe_allowed
-from core.model.secret import SecretReference
-from core.model.text import DnsLabel
+from core.model.catalogue.composition import Order
+from core.model.catalogue.entry import Entry, Parameter
+from core.model.catalogue.expansion import accepts, describe_allowed
+from core.model.schema.declaration import Declaration
+from core.model.schema.secret import SecretReference
+from core.model.schema.text import DnsLabel
 from tui.documents.document_form import REQUIRED, Sort
 from tui.documents.document_form import Entry as FormLine
 

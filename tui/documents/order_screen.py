@@ -7,8 +7,8 @@ from typing import ClassVar, Literal
 
 from textual.binding import Binding, BindingType
 
-from core.model.catalogue import Entry as CatalogueEntry
-from core.model.declaration import Declaration
+from core.model.catalogue.entry import Entry as CatalogueEntry
+from core.model.schema.declaration import Declaration
 from tui.documents.document_form import Entry
 from tui.documents.document_lines import form_heading
 from tui.documents.form_page import FormPage

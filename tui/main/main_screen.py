@@ -26,7 +26,7 @@ from tui.main.header import header_line
 from tui.main.header_line import HeaderLine
 from tui.main.key_line import KeyLine
 from tui.main.leaving import leave
-from tui.main.pane import Pane
+from tui.main.pane.pane import Pane
 from tui.main.pane_layout import PaneLayout
 from tui.main.read_only import toggle_read_only
 from tui.main.selection_actions import SelectionActions

@@ -12,7 +12,7 @@ from core.actions.guardrails import text_to_type
 from core.actions.live import user_command
 from core.api.objects import Rights, Target
 from core.api.status import LIVE_RUN, ComponentStatus, EnvironmentStatus
-from core.model.guardrails import Guardrails
+from core.model.schema.guardrails import Guardrails
 from tui.state.live_targets import target_of
 from tui.state.tree import TreeLine
 

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from core.api.objects import ClusterRef
 from core.api.status import EnvironmentStatus
-from core.model.guardrails import matches
+from core.model.schema.guardrails import matches
 from tui.state.board import Branch
 from tui.widgets.glyphs import State
 

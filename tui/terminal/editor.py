@@ -11,7 +11,7 @@ from pathlib import Path
 
 from textual.app import App
 
-from core.model.encoding import EncodingError, decode_text
+from core.model.parsing.encoding import EncodingError, decode_text
 from tui.terminal import handover as terminal
 
 _FALLBACK = "vi"

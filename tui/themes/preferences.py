@@ -27,7 +27,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from core.model.toml import parse_toml
+from core.model.parsing.toml import parse_toml
 
 VARIABLE = "GONDOLIER_CONFIG"
 """Names the file if it is not in the user's configuration directory; also used by `core.store.settings`."""

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import tomlkit
 
-from core.model.encoding import decode_text
+from core.model.parsing.encoding import decode_text
 from core.store.home import expand_path
 from core.support.errors import Trouble
 

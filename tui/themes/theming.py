@@ -12,7 +12,7 @@ from typing import Any
 
 from textual.theme import Theme
 
-from core.model.toml import parse_toml
+from core.model.parsing.toml import parse_toml
 from tui.themes.theme_values import find_invalid_values
 from tui.widgets.text import TONES
 

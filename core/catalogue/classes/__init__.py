@@ -12,7 +12,7 @@ The package lists the class in the entry point group `gondolier.applications`; d
 from core.catalogue.classes.application import DockerApplication, Installation
 from core.catalogue.classes.container import Description, DockerContainer
 from core.catalogue.classes.host import DockerContainerHost
-from core.model.container import (
+from core.model.schema.container import (
     ApplicationPort,
     ClaimVolume,
     CommandProbe,
@@ -23,8 +23,8 @@ from core.model.container import (
     TcpProbe,
     TemporaryVolume,
 )
-from core.model.scope import Protocol, Scope
-from core.model.value import ConnectionValue, GeneratedValue, SecretValue, SharedValue
+from core.model.schema.scope import Protocol, Scope
+from core.model.schema.value import ConnectionValue, GeneratedValue, SecretValue, SharedValue
 
 __all__ = [
     "ApplicationPort",

@@ -10,10 +10,10 @@ from typing import Any, ClassVar
 from core.catalogue.classes.container import Description, DockerContainer
 from core.catalogue.classes.host import DockerContainerHost
 from core.engine.step import Report
-from core.model.container import Application
-from core.model.endpoint import Endpoint
-from core.model.scope import Protocol
-from core.model.value import ConnectionPart, ConnectionValue
+from core.model.ports.endpoint import Endpoint
+from core.model.schema.container import Application
+from core.model.schema.scope import Protocol
+from core.model.schema.value import ConnectionPart, ConnectionValue
 from core.store.vault import MarkedSecret
 
 

@@ -8,8 +8,8 @@ from pydantic import PrivateAttr
 
 from core.catalogue.classes.application import DockerApplication
 from core.catalogue.classes.container import Description, DockerContainer
-from core.model.catalogue import Entry, EntryFailed
-from core.model.template import Values
+from core.model.catalogue.entry import Entry, EntryFailed
+from core.model.catalogue.template import Values
 
 
 class ClassEntry(Entry):

@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, fields
 from typing import Any
 
-from core.model.container import ApplicationPort, DockerVolume, Probe, Resources
-from core.model.value import ConnectionValue, GeneratedValue, SecretValue, SharedValue
+from core.model.schema.container import ApplicationPort, DockerVolume, Probe, Resources
+from core.model.schema.value import ConnectionValue, GeneratedValue, SecretValue, SharedValue
 
 Variable = str | SecretValue | GeneratedValue | SharedValue | ConnectionValue
 

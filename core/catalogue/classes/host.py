@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from typing import Protocol
 
 from core.engine.step import Report
-from core.model.container import Application
-from core.model.endpoint import Endpoint
+from core.model.ports.endpoint import Endpoint
+from core.model.schema.container import Application
 
 
 class DockerContainerHost(Protocol):

@@ -1,1 +1,4 @@
-"""The keys that encrypt Secrets in etcd: each is kept as long as a machine or a snapshot needs it."""
+"""Encryption of Secrets in etcd: which keys a snapshot or a control plane needs, and re-encryption with a new key.
+
+The keys themselves are in `core.cluster.spec.keyring`.
+"""

@@ -8,9 +8,9 @@ from dataclasses import replace
 from itertools import chain
 
 from core.cluster.context import ClusterContext
-from core.cluster.encryption.keyring import ENCRYPTION, Key, Keyring, read_keys
-from core.cluster.layout import Node
-from core.cluster.secrets_at_rest import count_encrypted
+from core.cluster.encryption.reencryption import count_encrypted
+from core.cluster.spec.keyring import ENCRYPTION, Key, Keyring, read_keys
+from core.cluster.spec.layout import Node
 from core.engine.step import Change, Report, Step
 from core.machines.facts import gather_host
 from core.providers.marks import is_same_machine

@@ -8,8 +8,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import IO
 
-from core.cluster.encryption.keyring import Key
 from core.cluster.encryption.label import read_label
+from core.cluster.spec.keyring import Key
 
 _NUMBER = rb"[\x80-\xff]{0,9}[\x00-\x7f]"
 _SECRET = re.compile(

@@ -17,10 +17,10 @@ from core.cluster.volumes.fit import Pod
 from core.cluster.volumes.local import NOTE_LABEL, NOTES, VOLUMES, LocalVolume, node_affinity
 from core.cluster.volumes.places import is_active
 from core.engine.step import Report
-from core.kube import paths
-from core.kube.access import Cluster, Object
-from core.kube.problems import Conflict
-from core.kube.waiting import wait_until_deleted
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
+from core.kube.client.errors import Conflict
+from core.kube.client.waiting import wait_until_deleted
 from core.support.errors import Trouble
 
 _SELECTED_NODE = "volume.kubernetes.io/selected-node"

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from core.cluster.context import ClusterContext
-from core.cluster.layout import Node
+from core.cluster.spec.layout import Node
 from core.cluster.volumes.local import LocalVolume, local_volumes
 from core.machines.trees import Tree, find_trees, new_stamp
 from core.support.errors import Trouble

@@ -10,8 +10,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from core.kube.access import Object
-from core.kube.quantities import parse_quantity
+from core.kube.client.api import Object
+from core.kube.rows.quantities import parse_quantity
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 
 from core.cluster.context import ClusterContext
-from core.cluster.layout import Node
+from core.cluster.spec.layout import Node
 from core.cluster.volumes import moving
 from core.cluster.volumes.copies import Survey, survey_volumes
 from core.cluster.volumes.local import ROOTS, LocalVolume

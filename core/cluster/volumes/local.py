@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 from pathlib import PurePosixPath
 
 from core.engine.step import Loss
-from core.kube import paths
-from core.kube.access import Cluster, Object
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
 
 ROOTS = ("/var/lib/gondolier-volumes", "/var/lib/gondolier-data")
 """The directories with the volumes of the class local-path, and with those that documents get without a class."""

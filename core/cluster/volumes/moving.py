@@ -18,7 +18,7 @@ from core.cluster.volumes.copies import Survey, empty_stamp, survey_volumes
 from core.cluster.volumes.local import LOST, PARKED, VOLUMES, LocalVolume
 from core.cluster.volumes.places import Places, read_places
 from core.engine.step import Report
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from core.machines import trees
 from core.machines.connection import Connection
 from core.support.errors import Refusal, Trouble

@@ -10,8 +10,8 @@ from dataclasses import dataclass, replace
 
 from core.cluster.volumes.fit import Pod, fits
 from core.cluster.volumes.local import LocalVolume
-from core.kube import paths
-from core.kube.access import Cluster, Object
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
 
 _READ = (
     ("v1", "nodes"),

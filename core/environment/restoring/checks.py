@@ -8,18 +8,18 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from core.cluster.context import ClusterContext
-from core.cluster.encryption.keyring import Key, Keyring, keys_below, keys_in
 from core.cluster.encryption.label import Label, read_label
 from core.cluster.encryption.snapshot_keys import Needs, needs_of
-from core.cluster.losses import listed_claims, newer_objects
-from core.cluster.options import fixed_options
-from core.cluster.snapshots import cluster_of, is_whole, revision_of, taken_at
-from core.cluster.succession import founded_at
+from core.cluster.etcd.restore_losses import listed_claims, newer_objects
+from core.cluster.etcd.snapshots import cluster_of, is_whole, revision_of, taken_at
+from core.cluster.fixed_options import fixed_options
+from core.cluster.spec.key_rotation import founded_at
+from core.cluster.spec.keyring import Key, Keyring, keys_below, keys_in
 from core.engine.step import Loss
-from core.environment.backups import Source
+from core.environment.backups.contents import Source
 from core.environment.context import EnvironmentContext
 from core.kube.rows.parts import Metadata
-from core.model.versions import minor_of, version_order
+from core.model.schema.versions import minor_of, version_order
 from core.support.errors import Refusal, Trouble
 
 

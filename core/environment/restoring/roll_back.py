@@ -10,14 +10,14 @@ from copy import copy
 from dataclasses import replace
 
 from core.cluster.context import ClusterContext
-from core.cluster.options import VERSION
-from core.cluster.versions import INSTALLED, ROLLING_BACK
+from core.cluster.fixed_options import VERSION
+from core.cluster.spec.versions import INSTALLED, ROLLING_BACK
 from core.environment.context import EnvironmentContext
 from core.environment.restoring.checks import Target
-from core.model.cluster import KubernetesCluster
 from core.model.document import dump
 from core.model.environment import Environment
-from core.model.versions import minor_of
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.versions import minor_of
 from core.support.errors import Refusal
 
 

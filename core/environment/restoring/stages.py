@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from core.cluster.context import ETCD_STARTED, ClusterContext
-from core.cluster.encryption.keyring import Keyring
-from core.cluster.rescue import rescue_snapshot
-from core.cluster.restore_order import Restore, new_restore, order_restore, pending_restore
-from core.cluster.secrets_at_rest import secrets_step
-from core.cluster.snapshots import revision_of, take_snapshot
+from core.cluster.encryption.reencryption import secrets_step
+from core.cluster.etcd.quorum_recovery import rescue_snapshot
+from core.cluster.etcd.restore_order import Restore, new_restore, order_restore, pending_restore
+from core.cluster.etcd.snapshots import revision_of, take_snapshot
+from core.cluster.spec.keyring import Keyring
 from core.engine.run import Stage
 from core.engine.step import Graph, Report
-from core.environment.backups import Source
-from core.environment.build import deployment_graph
+from core.environment.backups.contents import Source
+from core.environment.backups.volumes.order import VolumeOrder, record_order, volume_order
 from core.environment.context import EnvironmentContext
 from core.environment.machine_ownership import adopt_encryption_keys, raise_term
+from core.environment.plan.graph import deployment_graph
 from core.environment.restoring.checks import Target
 from core.environment.runs import SIMULATED
-from core.environment.volume_backups.order import VolumeOrder, record_order, volume_order
 from core.support.errors import Trouble
 
 

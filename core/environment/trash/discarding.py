@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from core.cluster.snapshots import cluster_of
+from core.cluster.etcd.snapshots import cluster_of
 from core.providers.files import assignments_file
 from core.store.keys import discard_directory, keys_directory
 from core.store.store import Store

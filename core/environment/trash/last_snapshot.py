@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Sequence
 
 from core.cluster.context import ETCD_STARTED
-from core.cluster.snapshots import LONGEST, take_snapshot
+from core.cluster.etcd.snapshots import LONGEST, take_snapshot
 from core.engine.step import Change, Report, Step
 from core.environment.component_losses import last_declaration
 from core.environment.context import EnvironmentContext

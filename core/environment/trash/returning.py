@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 
-from core.cluster.encryption.keyring import Keyring
 from core.cluster.encryption.snapshot_keys import needs_of
-from core.cluster.restore_order import order_rebuild
-from core.cluster.snapshots import cluster_of, is_whole
+from core.cluster.etcd.restore_order import order_rebuild
+from core.cluster.etcd.snapshots import cluster_of, is_whole
+from core.cluster.spec.keyring import Keyring
 from core.engine.lock import acquire
 from core.environment.trash.discarding import DOCUMENT, HOSTS, KEYS, ROWS, SNAPSHOTS, forget_values, snapshots_of
-from core.model.cluster import KubernetesCluster
 from core.model.document import DocumentError, dump, parse
 from core.model.environment import Environment
-from core.model.naming import machines
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.naming import machines
 from core.providers.files import assignments_file
 from core.store.documents import parsed
 from core.store.keys import keys_directory

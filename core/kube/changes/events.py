@@ -10,10 +10,10 @@ from dataclasses import dataclass
 from core.api.changes import Change, What
 from core.api.objects import ClusterRef, Kind, Target
 from core.kube.changes.about import About, workload_by_name
-from core.kube.kinds import known_kind
 from core.kube.rows import EventRow
+from core.kube.rows.status_text import event_time
 from core.kube.tables.events import count
-from core.kube.words import event_time
+from core.kube.tables.kinds import known_kind
 
 _SORTS: Mapping[str, What] = {
     "FailedScheduling": "scheduling",

@@ -12,8 +12,6 @@ from typing import Any
 
 from core.api.changes import Change, ChangesQuery, ChangesSource
 from core.api.objects import ClusterRef, Kind, Target
-from core.kube import paths
-from core.kube.access import Cluster
 from core.kube.changes.about import About, about, subject, workload
 from core.kube.changes.events import event_seconds, scalings
 from core.kube.changes.fields import hide_in_spec
@@ -21,10 +19,12 @@ from core.kube.changes.objects import spec_change
 from core.kube.changes.revisions import read_revisions, rollouts
 from core.kube.changes.rows import NodeTrace, Trace
 from core.kube.changes.sources import ROLLED, Moment, Source, gone, sources
-from core.kube.kinds import DEPLOYMENT, EVENT, POD
-from core.kube.readable import only_namespace
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.watch import Added, Deleted, Delta, Lost, Modified, watch_rows
+from core.kube.rights.readable import only_namespace
 from core.kube.rows import EventRow, identity
-from core.kube.watch import Added, Deleted, Delta, Lost, Modified, watch_rows
+from core.kube.tables.kinds import DEPLOYMENT, EVENT, POD
 from core.support.errors import Trouble
 
 _MOST_NAMESPACES = 5

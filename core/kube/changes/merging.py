@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from core.api.changes import Change, What
-from core.kube.access import FIELD_MANAGER
+from core.kube.client.api import FIELD_MANAGER
 
 _TOGETHER = 3.0
 """Seconds between an edit, its entry in our journal, and what the controller made of it."""

@@ -12,12 +12,12 @@ import msgspec
 
 from core.api.changes import Change
 from core.api.objects import Kind
-from core.kube import paths
-from core.kube.access import Cluster
 from core.kube.changes.about import About
 from core.kube.changes.fields import differences
 from core.kube.changes.objects import fields_change
 from core.kube.changes.rows import ManagedMetadata
+from core.kube.client import paths
+from core.kube.client.api import Cluster
 from core.kube.rows import Part
 
 _HASH = "pod-template-hash"

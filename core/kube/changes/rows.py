@@ -13,7 +13,7 @@ import msgspec
 
 from core.api.tables import Health
 from core.kube.changes.fields import managed_names
-from core.kube.forms import ListMeta, TableRows, TypedRows, decode
+from core.kube.client.decoding import ListMeta, TableRows, TypedRows, decode
 from core.kube.rows import Annotations, Metadata, Part
 
 

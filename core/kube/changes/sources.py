@@ -30,8 +30,9 @@ from core.kube.changes.rows import (
     pod_rows,
     workload_rows,
 )
-from core.kube.forms import RowFormat, TypedRows
-from core.kube.kinds import (
+from core.kube.client.decoding import RowFormat, TypedRows
+from core.kube.rows import EventRow
+from core.kube.tables.kinds import (
     CLAIM,
     CONFIG_MAP,
     CRON_JOB,
@@ -47,7 +48,6 @@ from core.kube.kinds import (
     SERVICE,
     STATEFUL_SET,
 )
-from core.kube.rows import EventRow
 
 ROLLED = (DEPLOYMENT, STATEFUL_SET, DAEMON_SET)
 """The kinds that keep revisions."""

@@ -10,14 +10,14 @@ import msgspec
 
 from core.api.changes import Version
 from core.api.objects import Target
-from core.kube.access import Cluster, Object
 from core.kube.changes.feed import SeenSpec
 from core.kube.changes.fields import hide_in_spec
 from core.kube.changes.revisions import KeptRevision, read_revisions
 from core.kube.changes.sources import ROLLED
+from core.kube.client.api import Cluster, Object
 from core.kube.comparison.applied import last_applied
 from core.kube.comparison.comparing import Sides
-from core.kube.objects import to_yaml
+from core.kube.objects.editing import to_yaml
 from core.support.errors import Refusal
 from core.support.redact.objects import hide_compared
 

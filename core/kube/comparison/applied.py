@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from core.api.objects import Target
-from core.kube.access import Object
-from core.kube.objects import APPLIED
+from core.kube.client.api import Object
+from core.kube.objects.editing import APPLIED
 from core.support.errors import Refusal
 
 _FREE = frozenset({"labels", "annotations", "data", "binaryData", "matchLabels", "nodeSelector", "limits", "requests"})

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from core.api.comparison import FieldDifference, ObjectComparison
-from core.kube.access import Object
+from core.kube.client.api import Object
 from core.kube.comparison.fields import find_differences, find_reorderings
 from core.kube.comparison.server_fields import remove_server_fields
-from core.kube.objects import to_yaml
+from core.kube.objects.editing import to_yaml
 from core.support.redact.objects import hide_compared, stored_form
 
 

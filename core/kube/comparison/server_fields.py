@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from core.kube.access import Object
-from core.kube.objects import APPLIED
+from core.kube.client.api import Object
+from core.kube.objects.editing import APPLIED
 
 Path = tuple[str, ...]
 """The names of nested fields; "*" stands for each item of a list."""

@@ -8,14 +8,14 @@ from datetime import UTC, datetime
 
 from core.api.built_in import built_in
 from core.api.objects import Target
-from core.kube import paths
-from core.kube.access import Cluster
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.describe.formatting import Object, fields, listed, section, table, word
 from core.kube.describe.kinds import DESCRIBERS, anything
-from core.kube.describe.words import Object, fields, listed, section, table, word
-from core.kube.objects import read
+from core.kube.objects.editing import read
 from core.kube.rows import EventRow
+from core.kube.rows.status_text import age_text, event_time
 from core.kube.tables.events import count
-from core.kube.words import age_text, event_time
 from core.support.errors import Trouble
 from core.support.redact.objects import hide_copies
 

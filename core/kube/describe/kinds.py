@@ -8,14 +8,14 @@ from typing import Any
 import msgspec
 
 from core.kube.describe import pods
-from core.kube.describe.words import Object, at, conditions, fields, listed, section, table, word
-from core.kube.objects import to_yaml
-from core.kube.rollout import status_text
+from core.kube.describe.formatting import Object, at, conditions, fields, listed, section, table, word
+from core.kube.objects.editing import to_yaml
+from core.kube.operations.rollout import status_text
 from core.kube.rows import NodeRow, Selector, ServicePort
+from core.kube.rows.status_text import node_status
 from core.kube.tables.network import port_text
 from core.kube.tables.nodes import roles
 from core.kube.tables.workloads import selector_text
-from core.kube.words import node_status
 from core.support.redact import HIDDEN
 
 Describer = Callable[[Object], list[str]]

@@ -6,9 +6,9 @@ from typing import Any
 
 import msgspec
 
-from core.kube.describe.words import Object, at, conditions, fields, listed, section, word
+from core.kube.describe.formatting import Object, at, conditions, fields, listed, section, word
 from core.kube.rows import PodRow
-from core.kube.words import pod_summary
+from core.kube.rows.status_text import pod_summary
 
 
 def pod(manifest: Object) -> list[str]:

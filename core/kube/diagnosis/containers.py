@@ -16,7 +16,7 @@ from core.kube.diagnosis.facts import Facts, event_evidence
 from core.kube.diagnosis.images import PULLING, image_fault
 from core.kube.diagnosis.objects import Container, ContainerStatus, Pod, Terminated, was_changed
 from core.kube.diagnosis.phrases import one_line, repeated, since
-from core.kube.kinds import POD
+from core.kube.tables.kinds import POD
 
 _STARTING = frozenset({"", "ContainerCreating", "PodInitializing"})
 _RECENTLY = 3600.0

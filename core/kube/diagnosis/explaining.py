@@ -10,8 +10,9 @@ from typing import Any
 
 from core.api.diagnosis import Diagnosis, Finding
 from core.api.objects import Target
-from core.kube import paths
-from core.kube.access import Cluster
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.selectors import selector_of
 from core.kube.diagnosis.facts import Facts
 from core.kube.diagnosis.nodes import node_troubles
 from core.kube.diagnosis.objects import Autoscaler, Claim, Job, Namespace, Node, Pod, Workload
@@ -35,10 +36,9 @@ from core.kube.diagnosis.workloads import (
     pod_findings,
     workload_troubles,
 )
-from core.kube.kinds import ENDPOINT_SLICE, JOB, SERVICE
 from core.kube.rows import CronJobRow, DaemonSetRow, EndpointSliceRow, IngressRow, ServiceRow
-from core.kube.selectors import selector_of
-from core.kube.words import pod_ready, pod_summary
+from core.kube.rows.status_text import pod_ready, pod_summary
+from core.kube.tables.kinds import ENDPOINT_SLICE, JOB, SERVICE
 
 
 @dataclass(frozen=True, slots=True)

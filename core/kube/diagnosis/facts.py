@@ -11,10 +11,10 @@ from core.api.diagnosis import Evidence, Way
 from core.api.objects import ClusterRef, Kind, Target
 from core.kube.diagnosis.objects import Claim, Condition, Node, Pod, StorageClass
 from core.kube.diagnosis.phrases import one_line
-from core.kube.kinds import NODE, known_kind
 from core.kube.rows import EventRow
+from core.kube.rows.status_text import event_time
 from core.kube.tables.events import count
-from core.kube.words import event_time
+from core.kube.tables.kinds import NODE, known_kind
 
 
 class Named(Protocol):

@@ -12,7 +12,7 @@ from core.api.diagnosis import Finding, Way
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of
 from core.kube.diagnosis.objects import Node
 from core.kube.diagnosis.phrases import for_time, one_line
-from core.kube.kinds import NODE
+from core.kube.tables.kinds import NODE
 
 _PRESSURES = {
     "MemoryPressure": ("memory", "little memory left, so it evicts pods"),

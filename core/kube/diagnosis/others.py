@@ -12,8 +12,8 @@ from core.api.objects import Target
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
 from core.kube.diagnosis.objects import Autoscaler, Namespace
 from core.kube.diagnosis.phrases import duration, for_time, listed, one_line, since
-from core.kube.kinds import known_kind
-from core.kube.words import event_time
+from core.kube.rows.status_text import event_time
+from core.kube.tables.kinds import known_kind
 
 _REMAINING = re.compile(r"(\S+?)\.? has (\d+) resource instances")
 _HOLDING = re.compile(r"(\S+) in \d+ resource instances")

@@ -12,7 +12,7 @@ from core.kube.diagnosis.objects import Pod
 from core.kube.diagnosis.phrases import duration, listed, one_line, since
 from core.kube.diagnosis.scheduling import unscheduled
 from core.kube.diagnosis.volumes import cannot_mount, missing_volumes
-from core.kube.kinds import POD
+from core.kube.tables.kinds import POD
 
 PodRule = Callable[[Pod, Facts], Iterator[Finding]]
 

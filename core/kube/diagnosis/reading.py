@@ -8,15 +8,15 @@ from datetime import UTC, datetime
 from typing import TypeVar
 
 from core.api.objects import ClusterRef, Target
-from core.kube import paths
-from core.kube.access import Cluster
+from core.kube.client import paths
+from core.kube.client.api import Cluster
 from core.kube.diagnosis.facts import Facts
 from core.kube.diagnosis.objects import Claim, Node, Pod, StorageClass, Workload
 from core.kube.diagnosis.volumes import claims_of
-from core.kube.kinds import CLAIM, DAEMON_SET, DEPLOYMENT, POD, REPLICA_SET, REPLICATION_CONTROLLER, STATEFUL_SET
-from core.kube.objects import path_of
+from core.kube.objects.editing import path_of
 from core.kube.rows import DaemonSetRow, EventRow
-from core.kube.words import event_time, pod_ready
+from core.kube.rows.status_text import event_time, pod_ready
+from core.kube.tables.kinds import CLAIM, DAEMON_SET, DEPLOYMENT, POD, REPLICA_SET, REPLICATION_CONTROLLER, STATEFUL_SET
 from core.support.errors import NotFound, Trouble
 
 T = TypeVar("T")

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from core.api.diagnosis import Finding, Way
 from core.api.objects import Target
-from core.kube import paths
+from core.kube.client import paths
 from core.kube.diagnosis.facts import Facts, event_evidence
 from core.kube.diagnosis.objects import Pod
 from core.kube.diagnosis.phrases import for_time, listed
-from core.kube.kinds import SERVICE
 from core.kube.rows import EndpointSliceRow, IngressRow, ServiceRow
+from core.kube.tables.kinds import SERVICE
 
 SERVICE_NAME = "kubernetes.io/service-name"
 """The label of an EndpointSlice with the name of its Service."""

@@ -14,7 +14,7 @@ from core.api.tables import Health
 from core.kube.diagnosis.facts import Facts, event_evidence
 from core.kube.diagnosis.objects import Claim, Pod, StorageClass
 from core.kube.diagnosis.phrases import for_time, one_line
-from core.kube.kinds import CLAIM
+from core.kube.tables.kinds import CLAIM
 
 _MISSING = re.compile(r'(configmap|secret|persistentvolumeclaim) "([^"]+)" not found')
 _VOLUME = re.compile(r'volume "([^"]+)"')

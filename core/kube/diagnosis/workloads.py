@@ -12,8 +12,8 @@ from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, e
 from core.kube.diagnosis.objects import Condition, Job, Pod, Workload
 from core.kube.diagnosis.phrases import amount, for_time, one_line
 from core.kube.diagnosis.pods import pod_troubles
-from core.kube.kinds import POD
 from core.kube.rows import CronJobRow, DaemonSetRow
+from core.kube.tables.kinds import POD
 
 _LEVELS = ("bad", "warn", "busy")
 _FORBIDDEN = re.compile(r"(?:is forbidden|error looking up service account [^:]+): (.*)", re.DOTALL)

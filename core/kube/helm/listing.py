@@ -14,11 +14,11 @@ import msgspec
 from core.api.objects import Kind
 from core.api.releases import RELEASE
 from core.api.tables import LiveRow, TableQuery
-from core.kube import paths
-from core.kube.forms import TableRows
+from core.kube.client import paths
+from core.kube.client.decoding import TableRows
 from core.kube.helm.storage import OWNED, STORES, Head, moment_of, read_head, storage_name
 from core.kube.helm.table import SHAPE, ReleaseRow
-from core.kube.listing import Listing, Opened, Source
+from core.kube.listings.tables import Listing, Opened, Source
 from core.kube.rows import Metadata
 from core.support.errors import Trouble
 

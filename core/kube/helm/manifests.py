@@ -10,13 +10,13 @@ from typing import Any
 
 import yaml
 
-from core.kube.access import Object
+from core.kube.client.api import Object
 from core.kube.comparison.order import are_named, is_reordered
 from core.kube.helm.storage import Hook, Release
 from core.kube.helm.values import computed
-from core.kube.objects import to_yaml
-from core.kube.quantities import parse_quantity
-from core.model.scalars import object_scalar
+from core.kube.objects.editing import to_yaml
+from core.kube.rows.quantities import parse_quantity
+from core.model.parsing.scalars import object_scalar
 from core.support.redact.known import NONE_KNOWN, KnownSecrets
 from core.support.redact.objects import hide_secrets, secrets_in
 

@@ -8,11 +8,11 @@ from dataclasses import dataclass
 
 from core.api.objects import Kind
 from core.api.releases import Revision
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.forms import TableRows
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.decoding import TableRows
+from core.kube.client.errors import Forbidden
 from core.kube.helm.storage import OWNED, STORES, Release, read_head, read_release, revision_of
-from core.kube.problems import Forbidden
 from core.support.errors import Trouble
 
 

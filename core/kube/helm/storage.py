@@ -18,9 +18,9 @@ import msgspec
 
 from core.api.objects import Kind
 from core.api.releases import Revision
-from core.kube.access import Cluster
-from core.kube.forms import decode
-from core.kube.kinds import CONFIG_MAP, SECRET
+from core.kube.client.api import Cluster
+from core.kube.client.decoding import decode
+from core.kube.tables.kinds import CONFIG_MAP, SECRET
 from core.support.errors import Trouble
 from core.support.redact import redact
 

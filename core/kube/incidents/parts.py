@@ -6,15 +6,15 @@ from collections.abc import Sequence
 from datetime import UTC, datetime
 
 from core.api.objects import Target
-from core.kube import paths
-from core.kube.access import Cluster
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.errors import Forbidden
 from core.kube.describe.describing import event_lines
-from core.kube.describe.words import table
-from core.kube.log_lines import LogLine, LogLost
-from core.kube.logs import history, sources
-from core.kube.problems import Forbidden
+from core.kube.describe.formatting import table
+from core.kube.logs.lines import LogLine, LogLost
+from core.kube.logs.reading import history, sources
 from core.kube.rows import EventRow, PodRow
-from core.kube.words import pod_summary
+from core.kube.rows.status_text import pod_summary
 
 LINES = 100
 """The last lines of each log."""

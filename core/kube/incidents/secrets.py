@@ -8,8 +8,8 @@ from collections.abc import Collection, Sequence
 
 import msgspec
 
-from core.kube import paths
-from core.kube.access import Cluster, Object
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
 from core.kube.rows import PodRow
 from core.support.redact.objects import secret_data
 

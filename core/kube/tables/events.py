@@ -6,8 +6,8 @@ from dataclasses import replace
 
 from core.api.tables import Health, LiveRow, SortKey
 from core.kube.rows import EventRow
+from core.kube.rows.status_text import event_time
 from core.kube.tables.columns import NAMESPACE, number, since, text
-from core.kube.words import event_time
 
 
 def health(event: EventRow) -> Health:

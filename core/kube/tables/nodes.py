@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from core.api.tables import Health
 from core.kube.rows import NodeRow
+from core.kube.rows.status_text import node_address, node_ready, node_status
 from core.kube.tables.columns import AGE, LABELS, NAME, joined, text
-from core.kube.words import node_address, node_ready, node_status
 
 _ROLE = "node-role.kubernetes.io/"
 _OLD_ROLE = "kubernetes.io/role"

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from core.api.tables import Column, Health, LiveRow
 from core.kube.rows import PodRow
+from core.kube.rows.status_text import pod_summary, restarts_text
 from core.kube.tables.columns import AGE, LABELS, NAME, NAMESPACE, joined, share, text
-from core.kube.words import pod_summary, restarts_text
 
 _ON_ITS_WAY = frozenset({"Pending", "ContainerCreating", "PodInitializing", "Terminating", "SchedulingGated"})
 _FINISHED = frozenset({"Succeeded", "Completed"})

@@ -7,8 +7,8 @@ from typing import Any
 
 from core.api.objects import Kind
 from core.api.tables import Column, Health, LiveRow, SortKey, TableShape
-from core.kube.forms import ColumnDefinition
-from core.kube.quantities import parse_duration, parse_quantity
+from core.kube.client.decoding import ColumnDefinition
+from core.kube.rows.quantities import parse_duration, parse_quantity
 from core.kube.tables.columns import AGE, NAME, NAMESPACE
 
 _NUMBERS = frozenset({"integer", "number"})

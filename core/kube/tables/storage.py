@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 from core.api.tables import Health, LiveRow
-from core.kube.quantities import parse_quantity
 from core.kube.rows import ClaimRow, NamespaceRow
+from core.kube.rows.quantities import parse_quantity
 from core.kube.tables.columns import AGE, LABELS, NAME, NAMESPACE, joined, text
 
 _MODES = {"ReadWriteOnce": "RWO", "ReadOnlyMany": "ROX", "ReadWriteMany": "RWX", "ReadWriteOncePod": "RWOP"}

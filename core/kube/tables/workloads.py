@@ -16,8 +16,8 @@ from core.kube.rows import (
     Selector,
     WorkloadRow,
 )
+from core.kube.rows.status_text import age_text, is_true
 from core.kube.tables.columns import AGE, NAME, NAMESPACE, joined, number, pairs, share, since, text
-from core.kube.words import age_text, is_true
 
 Replicated = WorkloadRow | ReplicationControllerRow
 

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 
 from core.api.objects import Kind
 from core.api.tables import LiveRow
-from core.kube.kinds import INGRESS, POD, SERVICE
-from core.kube.relations import selects_pod
+from core.kube.objects.relations import selects_pod
+from core.kube.tables.kinds import INGRESS, POD, SERVICE
 from core.kube.trees.linked import References
 
 Handle = tuple[object, ...]

@@ -8,12 +8,12 @@ from typing import Any
 import msgspec
 
 from core.api.objects import Kind
-from core.kube.access import Object
-from core.kube.forms import TypedRows
-from core.kube.kinds import CLAIM, CONFIG_MAP, SECRET
-from core.kube.namespace_objects import GIVEN
-from core.kube.relations import Reference, references
+from core.kube.client.api import Object
+from core.kube.client.decoding import TypedRows
+from core.kube.objects.namespaces import GIVEN
+from core.kube.objects.relations import Reference, references
 from core.kube.rows import Metadata
+from core.kube.tables.kinds import CLAIM, CONFIG_MAP, SECRET
 
 SERVICE_ACCOUNT = Kind("ServiceAccount", "serviceaccounts", "v1", short=("sa",))
 

@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 import yaml
 
-from core.model.versions import minor_of
+from core.model.schema.versions import minor_of
 from core.support.errors import Refusal
 
 _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)

@@ -19,7 +19,7 @@ import yaml
 
 from core.api.versions import NewerVersion
 from core.machines.artifacts.table import Removal, VersionTable, version_table
-from core.model.versions import minor_of, version_order
+from core.model.schema.versions import minor_of, version_order
 from core.store.keys import read_private, write_private
 from core.support.errors import Refusal
 

@@ -12,9 +12,9 @@ from core.actions import ACTIONS, LIVE_ACTIONS
 from core.actions.guardrails import check_names, is_read_only
 from core.actions.live import user_command
 from core.api.objects import CONTEXT, ClusterRef
-from core.kube.contexts import ContextFiles, KubeContext
-from core.model.guardrails import READ_ONLY as DEFAULT_PATTERNS
-from core.model.guardrails import Guardrails
+from core.kube.client.contexts import ContextFiles, KubeContext
+from core.model.schema.guardrails import READ_ONLY as DEFAULT_PATTERNS
+from core.model.schema.guardrails import Guardrails
 from core.operations.own_contexts import own_clusters
 from core.store.environments import EnvironmentRecord
 from core.store.settings import read_settings, settings_file
@@ -98,7 +98,7 @@ class Guards:
 
 def _context_of(record: EnvironmentRecord) -> str:
     """The context that a deployed document names; "" if it has another provider."""
-    from core.model.providers import Kubeconfig
+    from core.model.schema.providers import Kubeconfig
     from core.store.documents import parsed
 
     try:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from core.api.objects import Target
 from core.api.releases import RELEASE
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
+from core.kube.client.errors import Conflict, Forbidden
 from core.kube.helm.revisions import find_revisions
-from core.kube.objects import check_uid, path_of
-from core.kube.problems import Conflict, Forbidden
+from core.kube.objects.editing import check_uid, path_of
 from core.kube.rows import AnyRow
 from core.operations.connections import ClusterConnections, client_of
 from core.support.errors import Trouble

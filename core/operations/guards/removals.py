@@ -6,16 +6,16 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 
 from core.api.live import Arguments
 from core.api.objects import Target
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.applied import applied_objects
-from core.kube.dependents import Inventory, contents, release_objects, with_dependents
-from core.kube.drain import sort_pods
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.helm.applied import applied_objects
 from core.kube.helm.revisions import find_revisions
-from core.kube.kinds import CLAIM, POD
-from core.kube.objects import read
+from core.kube.objects.editing import read
+from core.kube.operations.dependents import Inventory, contents, release_objects, with_dependents
+from core.kube.operations.drain import sort_pods
+from core.kube.operations.scale import desired_replicas
 from core.kube.rows import PodRow
-from core.kube.scale import desired_replicas
+from core.kube.tables.kinds import CLAIM, POD
 
 Finder = Callable[[Inventory, Target, Arguments], Awaitable[Sequence[Target]]]
 """Returns the objects that an action deletes itself."""

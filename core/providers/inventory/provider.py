@@ -15,9 +15,9 @@ from core.engine.step import Report
 from core.machines.artifacts import Artifacts
 from core.machines.observed import HostFacts
 from core.machines.ssh_config import declared_place
-from core.model.allocation import EVERY_PORT
-from core.model.providers import Inventory
-from core.model.text import is_address
+from core.model.ports.allocation import EVERY_PORT
+from core.model.schema.providers import Inventory
+from core.model.schema.text import is_address
 from core.providers.base import CloudMachine, MachineSpec, Obstacle
 from core.providers.files import assignments_file, write_json
 from core.providers.opening import ProviderContext

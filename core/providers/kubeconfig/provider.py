@@ -1,6 +1,6 @@
 """The provider of environments on a cluster that exists: it has no machines, and nothing beside the cluster's objects.
 
-The cluster itself is opened by `core.environment.existing_cluster`.
+The cluster itself is opened by `core.environment.access.existing_cluster`.
 """
 
 from __future__ import annotations
@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from core.engine.step import Report
-from core.model.allocation import EVERY_PORT, PortRoom
+from core.model.ports.allocation import EVERY_PORT, PortRoom
 from core.providers.base import CloudMachine, MachineSpec, Obstacle
 from core.providers.opening import ProviderContext
 from core.support.errors import Refusal

@@ -12,8 +12,8 @@ from pathlib import Path
 
 from core.engine.step import Report
 from core.machines.artifacts import Artifacts
-from core.model.allocation import EVERY_PORT
-from core.model.providers import Nspawn
+from core.model.ports.allocation import EVERY_PORT
+from core.model.schema.providers import Nspawn
 from core.providers.base import CloudMachine, MachineSpec, Obstacle
 from core.providers.nspawn import cgroups, facts, firewall, host, machine, mounts, network, seed, sizes, state
 from core.providers.nspawn import image as images

@@ -1,1 +1,4 @@
-"""The provider `openstack`: servers of a project, with the network and the security groups that they need."""
+"""The provider `openstack`: servers of a project, with the network and the security groups that they need.
+
+Start at `provider`.
+"""

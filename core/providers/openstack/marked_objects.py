@@ -6,8 +6,9 @@ import asyncio
 from collections import defaultdict
 from typing import Any
 
-from core.providers.openstack.calls import Calls
-from core.providers.openstack.names import (
+from core.providers.openstack.client.calls import Calls
+from core.providers.openstack.compute.boot_volumes import list_volumes
+from core.providers.openstack.objects.names import (
     PRODUCT,
     Marks,
     marks_from_description,
@@ -15,7 +16,6 @@ from core.providers.openstack.names import (
     marks_from_metadata,
     marks_from_tags,
 )
-from core.providers.openstack.volumes import list_volumes
 
 _KINDS = {
     "networks": "network",

@@ -9,38 +9,38 @@ from dataclasses import replace
 
 from core.engine.step import Change, Report
 from core.machines.artifacts import Artifacts
-from core.model.allocation import EVERY_PORT
-from core.model.providers import OpenStack
+from core.model.ports.allocation import EVERY_PORT
+from core.model.schema.providers import OpenStack
 from core.providers.base import CloudMachine, MachineSpec, Obstacle, OpenPort
 from core.providers.opening import ProviderContext
-from core.providers.openstack import server_creation
-from core.providers.openstack.access import Login
-from core.providers.openstack.calls import Calls
-from core.providers.openstack.catalogue import Catalogue
-from core.providers.openstack.checks import Checks
-from core.providers.openstack.cloud_machines import to_cloud_machines
-from core.providers.openstack.cluster_leftovers import ClusterLeftovers
-from core.providers.openstack.cluster_services import ClusterServices
-from core.providers.openstack.creation import Creator
-from core.providers.openstack.floating import (
+from core.providers.openstack.addons.leftovers import ClusterLeftovers
+from core.providers.openstack.addons.services import ClusterServices
+from core.providers.openstack.client.calls import Calls
+from core.providers.openstack.client.login import Login
+from core.providers.openstack.compute import server_creation
+from core.providers.openstack.compute.boot_volumes import Volumes
+from core.providers.openstack.compute.infrastructure import InfrastructureManager, Placement
+from core.providers.openstack.compute.machines import to_cloud_machines
+from core.providers.openstack.compute.server_groups import ServerGroups
+from core.providers.openstack.compute.servers import Servers, require_reachable
+from core.providers.openstack.networking.floating_addresses import (
     FloatingAddresses,
     floating_addresses,
     mismatched_addresses,
     wants_floating,
 )
-from core.providers.openstack.groups import Groups, role_spec, role_specs
-from core.providers.openstack.infrastructure import InfrastructureManager, Placement
-from core.providers.openstack.listing import list_machines, require_all_cells
-from core.providers.openstack.names import MADE_IN, Marks
-from core.providers.openstack.network import Networks
-from core.providers.openstack.ports import Ports, PortSpec
-from core.providers.openstack.records import Floating, Infrastructure, Machines, Port, Server
-from core.providers.openstack.removal import describe_remaining, remove_groups, remove_infrastructure
-from core.providers.openstack.reusable import find_reusable
-from core.providers.openstack.server_groups import ServerGroups
-from core.providers.openstack.servers import Servers, require_reachable
-from core.providers.openstack.untagged import untagged
-from core.providers.openstack.volumes import Volumes
+from core.providers.openstack.networking.networks import Networks
+from core.providers.openstack.networking.ports import Ports, PortSpec
+from core.providers.openstack.networking.removal import describe_remaining, remove_groups, remove_infrastructure
+from core.providers.openstack.networking.security_groups import Groups, role_spec, role_specs
+from core.providers.openstack.objects.catalogue import Catalogue
+from core.providers.openstack.objects.creation import Creator
+from core.providers.openstack.objects.listing import list_machines, require_all_cells
+from core.providers.openstack.objects.names import MADE_IN, Marks
+from core.providers.openstack.objects.records import Floating, Infrastructure, Machines, Port, Server
+from core.providers.openstack.objects.untagged import untagged
+from core.providers.openstack.preflight.queries import Checks
+from core.providers.openstack.preflight.reusable import find_reusable
 from core.store.home import home_identity
 from core.support.errors import Transient
 from core.support.shared_requests import SharedRequest

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from core.engine.step import Report
 from core.machines.artifacts import Artifacts, known_table
-from core.model.allocation import PortRoom
+from core.model.ports.allocation import PortRoom
 from core.providers.base import CloudMachine, MachineSpec, Obstacle
 from core.providers.opening import ProviderContext
 from core.providers.simulated.artifacts import StandInArtifacts

@@ -8,8 +8,8 @@ import random
 import time
 from collections.abc import Iterator
 
-from core.simulator.kubernetes.controllers import deployment, replicas
 from core.simulator.kubernetes.controllers.changes import Change, Create, SetStatus
+from core.simulator.kubernetes.controllers.workloads import deployment, replicas
 from core.simulator.kubernetes.kubelet.addresses import PodNetwork
 from core.simulator.kubernetes.kubelet.node import LEASE_NAMESPACE, LEASES, NodeFacts, new_node, node_status
 from core.simulator.kubernetes.kubelet.runs import ContainerRun, PodRun

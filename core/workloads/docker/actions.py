@@ -7,13 +7,13 @@ from collections.abc import Awaitable, Callable, Sequence
 
 from core.api.status import UsageStatus
 from core.engine.step import Report
-from core.model.container import Application
+from core.model.schema.container import Application
 from core.support.errors import Refusal
 from core.workloads.docker import labels
 from core.workloads.docker.applications import ContainerStep
+from core.workloads.docker.context import HostSite
 from core.workloads.docker.engine import Container, Engine
 from core.workloads.docker.readiness import ReadyStep
-from core.workloads.docker.site import HostSite
 from core.workloads.docker.usage import parse_usage
 
 _PATIENCE = 180.0

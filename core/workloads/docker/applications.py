@@ -6,9 +6,9 @@ from collections.abc import Sequence
 
 from core.engine.step import Change, Report
 from core.machines.steps import Unknown
-from core.model.allocation import NoFreePort, PortKey
-from core.model.container import Application
-from core.model.scope import Scope
+from core.model.ports.allocation import NoFreePort, PortKey
+from core.model.schema.container import Application
+from core.model.schema.scope import Scope
 from core.support.errors import Refusal
 from core.support.redact.objects import hide_arguments
 from core.workloads.docker import labels
@@ -19,9 +19,9 @@ from core.workloads.docker.configuration import (
     container_configuration,
     container_name,
 )
+from core.workloads.docker.context import HostSite
 from core.workloads.docker.engine import Container, Engine
 from core.workloads.docker.placement import held_ports, place_applications
-from core.workloads.docker.site import HostSite
 from core.workloads.docker.volumes import missing_volumes
 
 

@@ -12,7 +12,7 @@ from typing import Any
 
 import msgspec
 
-from core.model.container import (
+from core.model.schema.container import (
     Application,
     ApplicationPort,
     ClaimVolume,
@@ -22,8 +22,8 @@ from core.model.container import (
     Probe,
     TemporaryVolume,
 )
-from core.model.quantities import memory_bytes, nano_processors
-from core.model.scope import Scope
+from core.model.schema.quantities import memory_bytes, nano_processors
+from core.model.schema.scope import Scope
 from core.store.vault import MarkedSecret
 from core.support.errors import Refusal
 from core.workloads.docker import labels

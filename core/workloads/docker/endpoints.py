@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from core.model.container import Application, ApplicationPort
-from core.model.endpoint import Endpoint, GatewayAddress
-from core.model.scope import Scope
+from core.model.ports.endpoint import Endpoint, GatewayAddress
+from core.model.schema.container import Application, ApplicationPort
+from core.model.schema.scope import Scope
 from core.workloads.docker.configuration import Placement
 
 

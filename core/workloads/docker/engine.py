@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from core.machines.connection import Connection
-from core.model.image_names import with_registry, with_tag
+from core.model.schema.image_names import with_registry, with_tag
 from core.support.errors import Refusal, Transient, Trouble, Unreachable
 from core.workloads.docker import labels
 from core.workloads.docker.engine_socket import engine_socket

@@ -6,13 +6,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from core.engine.step import Report, Step
-from core.model.applications import with_application
-from core.model.connections import scope_id
-from core.model.container import Application
-from core.model.endpoint import Endpoint
+from core.model.catalogue.applications import with_application
+from core.model.ports.connections import scope_id
+from core.model.ports.endpoint import Endpoint
+from core.model.schema.container import Application
 from core.workloads.applying import apply_steps
 from core.workloads.docker import labels
-from core.workloads.docker.site import HostSite
+from core.workloads.docker.context import HostSite
 
 ApplicationSteps = Callable[[HostSite, Application], Sequence[Step]]
 

@@ -7,13 +7,13 @@ from typing import Any
 
 from core.engine.step import Change, Report
 from core.machines.bundle.archive import Bundle, image_member
-from core.model.container import Application
-from core.model.image_names import HUB, full_name, in_mirror, registry_name, with_registry
-from core.model.secret import Credentials
+from core.model.schema.container import Application
+from core.model.schema.image_names import HUB, full_name, in_mirror, registry_name, with_registry
+from core.model.schema.secret import Credentials
 from core.store.secrets import read_secret
 from core.support.errors import Trouble
+from core.workloads.docker.context import HostSite
 from core.workloads.docker.pull_progress import PullProgress
-from core.workloads.docker.site import HostSite
 
 
 class ImageStep:

@@ -10,13 +10,13 @@ from dataclasses import dataclass, field
 from itertools import islice
 from operator import attrgetter
 
-from core.kube.log_lines import Cursor, LogItem, LogLine, LogRestarted, parse_stamp
-from core.kube.log_outages import Outages, now
+from core.kube.logs.lines import Cursor, LogItem, LogLine, LogRestarted, parse_stamp
+from core.kube.logs.outages import Outages, now
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Trouble
 from core.workloads.docker.configuration import container_name
+from core.workloads.docker.context import HostSite
 from core.workloads.docker.engine import Engine
-from core.workloads.docker.site import HostSite
 
 _QUEUE_SIZE = 1000
 """Lines that are read ahead of the consumer."""

@@ -8,8 +8,8 @@ from typing import Any
 from core.engine.step import Change, Report
 from core.support.errors import Refusal
 from core.workloads.docker import labels
+from core.workloads.docker.context import HostSite
 from core.workloads.docker.engine import Engine
-from core.workloads.docker.site import HostSite
 
 _BRIDGE = "bridge"
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from ipaddress import IPv4Address, IPv4Network
 
-from core.model.allocation import PortKey, PortRoom, allocate
-from core.model.container import Application, ApplicationPort
-from core.model.host import FIRST_ADDRESS, DockerStandaloneHost
-from core.model.scope import Protocol
+from core.model.ports.allocation import PortKey, PortRoom, allocate
+from core.model.schema.container import Application, ApplicationPort
+from core.model.schema.host import FIRST_ADDRESS, DockerStandaloneHost
+from core.model.schema.scope import Protocol
 from core.workloads.docker import labels
 from core.workloads.docker.configuration import Placement, host_ports
 

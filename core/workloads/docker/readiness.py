@@ -8,13 +8,13 @@ from typing import Any
 
 from core.engine.step import Change, Report
 from core.machines.connection import Connection
-from core.model.container import Application
+from core.model.schema.container import Application
 from core.store.vault import mask_secrets
 from core.support.errors import Trouble, Unreachable
 from core.workloads.docker import labels
 from core.workloads.docker.configuration import container_name, external_probe
+from core.workloads.docker.context import HostSite
 from core.workloads.docker.engine import Container, Engine
-from core.workloads.docker.site import HostSite
 
 PAUSE = 0.5
 MOST_RESTARTS = 8

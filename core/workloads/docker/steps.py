@@ -6,19 +6,19 @@ from collections.abc import Sequence
 
 from core.catalogue.reports import application_lines
 from core.engine.step import Change, Report, Step
-from core.model.connections import required_units
-from core.model.container import Application
-from core.model.endpoint import Endpoint
+from core.model.ports.connections import required_units
+from core.model.ports.endpoint import Endpoint
+from core.model.schema.container import Application
 from core.workloads.docker.applications import ContainerStep, Removal, find_placements
+from core.workloads.docker.context import HostSite
 from core.workloads.docker.endpoints import application_endpoints
 from core.workloads.docker.host import StandaloneHost
 from core.workloads.docker.images import ImageStep
 from core.workloads.docker.network import NetworkStep
 from core.workloads.docker.readiness import ReadyStep
-from core.workloads.docker.site import HostSite
-from core.workloads.endpoints import endpoint_lines
 from core.workloads.hooks import find_hooks, finish_step, start_step
-from core.workloads.pod import Part, reachable_step
+from core.workloads.pods.endpoints import endpoint_lines
+from core.workloads.pods.steps import Part, reachable_step
 
 _PATIENCE = 180.0
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from core.model.container import Application, ClaimVolume
+from core.model.schema.container import Application, ClaimVolume
 from core.support.errors import Refusal
+from core.workloads.docker.context import HostSite
 from core.workloads.docker.engine import Container, Engine
 from core.workloads.docker.labels import APPLICATION, Owner
-from core.workloads.docker.site import HostSite
 
 
 async def host_volumes(engine: Engine, owner: Owner, declared: Iterable[Application]) -> dict[str, str | None]:

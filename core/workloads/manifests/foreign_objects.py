@@ -6,14 +6,14 @@ import asyncio
 from collections.abc import Mapping, Sequence
 
 from core.api.objects import Kind
-from core.kube import paths
-from core.kube.access import Cluster, Object
-from core.kube.discovery import discover
-from core.kube.problems import Absent, Busy, Forbidden
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
+from core.kube.client.errors import Absent, Busy, Forbidden
+from core.kube.objects.discovery import discover
 from core.workloads.manifests.live import IsLeaving
 from core.workloads.manifests.objects import Name
 from core.workloads.manifests.owners import Owners
-from core.workloads.ownership import labels_of
+from core.workloads.pods.ownership import labels_of
 
 CONTAINERS = ("CustomResourceDefinition", "Namespace")
 """The kinds whose deletion deletes other objects, whoever made them."""

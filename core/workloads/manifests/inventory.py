@@ -6,13 +6,13 @@ from collections.abc import Iterable
 
 import msgspec
 
-from core.kube import paths
-from core.kube.access import Cluster, Object
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
 from core.kube.rows import AnyRow
 from core.support.errors import Trouble
 from core.workloads.manifests.objects import Name
-from core.workloads.ownership import apply_owned, describe_object, foreign_object, labels_of
 from core.workloads.place import MANIFEST, Place
+from core.workloads.pods.ownership import apply_owned, describe_object, foreign_object, labels_of
 
 _KEY = "objects"
 

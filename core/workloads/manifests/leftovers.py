@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from core.engine.step import Change, Loss, Report
-from core.kube.access import Object
+from core.kube.client.api import Object
 from core.kube.rows import DIGEST
 from core.workloads.manifests.foreign_objects import CONTAINERS, reasons_to_keep
-from core.workloads.manifests.heirs import Heirs
+from core.workloads.manifests.handover import Heirs
 from core.workloads.manifests.live import remove
 from core.workloads.manifests.losses import deletion_losses
 from core.workloads.manifests.objects import Name
-from core.workloads.ownership import labels_of
-from core.workloads.site import Site
+from core.workloads.pods.context import Site
+from core.workloads.pods.ownership import labels_of
 
 _LAST = ("PersistentVolume", "PersistentVolumeClaim")
 """Kinds whose deletion waits for their users (kubernetes.io: "Storage Object in Use Protection"), the last first."""

@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Callable, Iterable
 
 from core.engine.step import Report
-from core.kube.access import Cluster, Object
-from core.kube.waiting import wait_until_deleted
+from core.kube.client.api import Cluster, Object
+from core.kube.client.waiting import wait_until_deleted
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Transient
 from core.workloads.manifests.objects import Name, Wanted

@@ -6,13 +6,13 @@ from collections.abc import Iterator, Mapping
 
 from core.api.objects import ClusterRef, Target
 from core.engine.step import Loss
-from core.kube import paths
-from core.kube.access import Object
-from core.kube.dependents import Inventory, owners_of, with_dependents
-from core.workloads.claims import claim_loss
+from core.kube.client import paths
+from core.kube.client.api import Object
+from core.kube.operations.dependents import Inventory, owners_of, with_dependents
 from core.workloads.manifests.objects import Name
 from core.workloads.manifests.owners import Owners
-from core.workloads.site import Site
+from core.workloads.pods.claims import claim_loss
+from core.workloads.pods.context import Site
 
 _MAY_HOLD_CLAIMS = ("Namespace", "StatefulSet", "")
 """The kinds whose deletion may delete claims; "" is any custom kind, whose operator may have made some."""

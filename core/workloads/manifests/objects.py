@@ -11,9 +11,9 @@ import msgspec
 
 from core.api.built_in import built_in
 from core.engine.step import Action, Change
-from core.kube.objects import to_yaml
+from core.kube.objects.editing import to_yaml
 from core.kube.rows import DIGEST
-from core.model.manifest import KubernetesManifest
+from core.model.schema.manifest import KubernetesManifest
 from core.support.redact.objects import hide_secrets
 from core.workloads.place import MANIFEST, OWN, Place
 

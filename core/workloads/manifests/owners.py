@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from core.kube.access import Cluster, Object
+from core.kube.client.api import Cluster, Object
 from core.workloads.manifests.live import find_live
 from core.workloads.manifests.objects import Name
 

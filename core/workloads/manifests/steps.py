@@ -7,10 +7,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from core.engine.step import Change, Loss, Report, Step
-from core.kube.access import Cluster, Object
-from core.model.manifest import KubernetesManifest
+from core.kube.client.api import Cluster, Object
+from core.model.schema.manifest import KubernetesManifest
 from core.support.errors import Refusal
-from core.workloads.manifests.heirs import Heirs
+from core.workloads.manifests.handover import Heirs
 from core.workloads.manifests.inventory import components_with_inventory, read_inventory, write_inventory
 from core.workloads.manifests.leftovers import Leftovers
 from core.workloads.manifests.live import find_live, serves, wait_until_served
@@ -23,9 +23,9 @@ from core.workloads.manifests.objects import (
     promised_kinds,
     wanted_objects,
 )
-from core.workloads.ownership import apply_owned, labels_of
-from core.workloads.site import Site
-from core.workloads.writers import FormerWriters
+from core.workloads.pods.context import Site
+from core.workloads.pods.ownership import apply_owned, labels_of
+from core.workloads.pods.writers import FormerWriters
 
 _DEADLINE = 600.0
 

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 
 from core.api.status import EndpointStatus
-from core.kube import paths
-from core.kube.access import Cluster, Object
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
 from core.providers.simulated.provider import lowest_port
 from core.store.store import Store
 from core.workloads.docker.engine import open_engine

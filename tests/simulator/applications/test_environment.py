@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from core.model.container import Application
 from core.model.document import DocumentError
+from core.model.schema.container import Application
 from core.simulator.client import Client
 from core.support.errors import NotFound, Refusal
+from core.workloads.docker.context import HostSite
 from core.workloads.docker.readiness import ReadyStep
-from core.workloads.docker.site import HostSite
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, Part, application, document, host, pod, port, to
 

@@ -7,7 +7,7 @@ import socket
 from typing import Any
 
 from core.backend.adding import entry_of
-from core.model.composition import Order
+from core.model.catalogue.composition import Order
 from tests.simulator.applications.conftest import Applications, first_free
 from tests.simulator.applications.documents import CLUSTER, Part, application, document, host, pod, port
 from tests.simulator.lab import opened

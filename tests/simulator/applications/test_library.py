@@ -11,8 +11,8 @@ import pytest
 
 from core.catalogue import library
 from core.catalogue.classes.host import DockerContainerHost
-from core.environment.hosts import host_site
-from core.model.container import Application
+from core.environment.docker_hosts.steps import host_site
+from core.model.schema.container import Application
 from core.simulator.client import Client
 from core.store.store import Store
 from core.support.errors import Refusal

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from core.kube.scale import scale
+from core.kube.operations.scale import scale
 from core.support.errors import Refusal
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, pod, port

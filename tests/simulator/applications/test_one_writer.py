@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 
 from core.api.objects import ClusterRef, Target
-from core.kube import paths
-from core.kube.kinds import POD
+from core.kube.client import paths
 from core.kube.rows import PodRow
+from core.kube.tables.kinds import POD
 from core.operations.instances import recreate
 from tests.outliving import manifest, raw
 from tests.simulator.applications.conftest import Applications

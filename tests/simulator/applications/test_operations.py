@@ -7,7 +7,7 @@ from contextlib import aclosing
 
 import pytest
 
-from core.environment.hosts import host_site
+from core.environment.docker_hosts.steps import host_site
 from core.support.errors import NotFound, Refusal
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import application, document, host, port

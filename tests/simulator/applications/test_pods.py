@@ -9,7 +9,7 @@ import pytest
 
 from core.model.document import DocumentError
 from core.support.errors import Refusal
-from core.workloads import missing_images
+from core.workloads.pods import missing_images
 from tests.simulator.applications.conftest import Applications, first_free
 from tests.simulator.applications.documents import CLUSTER, application, document, pod, port, to
 from tests.simulator.lab import opened

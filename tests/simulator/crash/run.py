@@ -19,15 +19,15 @@ from typing import Any, cast
 import aiodocker  # noqa: F401
 import asyncssh  # noqa: F401
 
-import core.cluster.plan
+import core.cluster.plan.graph
 import core.engine.run
 import core.environment.runs
 from core.api.printer import Printer
 from core.backend import Backend
 from core.engine.journal import Journal
 from core.engine.step import Change, Graph, Report, Step
-from core.environment.backups import Source, take_snapshots
-from core.kube.library import load_library
+from core.environment.backups.contents import Source, take_snapshots
+from core.kube.client.library import load_library
 from core.store.journal import StepEvent
 from core.store.store import Store
 from tests.simulator.crash.points import Point, Where

@@ -11,13 +11,13 @@ import pytest
 from core.engine.step import Graph, Level
 from core.machines.connection import Connection
 from core.machines.connections import Connections
-from core.model.declaration import Declaration
-from core.model.endpoint import Endpoint, GatewayAddress
+from core.model.ports.endpoint import Endpoint, GatewayAddress
+from core.model.schema.declaration import Declaration
 from core.simulator.docker.engine import Engine
 from core.simulator.machine.machine import Machine
 from core.simulator.programs.docker import engine_of
 from core.store.vault import Vault
-from core.workloads.docker.site import HostSite
+from core.workloads.docker.context import HostSite
 from core.workloads.docker.steps import host_steps
 from core.workloads.variables import ValueSources
 

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from core.cluster.retire import _SCRIPT as RETIRE
+from core.cluster.nodes.cleanup import _SCRIPT as RETIRE
 from core.simulator.docker import engine as simulated
 from core.simulator.docker import filters
 from core.simulator.docker.engine import Engine

@@ -6,9 +6,9 @@ import json
 
 import pytest
 
-from core.cluster.blueprint import Quirks
+from core.cluster.spec.blueprint import Quirks
 from core.environment.docker_host import DAEMON, daemon_settings
-from core.model.registry import Registry
+from core.model.schema.registry import Registry
 from core.support.errors import Refusal
 from tests.simulator.docker.box import Box, box
 from tests.simulator.docker.test_ownership import theirs

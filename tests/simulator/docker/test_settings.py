@@ -6,9 +6,9 @@ import json
 
 import pytest
 
-from core.cluster.blueprint import Quirks
+from core.cluster.spec.blueprint import Quirks
 from core.environment.docker_host import DAEMON, check_mirror, daemon_settings
-from core.model.registry import Registry
+from core.model.schema.registry import Registry
 from core.simulator.docker.settings import refusal
 from core.simulator.machine.machine import Machine
 from core.support.errors import Refusal

@@ -8,7 +8,7 @@ from functools import cache
 from pathlib import Path
 from tempfile import mkdtemp
 
-from core.cluster.pki import Leaf, Pki
+from core.cluster.spec.pki import Leaf, Pki
 from core.simulator.etcd.control.command import run_etcdctl
 from core.simulator.etcd.ensemble import Ensemble
 from core.simulator.etcd.member import Member, Process, member_id

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from importlib.resources import files
 
-from core.cluster.etcd import initial_file
+from core.cluster.daemons.etcd import initial_file
 from core.simulator.machine.machine import Machine
 from tests.simulator.etcd.lab import certificates
 

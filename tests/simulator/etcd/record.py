@@ -14,9 +14,9 @@ from asyncio.subprocess import DEVNULL, PIPE, Process
 from importlib.resources import files
 from pathlib import Path
 
-from core.cluster.certificates import ETCD_MEMBER, ETCD_NETWORK, ETCD_OPERATOR
-from core.cluster.etcd import initial_file
-from core.cluster.pki import Leaf, Pki
+from core.cluster.daemons.etcd import initial_file
+from core.cluster.spec.certificates import ETCD_MEMBER, ETCD_NETWORK, ETCD_OPERATOR
+from core.cluster.spec.pki import Leaf, Pki
 from core.support.programs import Completed
 from tests.simulator.etcd.recorded_commands import ADDRESSES, FOUNDERS, played
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Protocol
 
-from core.cluster.etcd import _ETCDCTL
+from core.cluster.daemons.etcd import _ETCDCTL
 from core.support.programs import Completed
 
 ADDRESSES = {name: f"127.9.0.{number}" for number, name in enumerate("abcde", 11)}

@@ -8,8 +8,8 @@ from typing import Any, cast
 import pytest
 
 from core.cluster.context import ClusterContext
-from core.cluster.etcd import etcdctl
-from core.cluster.etcd_care import Database, cure, list_alarms, tidy_etcd
+from core.cluster.daemons.etcd import etcdctl
+from core.cluster.etcd.maintenance import Database, cure, list_alarms, tidy_etcd
 from core.support.errors import Trouble
 from tests.simulator.etcd.lab import World
 

@@ -7,9 +7,9 @@ from typing import cast
 
 import pytest
 
-from core.cluster import etcd as product
-from core.cluster.etcd_access import _has_permission, _missing_commands
-from core.cluster.flannel import read_leases
+from core.cluster.daemons import etcd as product
+from core.cluster.etcd.access_control import _has_permission, _missing_commands
+from core.cluster.nodes.flannel import read_leases
 from core.machines.connection import Connection
 from core.simulator.etcd.control.command import run_etcdctl
 from core.support.errors import Transient

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from pathlib import Path
 
-from core.cluster.etcd import DATA, etcdctl, find_member, leader_endpoint, list_members
+from core.cluster.daemons.etcd import DATA, etcdctl, find_member, leader_endpoint, list_members
 from core.machines.connections import Connections
 from core.simulator.etcd.clusters import cluster_at
 from core.simulator.etcd.ensemble import CONTACT, SYNC

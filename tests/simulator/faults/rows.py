@@ -8,10 +8,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 MEMBERS, MACHINES, RUNS = (f"simulator/faults/test_{part}.py::test_" for part in ("members", "machines", "runs"))
-WHOLE, ETCD = "simulator/test_whole_faults.py::test_", "simulator/test_whole_etcd.py::test_"
+WHOLE, ETCD = "simulator/deployments/test_faults.py::test_", "simulator/deployments/test_etcd.py::test_"
 KILLED = "simulator/crash/test_killed.py::test_"
 ENGINE, UNIT, AGENT = "unit/engine/test_", "unit/machines/test_", "unit/agent/test_"
-CLUSTER, ARRIVAL = "unit/cluster/test_", "unit/providers/test_provisioning.py::test_"
+CLUSTER, SPEC = "unit/cluster/test_", "unit/cluster/spec/test_"
+ARRIVAL = "unit/providers/test_provisioning.py::test_"
 UNSTEADY, REFUSED, BEHIND = (
     f"openstack/test_{part}.py::test_" for part in ("5_unsteady", "3_refused", "4_behind_our_back")
 )
@@ -105,7 +106,7 @@ ROWS: tuple[Row, ...] = (
         (
             UNSTEADY + "bursts_of_429_and_503_are_waited_out",
             UNSTEADY + "an_api_that_stays_away_is_told_at_last",
-            "unit/providers/test_openstack_calls.py::test_a_question_is_asked_again_after_what_the_cloud_asked_to_wait",
+            "unit/providers/openstack/test_calls.py::test_a_question_is_asked_again_after_what_the_cloud_asked_to_wait",
         ),
     ),
     Row(
@@ -168,8 +169,8 @@ ROWS: tuple[Row, ...] = (
         "refused with the arithmetic",
         (
             MEMBERS + "while_one_of_three_is_down_another_is_not_removed",
-            CLUSTER + "membership.py::test_removing_a_healthy_member_while_one_is_down_is_refused",
-            CLUSTER + "membership.py::test_an_allowed_removal_keeps_the_quorum",
+            SPEC + "membership.py::test_removing_a_healthy_member_while_one_is_down_is_refused",
+            SPEC + "membership.py::test_an_allowed_removal_keeps_the_quorum",
         ),
     ),
     Row(
@@ -194,9 +195,9 @@ ROWS: tuple[Row, ...] = (
             WHOLE + "a_full_disk_is_refused_before_any_change",
             WHOLE + "a_disk_that_fills_up_is_reported_by_the_failed_step",
             UNIT + "file_operations.py::test_a_real_full_disk_is_reported_and_keeps_the_old_file",
-            "simulator/test_enact.py::test_apt_reports_a_full_disk",
+            "simulator/machines/test_desired_state.py::test_apt_reports_a_full_disk",
             "unit/operations/test_views.py::test_alarms_are_reported_by_name",
-            "tui/test_inside.py::test_an_alarm_is_shown_with_its_remedy",
+            "tui/main/test_inside.py::test_an_alarm_is_shown_with_its_remedy",
         ),
     ),
     Row(
@@ -204,7 +205,7 @@ ROWS: tuple[Row, ...] = (
         "waited for within a deadline; never forced silently",
         (
             MACHINES + "an_api_that_is_away_for_a_while_is_waited_for_before_a_node_leaves",
-            "unit/kube/test_access.py::test_an_unreachable_server_is_reported_without_secrets",
+            "unit/kube/client/test_api.py::test_an_unreachable_server_is_reported_without_secrets",
         ),
     ),
     Row(
@@ -222,7 +223,7 @@ ROWS: tuple[Row, ...] = (
         (
             WHOLE + "a_wrong_clock_is_refused",
             ARRIVAL + "a_machine_that_cannot_be_used_is_refused",
-            CLUSTER + "pki.py::test_certificates_are_backdated_for_slow_clocks",
+            SPEC + "pki.py::test_certificates_are_backdated_for_slow_clocks",
         ),
         "Machines are compared with the operator's clock, not with their median: it is what dates the certificates, "
         "and there may be one machine only.",
@@ -287,8 +288,8 @@ ROWS: tuple[Row, ...] = (
         "both are waited for, with a deadline",
         (
             ARRIVAL + "the_first_boot_is_waited_for_and_the_machine_marked",
-            "simulator/test_enact.py::test_apt_waits_for_its_locks",
-            "simulator/test_enact.py::test_a_timeout_for_locks_is_a_transient_error",
+            "simulator/machines/test_desired_state.py::test_apt_waits_for_its_locks",
+            "simulator/machines/test_desired_state.py::test_a_timeout_for_locks_is_a_transient_error",
         ),
     ),
     Row(
@@ -296,7 +297,7 @@ ROWS: tuple[Row, ...] = (
         "found by the probe, issued anew by the same authority",
         (
             MACHINES + "certificates_that_ended_between_runs_are_issued_anew",
-            CLUSTER + "pki.py::test_an_existing_authority_is_kept",
+            SPEC + "pki.py::test_an_existing_authority_is_kept",
         ),
     ),
     Row(

@@ -9,10 +9,11 @@ from typing import Any
 
 import pytest
 
-from core.cluster import pki, registration
-from core.cluster.certificates import ADMINISTRATORS
-from core.cluster.pki import Leaf, Pki
-from core.kube import paths
+from core.cluster import registration
+from core.cluster.spec import pki
+from core.cluster.spec.certificates import ADMINISTRATORS
+from core.cluster.spec.pki import Leaf, Pki
+from core.kube.client import paths
 from core.simulator.client import Client
 from core.simulator.messages import MachineStatus
 from core.store.keys import host_key_file, keys_directory

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from core.cluster.gateway import agent_files
+from core.cluster.daemons.gateway import agent_files
 from core.simulator.gateway.haproxy import parse_configuration
 from core.simulator.gateway.rules import load_rules
 

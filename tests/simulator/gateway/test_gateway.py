@@ -12,9 +12,9 @@ from typing import Any
 
 import pytest
 
-from core.cluster.certificates import GATEWAYS
-from core.cluster.gateway import STATUS, addresses_object, gateway_rbac, gateway_state
-from core.cluster.pki import Leaf
+from core.cluster.daemons.gateway import STATUS, addresses_object, gateway_rbac, gateway_state
+from core.cluster.spec.certificates import GATEWAYS
+from core.cluster.spec.pki import Leaf
 from core.simulator.etcd.ensemble import Ensemble
 from core.simulator.etcd.member import Member
 from core.simulator.kubernetes.objects import Objects

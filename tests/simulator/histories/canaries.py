@@ -11,8 +11,8 @@ from typing import TypeVar
 import yaml
 
 from core.environment.context import EnvironmentContext
-from core.kube.access import Cluster
-from core.kube.exec import execute
+from core.kube.client.api import Cluster
+from core.kube.streams.exec import execute
 from core.model.document import parse
 from core.store.store import Store
 from core.support.errors import Transient

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.pki import Pki
-from core.kube.access import Cluster
+from core.cluster.spec.pki import Pki
+from core.kube.client.api import Cluster
 from core.simulator.machine.machine import Machine
 from tests.simulator.conftest import Maker
 from tests.simulator.kubernetes.control_plane import furnish, make_pki

@@ -5,11 +5,11 @@ from __future__ import annotations
 import base64
 from pathlib import Path
 
-from core.cluster.blueprint import unit_file
-from core.cluster.layout import Node
-from core.cluster.pki import Leaf, Pki
-from core.kube.access import Cluster
-from core.model.cluster import KubernetesCluster
+from core.cluster.spec.blueprint import unit_file
+from core.cluster.spec.layout import Node
+from core.cluster.spec.pki import Leaf, Pki
+from core.kube.client.api import Cluster
+from core.model.schema.cluster import KubernetesCluster
 from core.simulator.machine.machine import Machine
 from tests.simulator.etcd.machines import prepare
 

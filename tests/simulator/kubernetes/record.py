@@ -13,7 +13,7 @@ from typing import Any
 
 from aiohttp import ClientSession
 
-from core.kube.kubeconfig import open_client
+from core.kube.client.kubeconfig import open_client
 from tests.simulator.kubernetes.recorded_requests import REQUESTS, Request
 
 Object = dict[str, Any]

@@ -11,8 +11,8 @@ from typing import Any
 
 import yaml
 
-from core.cluster.pki import Leaf, Pki
-from core.kube.access import Cluster
+from core.cluster.spec.pki import Leaf, Pki
+from core.kube.client.api import Cluster
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.server import ApiServer
 from core.simulator.kubernetes.settings import ServerSettings

@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 from aiohttp import ClientSession
 
-from core.kube.access import Cluster
-from core.kube.kubeconfig import open_client
-from core.kube.problems import Conflict, Forbidden, Leaving
+from core.kube.client.api import Cluster
+from core.kube.client.errors import Conflict, Forbidden, Leaving
+from core.kube.client.kubeconfig import open_client
 from core.support.errors import Refusal, Trouble
 from tests.simulator.kubernetes.kubelets import run_pod
 from tests.simulator.kubernetes.serving import Served, serving

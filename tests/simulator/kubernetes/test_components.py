@@ -7,19 +7,19 @@ import json
 
 import pytest
 
-from core.cluster.pki import Pki
-from core.kube.access import Cluster
-from core.kube.exec import execute
-from core.kube.logs import last_lines
+from core.cluster.spec.pki import Pki
+from core.kube.client.api import Cluster
+from core.kube.client.waiting import wait_until
+from core.kube.logs.reading import last_lines
 from core.kube.rows import PodRow
-from core.kube.waiting import wait_until
-from core.kube.words import pod_ready
+from core.kube.rows.status_text import pod_ready
+from core.kube.streams.exec import execute
 from core.machines.connections import Connections
 from core.simulator.etcd.clusters import cluster_at
 from core.simulator.kubernetes.shape import Object
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
-from core.workloads.actions import list_command, stop_command
+from core.workloads.pods.actions import list_command, stop_command
 from tests.simulator.etcd.machines import prepare_calico, template
 from tests.simulator.kubernetes.control_plane import UNIT, client
 

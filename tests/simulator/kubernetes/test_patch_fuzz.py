@@ -12,7 +12,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from core.kube.kubeconfig import open_client
+from core.kube.client.kubeconfig import open_client
 from core.simulator.kubernetes.patching.patch import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from core.simulator.kubernetes.rules.rules import validate
 from core.simulator.kubernetes.rules.shapes import check_shape

@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.problems import Blocked, Conflict, Forbidden
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.errors import Blocked, Conflict, Forbidden
+from core.kube.client.watch import Added, Deleted, Modified, Synced, watch
 from core.kube.rows import DeploymentRow, PodRow
-from core.kube.watch import Added, Deleted, Modified, Synced, watch
 from core.support.errors import Refusal, Trouble
 from tests.simulator.kubernetes.kubelets import run_pod
 from tests.simulator.kubernetes.serving import Served

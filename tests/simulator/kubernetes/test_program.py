@@ -6,8 +6,8 @@ import asyncio
 
 import pytest
 
-from core.cluster.pki import Pki
-from core.kube.problems import Busy
+from core.cluster.spec.pki import Pki
+from core.kube.client.errors import Busy
 from core.simulator.etcd.clusters import cluster_at
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World

@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from core.kube.kubeconfig import open_client
+from core.kube.client.kubeconfig import open_client
 from tests.simulator.kubernetes.record import RECORDED, ask
 from tests.simulator.kubernetes.recorded_requests import CREATED, REQUESTS, Request
 from tests.simulator.kubernetes.serving import Served

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.sealing import Seal, configured_keys
 from core.support.errors import Trouble

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from core.kube.access import Cluster
-from core.kube.exec import execute
+from core.kube.client.api import Cluster
+from core.kube.streams.exec import execute
 from core.support.errors import Refusal
 from tests.simulator.kubernetes.kubelets import run_pod
 from tests.simulator.kubernetes.serving import Served

@@ -6,10 +6,10 @@ import time
 
 from core.api.objects import ClusterRef
 from core.api.tables import LiveRow
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.forms import TableRows
-from core.kube.kinds import TypedKind
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.decoding import TableRows
+from core.kube.tables.kinds import TypedKind
 
 _TIMES = frozenset({"AGE", "LAST SEEN", "LAST SCHEDULE", "DURATION"})
 _NOTHING = frozenset({"", "<none>", "<unset>", "<unknown>", "None"})

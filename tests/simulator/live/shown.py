@@ -19,10 +19,10 @@ from core.api.live import Arguments
 from core.api.objects import Kind, Target
 from core.api.operations import EditConflict, Finished
 from core.api.releases import RELEASE
-from core.kube import paths
-from core.kube.access import Cluster, Object
-from core.kube.discovery import serves
-from core.kube.kinds import APPLICATION, APPLICATION_SET, CRON_JOB, DEPLOYMENT, FLUX_KINDS, NODE, POD, SECRET
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
+from core.kube.objects.discovery import serves
+from core.kube.tables.kinds import APPLICATION, APPLICATION_SET, CRON_JOB, DEPLOYMENT, FLUX_KINDS, NODE, POD, SECRET
 from core.operations.debug_pods import DebugPods
 from core.operations.debugging import Debugging
 from core.operations.handlers import HANDLERS

@@ -17,11 +17,12 @@ from core.actions import LIVE_ACTIONS, action
 from core.actions.live import user_command
 from core.api.objects import Kind, Target
 from core.api.operations import Unconfirmed
-from core.kube import objects, paths
-from core.kube.access import Cluster, Object
-from core.kube.kinds import APPLICATION, CLAIM, CONFIG_MAP, DEPLOYMENT, EVENT, NAMESPACE, NODE, POD, STATEFUL_SET
-from core.kube.relations import VOLUME
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
+from core.kube.objects import editing
+from core.kube.objects.relations import VOLUME
 from core.kube.rows import PodRow
+from core.kube.tables.kinds import APPLICATION, CLAIM, CONFIG_MAP, DEPLOYMENT, EVENT, NAMESPACE, NODE, POD, STATEFUL_SET
 from core.operations.guards import binding
 from core.operations.guards.removals import REMOVALS
 from core.operations.service import Live
@@ -94,7 +95,7 @@ class TestBinding:
         await attempt(live, action("set-image"), web)
         while len(await live.rollout(web)) < 4:
             await asyncio.sleep(0.05)
-        for module in (binding, objects):
+        for module in (binding, editing):
             monkeypatch.setattr(module, "check_uid", lambda *_: None)
         # An edit names the uid and the version of its text, which `test_objects` covers.
         for wanted in (one for one in GUARDED if one.id not in {*WITHOUT_PRECONDITION, "edit"}):
@@ -117,7 +118,7 @@ class TestBinding:
         assert ("Rebooted" in await live.describe(node), "Rebooted" in await live.describe(disks)) == (True, False)
         for name in ("cordon", "drain"):
             assert "is not for a Node.storage.example" in await attempt(live, action(name), replace(disks, uid=""))
-        assert not (await objects.read(cluster, node))["spec"].get("unschedulable")
+        assert not (await editing.read(cluster, node))["spec"].get("unschedulable")
         async with live.program(disks, "kubectl delete $RESOURCE_NAME $NAME") as variables:
             assert variables["RESOURCE_NAME"] == "nodes.storage.example"
 
@@ -135,8 +136,8 @@ class TestRemovals:
         guard('namespaces = ["leak"]; deny = true')
         said = await attempt(live, action("drain"), node, {"force": True})
         assert said == "guardrails[1] of the settings refuses this, because it would remove Pod leak/db"
-        assert not (await objects.read(cluster, node))["spec"].get("unschedulable")
-        assert "deletionTimestamp" not in (await objects.read(cluster, pod))["metadata"]
+        assert not (await editing.read(cluster, node))["spec"].get("unschedulable")
+        assert "deletionTimestamp" not in (await editing.read(cluster, pod))["metadata"]
         assert "Pod leak/db" in await refusal(live, "delete", node)
         assert await refusal(live, "cordon", node) == ""
         guard('namespaces = ["leak"]; confirm = "name"')

@@ -12,9 +12,9 @@ import pytest
 from core.api.comparison import NamespaceProgress, ObjectPair, Place
 from core.api.objects import ClusterRef, Target
 from core.api.search import Found, SearchQuery, Unread
-from core.kube.discovery import Kinds
-from core.kube.kinds import DEPLOYMENT
-from core.kube.reviews import Reviews
+from core.kube.objects.discovery import Kinds
+from core.kube.rights.reviews import Reviews
+from core.kube.tables.kinds import DEPLOYMENT
 from core.operations.comparison import Comparison
 from core.operations.connections import ClusterClient
 from core.operations.search import Search

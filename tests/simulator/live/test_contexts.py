@@ -17,8 +17,8 @@ from core.api.objects import ClusterRef, Target
 from core.api.operations import Finished
 from core.api.tables import TableQuery
 from core.backend import Backend
-from core.cluster.pki import Leaf, Pki
-from core.kube.kinds import POD
+from core.cluster.spec.pki import Leaf, Pki
+from core.kube.tables.kinds import POD
 from core.store.store import Store
 from core.support.errors import Refusal
 from tests.simulator.kubernetes.running import cluster

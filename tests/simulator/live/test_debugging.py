@@ -11,8 +11,8 @@ import pytest
 from core.api.debugging import DebugSession, NoShell
 from core.api.objects import Target
 from core.api.operations import Progress
-from core.kube.debugging import LABELS
-from core.kube.kinds import NODE
+from core.kube.streams.debugging import LABELS
+from core.kube.tables.kinds import NODE
 from core.operations.debug_pods import DebugPods
 from core.operations.debugging import Debugging
 from core.operations.journal import Journal

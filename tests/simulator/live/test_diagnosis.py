@@ -10,7 +10,7 @@ import pytest
 
 from core.api.diagnosis import Diagnosis
 from core.api.objects import Target
-from core.kube.kinds import DEPLOYMENT, JOB, NAMESPACE, NODE, POD, SERVICE
+from core.kube.tables.kinds import DEPLOYMENT, JOB, NAMESPACE, NODE, POD, SERVICE
 from core.operations.diagnosis import Diagnoses
 from core.support.errors import NotFound
 from tests.simulator.kubernetes.made import template

@@ -12,11 +12,11 @@ import pytest
 from core.actions import LIVE_ACTIONS
 from core.api.objects import ClusterRef, Target
 from core.api.operations import JournalQuery
-from core.kube.kinds import CRON_JOB, DEPLOYMENT, NODE, POD, SECRET
+from core.kube.tables.kinds import CRON_JOB, DEPLOYMENT, NODE, POD, SECRET
 from core.operations.commands import COMMANDS
 from core.operations.handlers import HANDLERS
 from core.support.errors import Refusal
-from core.workloads import missing_images
+from core.workloads.pods import missing_images
 from tests.simulator.kubernetes.made import template
 from tests.simulator.live.world import ALPHA, World, metadata
 

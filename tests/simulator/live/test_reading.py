@@ -13,7 +13,7 @@ from core.api.live import Listing
 from core.api.objects import ClusterRef, Kind, Right, Target
 from core.api.operations import EditConflict, Replaced
 from core.api.tables import TableQuery
-from core.kube.kinds import CONFIG_MAP, NODE, POD, SECRET, SERVICE, TYPED
+from core.kube.tables.kinds import CONFIG_MAP, NODE, POD, SECRET, SERVICE, TYPED
 from core.support.errors import Refusal, Trouble
 from tests.simulator.live.parity import differences
 from tests.simulator.live.world import ALPHA, World, metadata

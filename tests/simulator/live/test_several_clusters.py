@@ -7,8 +7,8 @@ from contextlib import aclosing
 
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import TableQuery
-from core.kube.access import Cluster
-from core.kube.listing import Listing
+from core.kube.client.api import Cluster
+from core.kube.listings.tables import Listing
 from core.simulator.kubernetes.objects import Objects
 from tests.simulator.live.test_comparing import ONE, TWO, Clusters, clusters
 

@@ -10,7 +10,7 @@ import pytest
 
 from core.api.logs import LogQuery
 from core.api.operations import JournalQuery
-from core.kube.kinds import NAMESPACE, POD, SERVICE
+from core.kube.tables.kinds import NAMESPACE, POD, SERVICE
 from core.simulator.kubernetes.hooks import Streams
 from core.support.errors import Refusal, Trouble
 from tests.simulator.live.world import ALPHA, Object, World, metadata

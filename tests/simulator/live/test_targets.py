@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from core.operations.service import Live
 from tests.simulator.live.targeting import TestBinding, TestRemovals, guarding
 from tests.simulator.live.world import World

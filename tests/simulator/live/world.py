@@ -11,10 +11,10 @@ from typing import Any
 
 from core.api.objects import ClusterRef, Kind, Target
 from core.api.operations import Finished, Progress
-from core.kube.access import Cluster
-from core.kube.discovery import Kinds
-from core.kube.kinds import DEPLOYMENT, POD
-from core.kube.reviews import Reviews
+from core.kube.client.api import Cluster
+from core.kube.objects.discovery import Kinds
+from core.kube.rights.reviews import Reviews
+from core.kube.tables.kinds import DEPLOYMENT, POD
 from core.machines.access import Access
 from core.machines.connection import Connection
 from core.operations.connections import ClusterClient

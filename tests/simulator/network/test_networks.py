@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.calico import CONTROLLERS
-from core.cluster.etcd import etcdctl
-from core.cluster.etcd_access import _missing_commands
-from core.cluster.network import CALICO_NODES, network_problem, observe_network, tunnel_addresses
-from core.cluster.system import system_state
+from core.cluster.daemons.etcd import etcdctl
+from core.cluster.daemons.network import CALICO_NODES, network_problem, observe_network, tunnel_addresses
+from core.cluster.daemons.system import system_state
+from core.cluster.etcd.access_control import _missing_commands
+from core.cluster.nodes.calico import CONTROLLERS
 from core.machines.apply_state import apply_state
 from core.machines.artifacts import Artifacts
 from core.machines.connection import Connection

@@ -11,7 +11,7 @@ import shlex
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from core.cluster.etcd import DATA
+from core.cluster.daemons.etcd import DATA
 from core.machines.file_operations import PLACE, absent_pieces, directory_pieces, file_pieces
 from core.machines.scripts import script
 from core.machines.state import Directory, File

@@ -7,9 +7,9 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
 from core.environment.context import EnvironmentContext
-from core.kube import paths
-from core.kube.access import Cluster
-from core.kube.exec import execute
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.streams.exec import execute
 from core.support.errors import Trouble
 from core.workloads.docker.engine import open_engine
 from tests.simulator.lab import PATIENCE, Lab

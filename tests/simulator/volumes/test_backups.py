@@ -12,10 +12,10 @@ import pytest
 from click.testing import CliRunner
 
 from core.cli.main import main
-from core.environment.volume_backups import steps
-from core.environment.volume_backups.saving import find_volumes
-from core.environment.volume_backups.users import users_of
-from core.kube import paths
+from core.environment.backups.volumes import steps
+from core.environment.backups.volumes.saving import find_volumes
+from core.environment.backups.volumes.users import users_of
+from core.kube.client import paths
 from core.simulator.client import Client
 from core.store import sealed
 from core.store.store import Store
@@ -129,7 +129,7 @@ def test_a_missing_directory_fails_the_backup_alone(home: Path, shelf: Path) -> 
 def test_volumes_that_cannot_be_read_leave_a_backup_without_them(
     home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("core.environment.volume_backups.saving._save", interrupted)
+    monkeypatch.setattr("core.environment.backups.volumes.saving._save", interrupted)
     run(home, "backup", "lab", tmp_path / "lab.backup", "--volumes", code=1)
     assert "has no volumes: interrupted" in run(home, "maintain", "lab", "--to", tmp_path, "--volumes", code=1)
     assert [row["volumes"] for row in json.loads(run(home, "backups", tmp_path, "--verify", "--json"))] == [0]

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from core.environment.volume_backups import steps
+from core.environment.backups.volumes import steps
 from tests.simulator.applications.documents import Part, application, document, host, pod
 from tests.simulator.lab import deployed
 from tests.simulator.story import Story

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from core.cluster.volumes.local import local_volumes, node_affinity
-from core.kube import paths
+from core.kube.client import paths
 from core.support.errors import Refusal
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, Part, application, document, pod

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 
 from core.cluster.volumes.local import local_volumes
-from core.environment.backups import Source, take_snapshots
-from core.kube import paths
+from core.environment.backups.contents import Source, take_snapshots
+from core.kube.client import paths
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, pod
 from tests.simulator.lab import PATIENCE

@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from core.kube import paths
+from core.kube.client import paths
 from core.support.errors import Trouble
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, host, pod

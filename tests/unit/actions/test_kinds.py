@@ -10,10 +10,10 @@ from core.api.objects import ClusterRef, Kind, Target
 from core.api.status import EnvironmentStatus
 from core.api.tables import LiveRow
 from core.kube.changes.events import involved
-from core.kube.discovery import match
-from core.kube.kinds import NODE, TYPED, UNTYPED
+from core.kube.objects.discovery import match
 from core.kube.rows import AnyRow, EventRow, Metadata, ObjectReference, Owner
-from core.model.guardrails import Guardrail, Guardrails
+from core.kube.tables.kinds import NODE, TYPED, UNTYPED
+from core.model.schema.guardrails import Guardrail, Guardrails
 from tui.objects.object_view import contents_view
 
 ALPHA = ClusterRef("lab", "alpha")

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from core.cluster.agent import gateway
 from core.cluster.agent.gondolier_gateway.settings import read_settings
-from core.cluster.gateway import AGENT, CONFIGURATION, RESERVED_PORTS, gateway_rbac, gateway_state
+from core.cluster.daemons.gateway import AGENT, CONFIGURATION, RESERVED_PORTS, gateway_rbac, gateway_state
 from core.machines.state import DesiredState
 
 STATE = gateway_state(

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from core.cluster.agent.gondolier_gateway import publications, reports, service_of, slice_of
-from core.cluster.gateway import addresses_object
+from core.cluster.daemons.gateway import addresses_object
 from tests.unit.agent.conftest import Agent, until
 from tests.unit.agent.fake_api import SERVICES, FakeApi
 from tests.unit.agent.objects import JSON, endpoint_slice, service

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from core.cluster.blueprint import Blueprint, Quirks
-from core.cluster.layout import Layout
-from core.cluster.pki import Pki
+from core.cluster.spec.blueprint import Blueprint, Quirks
+from core.cluster.spec.layout import Layout
+from core.cluster.spec.pki import Pki
 from core.machines.artifacts import version_table
-from core.model.cluster import KubernetesCluster
+from core.model.schema.cluster import KubernetesCluster
 from tests.unit.cluster.conftest import gateway, head, worker
 
 

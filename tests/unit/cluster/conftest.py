@@ -8,13 +8,13 @@ from typing import Any, cast
 
 import pytest
 
-from core.cluster.blueprint import Blueprint
 from core.cluster.context import ClusterContext
-from core.cluster.layout import Layout, Node
-from core.cluster.pki import Pki
+from core.cluster.spec.blueprint import Blueprint
+from core.cluster.spec.layout import Layout, Node
+from core.cluster.spec.pki import Pki
 from core.machines.artifacts import Artifacts
 from core.machines.connections import Connections
-from core.model.cluster import KubernetesCluster
+from core.model.schema.cluster import KubernetesCluster
 from core.providers.base import CloudMachine
 from core.providers.ownership import Ownership
 from core.store.machines import MachineRecord

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 import yaml
 
-from core.cluster.api_server import api_files, api_flags, named_server
-from core.cluster.blueprint import Quirks
-from core.cluster.certificates import node_leaves
-from core.cluster.flags import control_plane_flags, unit_words
-from core.cluster.kubelet import kubelet_configuration
-from core.model.api_server import Api
+from core.cluster.daemons.api_server import api_files, api_flags, named_server
+from core.cluster.daemons.flags import control_plane_flags, unit_words
+from core.cluster.daemons.kubelet import kubelet_configuration
+from core.cluster.spec.blueprint import Quirks
+from core.cluster.spec.certificates import node_leaves
+from core.model.schema.api_server import Api
 from tests.unit.cluster.blueprints import blueprint
 from tests.unit.cluster.conftest import head
 

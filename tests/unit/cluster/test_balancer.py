@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.blueprint import render
-from core.cluster.pki import Leaf, Pki
+from core.cluster.spec.blueprint import render
+from core.cluster.spec.pki import Leaf, Pki
 from tests.ports import free_port
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("haproxy"), reason="needs root and haproxy")

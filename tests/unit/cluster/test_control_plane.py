@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from core.cluster.blueprint import render
+from core.cluster.spec.blueprint import render
 from tests.unit.cluster.blueprints import blueprint
 
 

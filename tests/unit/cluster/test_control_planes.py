@@ -6,12 +6,12 @@ from dataclasses import replace
 
 import pytest
 
-from core.cluster.blueprint import Blueprint, Quirks
-from core.cluster.certificates import api_certificate
-from core.cluster.layout import Layout, Node
-from core.cluster.membership import Member
-from core.cluster.plan import cluster_steps
-from core.cluster.reserved import reserved_resources
+from core.cluster.daemons.reserved_resources import reserved_resources
+from core.cluster.plan.graph import cluster_steps
+from core.cluster.spec.blueprint import Blueprint, Quirks
+from core.cluster.spec.certificates import api_certificate
+from core.cluster.spec.layout import Layout, Node
+from core.cluster.spec.membership import Member
 from core.engine.step import Graph, Step
 from tests.unit.cluster.blueprints import blueprint
 from tests.unit.cluster.conftest import MakeContext, gateway, head, worker

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster import pki as pki_module
-from core.cluster.certificates import cluster_leaves, make_authorities
-from core.cluster.expiry import Validity, certificates_condition, first_to_end, read_certificates
-from core.cluster.identity import pki_step
-from core.cluster.pki import Leaf, Pki
+from core.cluster.health.certificate_expiry import Validity, certificates_condition, first_to_end, read_certificates
+from core.cluster.nodes.certificates import pki_step
+from core.cluster.spec import pki as pki_module
+from core.cluster.spec.certificates import cluster_leaves, make_authorities
+from core.cluster.spec.pki import Leaf, Pki
 from tests.unit.cluster.conftest import MakeContext, head, quiet
 
 DAY = 86400.0

@@ -7,9 +7,9 @@ import json
 
 import pytest
 
-from core.cluster.blueprint import quirks_of
-from core.cluster.kubelet import kubelet_configuration
-from core.cluster.node_status import node_status, shortages
+from core.cluster.daemons.kubelet import kubelet_configuration
+from core.cluster.health.node_status import node_status, shortages
+from core.cluster.spec.blueprint import quirks_of
 from core.machines.facts_text import parse_host_facts
 from tests.unit.cluster.blueprints import blueprint
 from tests.unit.cluster.conftest import head

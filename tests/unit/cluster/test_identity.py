@@ -7,8 +7,8 @@ from dataclasses import replace
 import pytest
 
 from core.cluster.context import ETCD_STARTED
-from core.cluster.etcd import etcd_state
-from core.cluster.identity import certificates_step, pki_step
+from core.cluster.daemons.etcd import etcd_state
+from core.cluster.nodes.certificates import certificates_step, pki_step
 from core.engine.step import Report
 from core.machines.artifacts import version_table
 from core.providers.base import CloudMachine, MachineSpec

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from core.cluster.blueprint import Blueprint, Quirks
-from core.cluster.identity import certificates_step, pki_step
-from core.cluster.network import network_state
+from core.cluster.daemons.network import network_state
+from core.cluster.nodes.certificates import certificates_step, pki_step
+from core.cluster.spec.blueprint import Blueprint, Quirks
 from core.machines.artifacts import version_table
 from tests.unit.cluster.conftest import MakeContext, head, quiet
 

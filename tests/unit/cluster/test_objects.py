@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from core.cluster.objects import differing_paths
+from core.cluster.daemons.system_objects import differing_paths
 
 
 def test_defaults_added_by_the_server_are_ignored() -> None:

@@ -2,10 +2,17 @@
 
 from __future__ import annotations
 
-from core.cluster.options import OPTIONS, VERSION, fixed_options, forbidden_changes, options_step, with_service_range
-from core.cluster.versions import INSTALLED, newest
-from core.model.cluster import KubernetesCluster
-from core.model.providers import Nspawn
+from core.cluster.fixed_options import (
+    OPTIONS,
+    VERSION,
+    fixed_options,
+    forbidden_changes,
+    options_step,
+    with_service_range,
+)
+from core.cluster.spec.versions import INSTALLED, newest
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.providers import Nspawn
 from core.store.store import Store
 from tests.unit.cluster.conftest import MakeContext, head, quiet
 

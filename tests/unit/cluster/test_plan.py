@@ -8,9 +8,9 @@ from collections.abc import Sequence
 import pytest
 
 from core.cluster.context import ClusterContext
-from core.cluster.layout import Node
-from core.cluster.membership import Member
-from core.cluster.plan import cluster_steps
+from core.cluster.plan.graph import cluster_steps
+from core.cluster.spec.layout import Node
+from core.cluster.spec.membership import Member
 from core.engine.step import Graph, Step
 from tests.unit.cluster.conftest import MakeContext, gateway, head, worker
 

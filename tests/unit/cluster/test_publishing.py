@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from core.cluster.publishing import read_publishing_status
+from core.cluster.daemons.gateway_status import read_publishing_status
 
 
 def said(*rows: dict[str, str], connected: bool = True, errors: tuple[str, ...] = ()) -> bytes:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from core.cluster.gateway import RESERVED_PORTS
-from core.model.allocation import RESERVED
-from core.model.scope import Protocol
+from core.cluster.daemons.gateway import RESERVED_PORTS
+from core.model.ports.allocation import RESERVED
+from core.model.schema.scope import Protocol
 
 
 @pytest.mark.parametrize("entry", RESERVED_PORTS)

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from core.cluster.blueprint import Quirks, quirks_of
-from core.cluster.kubelet import kubelet_configuration
-from core.cluster.objects import dns_objects
+from core.cluster.daemons.kubelet import kubelet_configuration
+from core.cluster.daemons.system_objects import dns_objects
+from core.cluster.spec.blueprint import Quirks, quirks_of
 from core.machines.facts_text import parse_host_facts
 from tests.unit.cluster.blueprints import blueprint
 from tests.unit.cluster.conftest import head

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 
 import pytest
 
-from core.cluster.layout import Node
-from core.cluster.plan import cluster_steps
-from core.cluster.rolling import RESTARTING, Line, Standing, line_up
-from core.cluster.turn import must_leave
+from core.cluster.plan.graph import cluster_steps
+from core.cluster.spec.layout import Node
+from core.cluster.updates.node_update import must_leave
+from core.cluster.updates.rolling import RESTARTING, Line, Standing, line_up
 from core.engine.step import Change, Graph
 from tests.unit.cluster.conftest import MakeContext, gateway, head, worker
 

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.encryption.keyring import ENCRYPTION, Key, Keyring, configuration, new_key
 from core.cluster.encryption.label import Label, read_label
 from core.cluster.encryption.snapshot_keys import Needs, needs_of
+from core.cluster.spec.keyring import ENCRYPTION, Key, Keyring, configuration, new_key
 from core.support.errors import Refusal
 
 FIRST, SECOND, NAMESAKE = new_key(1), new_key(2), new_key(2)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from core.cluster.blueprint import Quirks
-from core.cluster.system import system_state
+from core.cluster.daemons.system import system_state
+from core.cluster.spec.blueprint import Quirks
 from core.machines.difference import pending_sysctls
 from core.machines.observed import Facts, SysctlFact
 from core.machines.state import DesiredState

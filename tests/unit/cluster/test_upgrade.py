@@ -7,14 +7,14 @@ from typing import Any
 import pytest
 
 from core.cluster.context import ClusterContext
-from core.cluster.installed import settle_versions
-from core.cluster.layout import Node
-from core.cluster.membership import Member
-from core.cluster.plan import cluster_steps
-from core.cluster.removals import removals
-from core.cluster.rolling import RESTARTING, Line
-from core.cluster.upgrade import with_upgrade
-from core.cluster.versions import INSTALLED
+from core.cluster.installed_versions import settle_versions
+from core.cluster.plan.graph import cluster_steps
+from core.cluster.spec.layout import Node
+from core.cluster.spec.membership import Member
+from core.cluster.spec.versions import INSTALLED
+from core.cluster.updates.removed_apis import removals
+from core.cluster.updates.rolling import RESTARTING, Line
+from core.cluster.updates.upgrade import with_upgrade
 from core.engine.step import Graph
 from core.machines.artifacts import version_table
 from core.support.errors import Refusal

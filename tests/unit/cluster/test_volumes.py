@@ -12,7 +12,7 @@ from core.cluster.volumes.copies import Survey, empty_stamp
 from core.cluster.volumes.fit import Pod
 from core.cluster.volumes.local import HOSTNAME, LOST, ROOTS, LocalVolume
 from core.cluster.volumes.places import Places
-from core.kube.access import Object
+from core.kube.client.api import Object
 from core.machines.trees import Tree
 
 

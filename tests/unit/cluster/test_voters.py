@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
-from core.cluster import voters
 from core.cluster.context import ETCD_ROSTER, ETCD_STARTED, ClusterContext
-from core.cluster.departure import drain_step
-from core.cluster.etcd import list_members
-from core.cluster.etcd_access import access_step
-from core.cluster.layout import Node
-from core.cluster.membership import Member, all_voters_started
+from core.cluster.daemons.etcd import list_members
+from core.cluster.etcd import voters
+from core.cluster.etcd.access_control import access_step
+from core.cluster.nodes.removal import drain_step
+from core.cluster.spec.layout import Node
+from core.cluster.spec.membership import Member, all_voters_started
 from core.store.store import Store
 from core.support.errors import Refusal, Transient
 from core.support.programs import Completed

@@ -6,7 +6,7 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.cluster.blueprint import yaml_text
+from core.cluster.spec.blueprint import yaml_text
 
 words = st.text(st.characters(min_codepoint=32, max_codepoint=126), max_size=200)
 values = st.recursive(

@@ -15,11 +15,11 @@ from typing import Any, cast
 import pytest
 
 from core.cluster.encryption.label import Label as SnapshotLabel
-from core.environment.backup_files.keeping import regular_backups, surplus
-from core.environment.exporting import writing
-from core.environment.volume_backups.holding import sharing_users
-from core.environment.volume_backups.saved import VOLUMES, Volume
-from core.environment.volume_backups.users import stop_pods
+from core.environment.backups.directories.keeping import regular_backups, surplus
+from core.environment.backups.exporting import writing
+from core.environment.backups.volumes.holding import sharing_users
+from core.environment.backups.volumes.saved import VOLUMES, Volume
+from core.environment.backups.volumes.users import stop_pods
 from core.store import sealed
 from core.store.export_file import Label, new_archive
 from core.store.keys import keys_directory, write_private

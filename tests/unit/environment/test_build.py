@@ -6,9 +6,9 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 from core.cluster.context import ClusterContext
-from core.cluster.layout import Node
+from core.cluster.spec.layout import Node
 from core.engine.step import Change, Step
-from core.environment.build import judged_late
+from core.environment.plan.graph import judged_late
 from core.store.machines import MachineRecord
 from core.store.store import Store
 

@@ -9,16 +9,16 @@ import pytest
 
 from core.cluster.encryption.label import Label
 from core.cluster.encryption.snapshot_keys import Needs
-from core.environment.bundle_needs import needs_of, refuse_unfit_bundle
-from core.environment.bundling import image_sources
+from core.environment.bundles.downloads import needs_of, refuse_unfit_bundle
+from core.environment.bundles.writing import image_sources
 from core.environment.context import EnvironmentContext
 from core.environment.restoring.checks import Target
 from core.environment.restoring.roll_back import rolled_back
 from core.machines.artifacts import version_table
 from core.machines.bundle.archive import Index, write_bundle
 from core.model.document import DocumentError, dump, parse
-from core.model.image_names import full_name
-from core.model.registry import Registry
+from core.model.schema.image_names import full_name
+from core.model.schema.registry import Registry
 from core.store.store import Store
 from core.support.errors import Refusal
 

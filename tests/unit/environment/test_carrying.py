@@ -12,12 +12,12 @@ from click.testing import CliRunner, Result
 
 from core.cli.main import main
 from core.engine.lock import acquire
-from core.environment.backups import Source, source_of, taken_in
-from core.environment.exporting import export_to
-from core.environment.importing import Carried, whole
+from core.environment.backups.contents import Source, source_of, taken_in
+from core.environment.backups.exporting import export_to
+from core.environment.backups.importing import Carried, whole
 from core.model.document import parse
 from core.providers.opening import ProviderContext, open_provider
-from core.providers.openstack.names import Marks
+from core.providers.openstack.objects.names import Marks
 from core.providers.openstack.provider import OpenStackCloud
 from core.store import migrations, sealed
 from core.store.keys import keys_directory, private_draft, write_private

@@ -12,9 +12,9 @@ from typing import cast
 import pytest
 
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus, Truth
-from core.environment.changes import LONGEST, SOON, Changes, next_wait
 from core.environment.context import EnvironmentContext
-from core.kube.watch import Lost
+from core.environment.status.changes import LONGEST, SOON, Changes, next_wait
+from core.kube.client.watch import Lost
 from core.workloads.place import OWN
 
 READY = EnvironmentStatus("lab", "ready", "simulated", True)
@@ -63,7 +63,7 @@ async def test_an_api_that_is_lost_is_looked_at_at_once(monkeypatch: pytest.Monk
     async def api() -> object:
         return object()
 
-    monkeypatch.setattr("core.environment.changes.watch", lost)
+    monkeypatch.setattr("core.environment.status.changes.watch", lost)
     context = SimpleNamespace(clusters={"alpha": None}, existing=None, place=OWN, api=lambda cluster: api)
     changes = Changes(cast(EnvironmentContext, context))
     looks = [READY, replace(READY, trouble="away")]

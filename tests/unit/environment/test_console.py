@@ -8,7 +8,7 @@ import pytest
 
 from core.api.operations import JournalQuery
 from core.backend import Backend
-from core.cluster.pki import Pki
+from core.cluster.spec.pki import Pki
 from core.engine.lock import acquire
 from core.store.store import Store
 from core.support.errors import Refusal, Trouble

@@ -6,10 +6,10 @@ from dataclasses import replace
 
 import pytest
 
-from core.cluster.layout import Node
-from core.cluster.membership import Member, first_unsafe_move
-from core.cluster.replacement import replacement_moves
-from core.environment.former_hosts import former_hosts
+from core.cluster.nodes.replacement import replacement_moves
+from core.cluster.spec.layout import Node
+from core.cluster.spec.membership import Member, first_unsafe_move
+from core.environment.access.former_hosts import former_hosts
 from core.providers.base import CloudMachine
 from core.store.machines import MachineRecord
 

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from core.cluster.blueprint import Quirks
+from core.cluster.spec.blueprint import Quirks
 from core.environment.context import EnvironmentContext
-from core.environment.hosts import all_host_steps
+from core.environment.docker_hosts.steps import all_host_steps
 from core.model.document import parse
 from core.store.machines import MachineRecord
 from core.store.store import Store

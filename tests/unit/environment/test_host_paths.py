@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from core.backend import Backend
-from core.environment.document_checks import refuse_host_paths
+from core.environment.checks.document import refuse_host_paths
 from core.model.document import DocumentError, parse
 from core.store.store import Store
 from core.support.errors import Refusal

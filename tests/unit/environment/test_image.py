@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from core.cluster.gateway import gateway_state
-from core.cluster.system import PACKAGES
+from core.cluster.daemons.gateway import gateway_state
+from core.cluster.daemons.system import PACKAGES
 from core.providers.openstack import image as description
 from core.providers.openstack.image.build import bake, releases
 from core.providers.simulated.artifacts import StandInArtifacts

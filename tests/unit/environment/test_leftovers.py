@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from core.cluster.context import ETCD_STARTED
-from core.cluster.pki import Pki
+from core.cluster.spec.pki import Pki
 from core.engine.step import Graph
 from core.environment.context import EnvironmentContext
-from core.environment.leftovers import gone_clusters
-from core.environment.removal import abandoned_steps
+from core.environment.plan.leftovers import gone_clusters
+from core.environment.plan.removal import abandoned_steps
 from core.model.document import parse
 from core.store.endpoints import EndpointRecord
 from core.store.machines import MachineRecord

@@ -10,10 +10,10 @@ from pathlib import Path
 import asyncssh
 import pytest
 
-from core.environment import logins
-from core.environment.logins import entry, refuse_unusable_keys, unlock
+from core.environment.access import logins
+from core.environment.access.logins import entry, refuse_unusable_keys, unlock
 from core.model.environment import Environment
-from core.model.providers import Inventory
+from core.model.schema.providers import Inventory
 from core.support.errors import Refusal
 from tests.unit.model.samples import HOST_KEY
 

@@ -8,9 +8,9 @@ from typing import Any, cast
 from core.engine.step import Change, Step
 from core.environment.context import EnvironmentContext
 from core.environment.network_steps import cleanup_steps, ports_steps, published_ports, with_network_step
-from core.model.providers import OpenStack
+from core.model.schema.providers import OpenStack
 from core.providers.base import ManagesNetwork, OpenPort
-from core.providers.openstack.names import Marks
+from core.providers.openstack.objects.names import Marks
 from core.providers.openstack.provider import OpenStackCloud
 from core.store.endpoints import EndpointRecord
 from core.store.home import home_identity

@@ -11,9 +11,9 @@ from click.testing import CliRunner
 from core.backend import orphans
 from core.backend.orphans import Orphan, remove_orphan
 from core.cli.main import main
-from core.model.providers import OpenStack
+from core.model.schema.providers import OpenStack
 from core.store.store import Store
-from tests.unit.providers.openstack_fakes import Report
+from tests.unit.providers.openstack.fakes import Report
 
 
 def test_a_cloud_is_looked_at_in_the_region_and_project_that_are_named(

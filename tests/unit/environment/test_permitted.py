@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from core.cluster.options import OPTIONS, fixed_options
-from core.environment.permitted import refuse_changes
+from core.cluster.fixed_options import OPTIONS, fixed_options
+from core.environment.checks.permitted_changes import refuse_changes
 from core.model.document import parse
 from core.store.machines import MachineRecord
 from core.store.store import Store

@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from core.backend import Backend
 from core.cli.main import main
 from core.environment.runs import deployment
-from core.model.composition import Order
+from core.model.catalogue.composition import Order
 from core.model.document import dump, parse
 from core.store.protection import is_protected
 from core.store.store import Store

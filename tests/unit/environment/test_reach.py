@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from core.environment.addresses import Ways
+from core.environment.access.addresses import Ways
 from core.machines.routes import BASTION, Route, route
 from core.model.environment import Environment
-from core.model.naming import MachineName, machines
-from core.model.node_groups import Pool, Workers
+from core.model.schema.naming import MachineName, machines
+from core.model.schema.node_groups import Pool, Workers
 from core.store.machines import MachineRecord
 from core.support.errors import Trouble, Unreachable
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from core.api.status import InstanceStatus
-from core.environment.status import _pod_condition
-from core.model.container import Application
-from core.model.pod import KubernetesPod
+from core.environment.status.summary import _pod_condition
+from core.model.schema.container import Application
+from core.model.schema.pod import KubernetesPod
 
 
 def _instances(*ready: bool) -> list[InstanceStatus]:

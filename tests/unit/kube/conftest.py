@@ -9,7 +9,7 @@ from contextlib import asynccontextmanager
 import pytest
 from aiohttp import web
 
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from tests.unit.kube.fake_api import FakeApi
 
 

@@ -19,8 +19,8 @@ from core.kube.changes.objects import node_changes, object_changes, pod_changes,
 from core.kube.changes.releases import release_changes
 from core.kube.changes.revisions import KeptRevision, rollouts
 from core.kube.changes.rows import Edit, MetadataRows, NodeTrace, Trace, manifest_rows, node_rows, pod_rows
-from core.kube.kinds import DEPLOYMENT, NODE, POD, SECRET
 from core.kube.rows import EventRow, Metadata
+from core.kube.tables.kinds import DEPLOYMENT, NODE, POD, SECRET
 
 REF = ClusterRef("lab", "alpha")
 NOON = datetime(2026, 7, 1, 12, tzinfo=UTC).timestamp()

@@ -15,8 +15,8 @@ from core.kube.comparison.applied import last_applied
 from core.kube.comparison.comparing import Sides
 from core.kube.comparison.fields import find_differences, most_important
 from core.kube.helm.manifests import live_part
-from core.kube.kinds import DEPLOYMENT
-from core.kube.objects import APPLIED
+from core.kube.objects.editing import APPLIED
+from core.kube.tables.kinds import DEPLOYMENT
 from core.support.errors import Refusal
 
 WEB = Target(ClusterRef("lab", "alpha"), DEPLOYMENT, "web", "shop")

@@ -28,8 +28,8 @@ from core.kube.diagnosis.scheduling import read_obstacles, requested
 from core.kube.diagnosis.services import ingress_troubles, service_troubles
 from core.kube.diagnosis.volumes import claim_troubles
 from core.kube.diagnosis.workloads import examples, job_troubles, pod_findings, workload_troubles
-from core.kube.kinds import DEPLOYMENT, INGRESS, JOB, NAMESPACE, SERVICE
 from core.kube.rows import EventRow, IngressRow, ServiceRow
+from core.kube.tables.kinds import DEPLOYMENT, INGRESS, JOB, NAMESPACE, SERVICE
 
 T = TypeVar("T")
 Object = dict[str, Any]

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from core.kube.access import Cluster
-from core.kube.discovery import Kinds
+from core.kube.client.api import Cluster
+from core.kube.objects.discovery import Kinds
 from tests.unit.kube.fake_api import FakeApi, Fault
 
 

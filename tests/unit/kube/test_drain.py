@@ -9,8 +9,8 @@ import msgspec
 import pytest
 
 from core.engine.step import Level
-from core.kube.access import Cluster
-from core.kube.drain import cordon, drain, sort_pods, uncordon
+from core.kube.client.api import Cluster
+from core.kube.operations.drain import cordon, drain, sort_pods, uncordon
 from core.kube.rows import PodRow
 from core.support.errors import Refusal, Trouble
 from tests.unit.kube.fake_api import FakeApi, Fault
@@ -32,8 +32,8 @@ class Lines:
 
 @pytest.fixture(autouse=True)
 def _short_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("core.kube.drain._FIRST_PAUSE", 0.001)
-    monkeypatch.setattr("core.kube.drain._LONGEST_PAUSE", 0.01)
+    monkeypatch.setattr("core.kube.operations.drain._FIRST_PAUSE", 0.001)
+    monkeypatch.setattr("core.kube.operations.drain._LONGEST_PAUSE", 0.01)
 
 
 @pytest.fixture

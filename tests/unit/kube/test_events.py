@@ -6,9 +6,9 @@ import msgspec
 
 from core.api.objects import ClusterRef
 from core.api.tables import LiveRow
-from core.kube.kinds import TYPED
 from core.kube.rows import EventRow
 from core.kube.tables.events import order
+from core.kube.tables.kinds import TYPED
 
 _KIND = next(typed.kind for typed in TYPED if typed.kind.kind == "Event")
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from core.kube.access import Cluster
-from core.kube.exec import execute, exit_status
-from core.kube.problems import Status
-from core.kube.scale import desired_replicas, scale
+from core.kube.client.api import Cluster
+from core.kube.client.errors import Status
+from core.kube.operations.scale import desired_replicas, scale
+from core.kube.streams.exec import execute, exit_status
 from core.support.errors import Trouble
 from tests.unit.kube.fake_api import FakeApi
 

@@ -14,16 +14,16 @@ import pytest
 
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import TableQuery
-from core.kube.access import Cluster
-from core.kube.applied import applied_objects, objects_listing
-from core.kube.discovery import Kinds
+from core.kube.client.api import Cluster
+from core.kube.helm.applied import applied_objects, objects_listing
 from core.kube.helm.listing import ReleaseListing
 from core.kube.helm.manifests import identity, live_part, manifest_text, objects_text, read_manifests, release_text
 from core.kube.helm.revisions import read_history, read_revision
 from core.kube.helm.storage import decode_head, decode_release
 from core.kube.helm.values import computed
-from core.kube.kinds import CONFIG_MAP, SECRET
-from core.kube.listing import Listing
+from core.kube.listings.tables import Listing
+from core.kube.objects.discovery import Kinds
+from core.kube.tables.kinds import CONFIG_MAP, SECRET
 from core.support.errors import Trouble
 from core.support.redact.objects import hide_secrets
 from tests.unit.kube.fake_api import FakeApi, Fault
@@ -35,7 +35,7 @@ RECORDED = Path(__file__).parent / "releases"
 
 @pytest.fixture(autouse=True)
 def _no_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("core.kube.listing.FLUSH_SECONDS", 0.001)
+    monkeypatch.setattr("core.kube.listings.tables.FLUSH_SECONDS", 0.001)
 
 
 def recorded(name: str) -> bytes:

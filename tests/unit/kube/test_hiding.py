@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.kube.objects import to_yaml
+from core.kube.objects.editing import to_yaml
 from core.support.redact import HIDDEN, redact
 from core.support.redact.known import KnownSecrets
 from core.support.redact.names import is_secret_name

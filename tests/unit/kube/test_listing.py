@@ -10,10 +10,10 @@ import pytest
 
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import TableChanged, TableQuery
-from core.kube.access import Cluster
-from core.kube.discovery import Kinds, discover
-from core.kube.kinds import POD, SECRET, known_kind
-from core.kube.listing import Listing
+from core.kube.client.api import Cluster
+from core.kube.listings.tables import Listing
+from core.kube.objects.discovery import Kinds, discover
+from core.kube.tables.kinds import POD, SECRET, known_kind
 from core.support.errors import Refusal, Unreachable
 from tests.unit.kube.fake_api import FakeApi, Fault
 from tests.unit.kube.samples import PODS, pod, running
@@ -25,8 +25,8 @@ WIDGETS = "/apis/example.org/v1/namespaces/default/widgets"
 
 @pytest.fixture(autouse=True)
 def _no_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("core.kube.listing.FLUSH_SECONDS", 0.001)
-    monkeypatch.setattr("core.kube.watch._FIRST_PAUSE", 0.001)
+    monkeypatch.setattr("core.kube.listings.tables.FLUSH_SECONDS", 0.001)
+    monkeypatch.setattr("core.kube.client.watch._FIRST_PAUSE", 0.001)
 
 
 def _listing(cluster: Cluster, kind: Kind = POD, *refs: ClusterRef, **wanted: object) -> Listing:
@@ -97,7 +97,7 @@ async def test_several_namespaces_and_clusters_are_one_table(api: FakeApi, clust
 async def test_a_disconnected_source_is_retried_on_demand(
     api: FakeApi, cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("core.kube.watch._FIRST_PAUSE", 60.0)
+    monkeypatch.setattr("core.kube.client.watch._FIRST_PAUSE", 60.0)
     api.put(f"{PODS}/a", pod("a"))
     api.faults.append(Fault("GET", "limit=", 503, {"message": "down"}))
     listing = _listing(cluster)

@@ -10,10 +10,10 @@ from hypothesis import strategies as st
 
 from core.api.objects import ClusterRef, Kind, Target
 from core.api.operations import EditConflict
-from core.kube.access import Cluster
-from core.kube.objects import read_yaml, replace_yaml, to_yaml
-from core.model.scalars import object_scalar
-from core.model.syntax import read
+from core.kube.client.api import Cluster
+from core.kube.objects.editing import read_yaml, replace_yaml, to_yaml
+from core.model.parsing.scalars import object_scalar
+from core.model.parsing.syntax import read
 from core.support.errors import Refusal
 from tests.unit.kube.fake_api import FakeApi
 

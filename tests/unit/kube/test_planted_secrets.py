@@ -16,7 +16,7 @@ from core.kube.comparison.comparing import Sides
 from core.kube.describe.describing import description
 from core.kube.helm.manifests import manifest_text, notes_text, objects_text, value_secrets
 from core.kube.helm.storage import Release
-from core.kube.objects import APPLIED, to_yaml
+from core.kube.objects.editing import APPLIED, to_yaml
 from core.support.redact.known import KnownSecrets
 from core.support.redact.objects import hide_secret_data, hide_secrets, secrets_in
 from core.workloads.manifests.objects import Wanted, name_of, object_change

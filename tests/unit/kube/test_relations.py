@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from core.api.objects import ClusterRef
-from core.kube.relations import Reference, ingress_uses, referenced_objects, references, selects_pod, uses
+from core.kube.objects.relations import Reference, ingress_uses, referenced_objects, references, selects_pod, uses
 from core.kube.rows import IngressRow
 
 _NAMES = st.text("abc-", min_size=1, max_size=6)

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from core.kube.rollout import status_text
+from core.kube.operations.rollout import status_text
 
 DONE = {"replicas": 3, "updatedReplicas": 3, "readyReplicas": 3, "availableReplicas": 3}
 

@@ -9,9 +9,9 @@ import pytest
 from aiohttp import WSMsgType, web
 
 from core.api.objects import ClusterRef, Target
-from core.kube import port_forward
-from core.kube.access import Cluster
-from core.kube.kinds import POD
+from core.kube.client.api import Cluster
+from core.kube.streams import port_forward
+from core.kube.tables.kinds import POD
 from tests.unit.kube.conftest import kubeconfig
 
 

@@ -10,11 +10,11 @@ import msgspec
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import LiveRow
 from core.api.trees import TreeRow
-from core.kube.forms import TypedRows
-from core.kube.kinds import CONFIG_MAP, INGRESS, SERVICE, known_kind, typed_kind
+from core.kube.client.decoding import TypedRows
 from core.kube.rows import AnyRow
+from core.kube.tables.kinds import CONFIG_MAP, INGRESS, SERVICE, known_kind, typed_kind
 from core.kube.tables.server import server_shape
-from core.kube.trees.growing import Grower
+from core.kube.trees.building import Grower
 from core.kube.trees.index import Found, Index
 from core.kube.trees.linked import LinkedRows
 from core.kube.trees.listing import WORKLOADS

@@ -15,7 +15,7 @@ import pytest
 from core.machines.artifacts import Artifacts, mirror_urls, version_table
 from core.machines.artifacts.checks import find_checksum
 from core.machines.state import Binary
-from core.model.versions import VERSIONS
+from core.model.schema.versions import VERSIONS
 from core.support.errors import Refusal, Transient, Trouble
 from tests.unit.machines.mirror_server import MirrorServer
 from tests.unit.machines.programs import archive, program, publish, publish_sums, sha256, table

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from core.environment.addresses import Ways
+from core.environment.access.addresses import Ways
 from core.machines.connections import Connections
 from core.machines.outcome import WrongHostKey
 from core.model.environment import Environment

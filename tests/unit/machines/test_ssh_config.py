@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from core.environment.logins import entry
+from core.environment.access.logins import entry
 from core.machines.connection import Connection
 from core.machines.outcome import LoginRefused, WrongHostKey
 from core.machines.ssh_config import SshHost, declared_place
-from core.model.providers import InventoryMachine
+from core.model.schema.providers import InventoryMachine
 from core.operations.machines import ssh_command
 from core.support.errors import Refusal
 from tests.unit.machines.agent import Agent

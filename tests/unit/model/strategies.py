@@ -6,7 +6,7 @@ from typing import Any
 
 from hypothesis import strategies as st
 
-from core.model.versions import VERSIONS
+from core.model.schema.versions import VERSIONS
 from tests.unit.model.samples import HOST_KEY
 
 Data = dict[str, Any]

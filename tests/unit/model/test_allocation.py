@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.model.allocation import LAST, RESERVED, NoFreePort, PortKey, PortRoom, allocate, published_ports
 from core.model.document import parse
-from core.model.scope import Protocol
+from core.model.ports.allocation import LAST, RESERVED, NoFreePort, PortKey, PortRoom, allocate, published_ports
+from core.model.schema.scope import Protocol
 from tests.unit.model.samples import EXAMPLE
 
 TCP, UDP = Protocol.TCP, Protocol.UDP

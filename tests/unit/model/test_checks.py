@@ -9,11 +9,11 @@ import pytest
 from pydantic import BaseModel, ValidationError
 
 from core.model.base import dotted_path
-from core.model.checks import contradictions
-from core.model.declaration import Declaration
+from core.model.checks.declaration import contradictions
 from core.model.document import parse
 from core.model.environment import Environment
 from core.model.problem import DocumentError
+from core.model.schema.declaration import Declaration
 from tests.unit.model.samples import HOST_KEY
 
 CLUSTER: dict[str, Any] = {"kind": "KubernetesCluster", "name": "alpha", "version": "1.36"}
@@ -209,7 +209,7 @@ def _models(model: type[BaseModel]) -> set[type[BaseModel]]:
 
 def test_every_field_describes_its_allowed_values() -> None:
     from core.model.base import Declared
-    from core.model.schema_lookup import look_up
+    from core.model.parsing.schema_lookup import look_up
 
     silent = [
         f"{model.__name__}.{name}"

@@ -9,7 +9,7 @@ import pytest
 from core.model.counts import Limit, with_gateway_count, with_replicas, with_worker_count, without_machine
 from core.model.document import dump, parse
 from core.model.environment import Environment
-from core.model.naming import machines
+from core.model.schema.naming import machines
 from tests.unit.model.samples import EXAMPLE, example
 
 Change = Callable[[Environment, str, int], Environment]

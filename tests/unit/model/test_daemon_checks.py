@@ -10,15 +10,15 @@ import pytest
 import yaml
 from pydantic import ValidationError
 
-import core.model.daemon_checks
-from core.cluster.api_server import AUDIT_LIMITS
-from core.cluster.control_plane import control_plane_state
-from core.cluster.kubelet import kubelet_configuration, proxy_configuration
+import core.model.checks.daemons
+from core.cluster.daemons.api_server import AUDIT_LIMITS
+from core.cluster.daemons.control_plane import control_plane_state
+from core.cluster.daemons.kubelet import kubelet_configuration, proxy_configuration
 from core.model.base import dotted_path
-from core.model.cluster import KubernetesCluster
-from core.model.daemon_checks import daemon_contradictions
-from core.model.taken_options import TAKEN
-from core.model.versions import VERSIONS
+from core.model.checks.daemons import daemon_contradictions
+from core.model.checks.reserved_options import TAKEN
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.versions import VERSIONS
 from tests.unit.cluster.blueprints import blueprint
 from tests.unit.cluster.conftest import head
 
@@ -27,7 +27,7 @@ DEFAULTS = {
     *("kube-api-qps", "kube-api-burst", "evictionHard", "imageGCHighThresholdPercent"),
     *AUDIT_LIMITS,
 }
-"""What a document may replace; everything else that is set belongs to `core/model/taken_options.py`."""
+"""What a document may replace; everything else that is set belongs to `core/model/checks/reserved_options.py`."""
 
 
 def found(version: str = "1.36", **fields: Any) -> list[str]:
@@ -79,16 +79,16 @@ def test_admission_plug_ins_are_those_of_the_version() -> None:
 def test_a_version_that_lacks_a_used_gate_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     for version, gates in (("1.36", ["Old"]), ("1.37", ["New"])):
         (tmp_path / f"{version}.json").write_text(json.dumps({"feature_gates": gates}))
-    monkeypatch.setattr(core.model.daemon_checks, "_FOLDER", tmp_path)
-    core.model.daemon_checks._options.cache_clear()
+    monkeypatch.setattr(core.model.checks.daemons, "_FOLDER", tmp_path)
+    core.model.checks.daemons._options.cache_clear()
     assert found("1.36.4", daemons={"feature_gates": {"Old": True}}) == []
     assert "which Kubernetes 1.37 does not have" in found("1.37", daemons={"feature_gates": {"Old": True}})[0]
-    core.model.daemon_checks._options.cache_clear()
+    core.model.checks.daemons._options.cache_clear()
 
 
 def test_everything_that_gondolier_sets_is_taken(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("core.cluster.control_plane._certificates", lambda *_: ())
-    monkeypatch.setattr("core.cluster.blueprint.Blueprint.kubeconfig", lambda *_, **__: b"")
+    monkeypatch.setattr("core.cluster.daemons.control_plane._certificates", lambda *_: ())
+    monkeypatch.setattr("core.cluster.spec.blueprint.Blueprint.kubeconfig", lambda *_, **__: b"")
     plan = blueprint()
     units = {file.path: file.content.decode() for file in control_plane_state(plan, head()).files}
     for daemon, program in (

@@ -9,13 +9,13 @@ import pytest
 import yaml
 from hypothesis import HealthCheck, given, settings
 
-from core.model.cluster import KubernetesCluster
 from core.model.document import dump, parse
 from core.model.environment import Environment
-from core.model.plain import to_yaml
+from core.model.parsing.plain import to_yaml
 from core.model.problem import DocumentError
-from core.model.providers import Inventory, Nspawn
-from core.model.scope import Protocol, Scope
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.providers import Inventory, Nspawn
+from core.model.schema.scope import Protocol, Scope
 from tests.unit.model.samples import EXAMPLE, HOST_KEY, example
 from tests.unit.model.strategies import Data, environments
 
@@ -147,7 +147,7 @@ def test_a_reference_to_a_secret_is_kept_and_never_followed() -> None:
 def test_the_model_imports_nothing_heavy() -> None:
     names = "asyncssh, openstack, kubernetes_asyncio, aiodocker, textual, sqlite3, hypothesis"
     program = (
-        "import sys, core.model.document, core.model.counts, core.model.allocation, core.model.endpoint\n"
+        "import sys, core.model.document, core.model.counts, core.model.ports.allocation, core.model.ports.endpoint\n"
         f"print(sorted(set('{names}'.split(', ')) & set(sys.modules)))"
     )
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from core.model.document import parse
-from core.model.document_merge import merge_documents
+from core.model.parsing.document_merge import merge_documents
 
 BASE = """\
 environment: lab   # the small one

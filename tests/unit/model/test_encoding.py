@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.model.encoding import EncodingError, decode_text
+from core.model.parsing.encoding import EncodingError, decode_text
 
 TEXT = "name: Grüße 🎉\nport: 80\n"
 

@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.model.container import ApplicationPort
-from core.model.endpoint import Endpoint, GatewayAddress, PublishedPort, closest_scope, endpoints, nearest
-from core.model.scope import Protocol, Scope
+from core.model.ports.endpoint import Endpoint, GatewayAddress, PublishedPort, closest_scope, endpoints, nearest
+from core.model.schema.container import ApplicationPort
+from core.model.schema.scope import Protocol, Scope
 
 CLUSTER_IP = "10.32.0.77"
 FLOATING = GatewayAddress("10.0.0.9", "203.0.113.9")

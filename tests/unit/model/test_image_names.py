@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from core.model.image_names import in_mirror, with_registry
-from core.model.secret import Credentials
+from core.model.schema.image_names import in_mirror, with_registry
+from core.model.schema.secret import Credentials
 from core.workloads.docker.images import authentication
 
 

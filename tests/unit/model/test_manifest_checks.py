@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from core.model.checks import contradictions
-from core.model.declaration import Declaration
-from core.model.host_paths import host_path_contradictions, is_permitted
+from core.model.checks.declaration import contradictions
+from core.model.checks.host_paths import host_path_contradictions, is_permitted
+from core.model.schema.declaration import Declaration
 
 GOOD = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "one"}}
 

@@ -9,11 +9,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 from pydantic import TypeAdapter, ValidationError
 
-from core.model.image import ImageReference
-from core.model.naming import expand, machines, name_collision, potential_machines
-from core.model.node_groups import ControlPlane, Pool, Workers
-from core.model.providers import InventoryMachine
-from core.model.scope import Scope
+from core.model.schema.image import ImageReference
+from core.model.schema.naming import expand, machines, name_collision, potential_machines
+from core.model.schema.node_groups import ControlPlane, Pool, Workers
+from core.model.schema.providers import InventoryMachine
+from core.model.schema.scope import Scope
 from tests.unit.model.samples import HOST_KEY, OTHER_HOST_KEY, RSA_HOST_KEY, example
 
 patterns = st.from_regex(r"[a-b]([0-9#-]{0,3}#|#[0-9]{0,2})", fullmatch=True)

@@ -11,10 +11,10 @@ from hypothesis import strategies as st
 
 from core.catalogue.entry_file import read_entry
 from core.model.document import DocumentError, parse
-from core.model.encoding import EncodingError, decode_text
-from core.model.mistake import lines_of
-from core.model.scalars import object_scalar
-from core.model.syntax import Unreadable, read
+from core.model.parsing.encoding import EncodingError, decode_text
+from core.model.parsing.mistake import lines_of
+from core.model.parsing.scalars import object_scalar
+from core.model.parsing.syntax import Unreadable, read
 from tests.unit.model.samples import EXAMPLE
 from tests.unit.model.test_document_fuzz import yamlish
 

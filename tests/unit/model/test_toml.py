@@ -7,7 +7,7 @@ import re
 from hypothesis import given
 from hypothesis import strategies as some
 
-from core.model.toml import parse_toml
+from core.model.parsing.toml import parse_toml
 
 PIECES = some.sampled_from(
     ['theme = "a"', "theme", "=", "[keys]", "[[", "{a=1}", '"""', "'", "\\u00", "1e400", "# “", "\n", "\r"]

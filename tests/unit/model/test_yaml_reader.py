@@ -13,11 +13,11 @@ import yaml._yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.model import nodes
 from core.model.document import DocumentError, dump, parse
-from core.model.plain import to_yaml
-from core.model.scalars import object_scalar
-from core.model.syntax import Unreadable, read
+from core.model.parsing import nodes
+from core.model.parsing.plain import to_yaml
+from core.model.parsing.scalars import object_scalar
+from core.model.parsing.syntax import Unreadable, read
 from tests.unit.model.samples import EXAMPLE
 
 
@@ -217,7 +217,7 @@ def test_the_result_is_the_same_without_libyaml(monkeypatch: pytest.MonkeyPatch)
     with monkeypatch.context() as without:
         without.delattr(yaml._yaml, "CParser")
         importlib.reload(nodes)
-        assert vars(nodes)["Parser"].__module__ == "core.model.pure_parser"
+        assert vars(nodes)["Parser"].__module__ == "core.model.parsing.pure_parser"
         found = [read_again(text) for text in texts]
     importlib.reload(nodes)
     assert found == with_it

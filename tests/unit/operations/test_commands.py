@@ -6,7 +6,7 @@ import pytest
 
 from core.actions import LIVE_ACTIONS
 from core.api.objects import ClusterRef, Target
-from core.kube.kinds import TYPED
+from core.kube.tables.kinds import TYPED
 from core.operations.commands import COMMANDS, command_line
 
 _KINDS = {typed.kind.kind: typed.kind for typed in TYPED}

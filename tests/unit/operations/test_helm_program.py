@@ -11,10 +11,10 @@ import pytest
 from core.api.objects import ClusterRef, Target
 from core.api.operations import Level
 from core.api.releases import RELEASE
-from core.kube.access import Cluster
+from core.kube.client.api import Cluster
 from core.kube.helm.table import ReleaseRow
-from core.kube.kinds import CONFIG_MAP
 from core.kube.rows import Metadata
+from core.kube.tables.kinds import CONFIG_MAP
 from core.operations.connections import ClusterConnections
 from core.operations.handlers import HANDLERS, Operation
 from core.support.errors import Refusal, Trouble

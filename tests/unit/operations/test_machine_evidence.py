@@ -10,7 +10,7 @@ import pytest
 
 from core.api.diagnosis import Diagnosis, Finding
 from core.api.objects import ClusterRef, Target
-from core.kube.kinds import NODE, POD
+from core.kube.tables.kinds import NODE, POD
 from core.operations.machine_evidence import ask_machine
 from core.support.errors import Unreachable
 

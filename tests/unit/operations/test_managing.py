@@ -10,10 +10,10 @@ import pytest
 from core.actions.managers import APPLICATION, KUSTOMIZATION
 from core.api.objects import ClusterRef, Kind, Target
 from core.api.releases import RELEASE
-from core.kube.discovery import Kinds
-from core.kube.gitops import request_reconciliation, set_suspension, sync_application
-from core.kube.kinds import APPLICATION_SET, DEPLOYMENT
-from core.kube.reviews import Reviews
+from core.kube.objects.discovery import Kinds
+from core.kube.operations.gitops import request_reconciliation, set_suspension, sync_application
+from core.kube.rights.reviews import Reviews
+from core.kube.tables.kinds import APPLICATION_SET, DEPLOYMENT
 from core.operations.connections import ClusterClient
 from core.operations.managing import find_managers
 from core.support.errors import Refusal

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from core.environment.importing import Carried
+from core.environment.backups.importing import Carried
 from core.store import sealed
 from core.store.export_file import Label, inspect, new_archive, unlock, whole
 from core.store.sealed import CHUNK, Sealer, Unsealer, read_key

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as some
 
-from core.model.secret import SecretReference
+from core.model.schema.secret import SecretReference
 from core.store.secrets import read_secret
 from core.support.errors import Refusal
 from core.support.redact import redact

@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from core.model.pod import KubernetesPod
+from core.model.schema.pod import KubernetesPod
 from core.support.errors import Refusal, Trouble
-from core.workloads import missing_images
-from core.workloads.actions import list_command, recreate_pod, restart_containers, stop_command
+from core.workloads.pods import missing_images
+from core.workloads.pods.actions import list_command, recreate_pod, restart_containers, stop_command
 from tests.unit.workloads.world import PODS, World, application, declare, web
 
 NO_IMAGE = {"waiting": {"reason": "ErrImagePull", "message": "nginx:1.29: not found"}}

@@ -8,12 +8,12 @@ import pytest
 
 from core.backend.adding import entry_of, only_cluster, typed, with_entry
 from core.catalogue import entries, expand_applications, find_mistakes, library
-from core.model.catalogue import Parameter
-from core.model.composition import Order
-from core.model.connections import required_units
+from core.model.catalogue.composition import Order
+from core.model.catalogue.entry import Parameter
 from core.model.document import DocumentError, parse
 from core.model.environment import Environment
-from core.model.secret import SecretReference
+from core.model.ports.connections import required_units
+from core.model.schema.secret import SecretReference
 from core.support.errors import Refusal
 
 ORIGINAL = (

@@ -15,8 +15,8 @@ from core.catalogue.library import Library
 from core.environment.runs import SCALINGS
 from core.model.document import DocumentError, dump, parse
 from core.model.environment import Environment
-from core.model.scope import Scope
-from core.model.value import GeneratedValue, SecretValue
+from core.model.schema.scope import Scope
+from core.model.schema.value import GeneratedValue, SecretValue
 
 DOCUMENT = """\
 environment: lab

@@ -10,12 +10,12 @@ import pytest
 
 from core import catalogue
 from core.catalogue import expand_applications, find_mistakes, library
-from core.model.container import Application
+from core.model.catalogue.expansion import expand_application
 from core.model.document import parse
 from core.model.environment import Environment
-from core.model.expansion import expand_application
-from core.model.scope import Scope
-from core.model.value import GeneratedValue, SharedValue
+from core.model.schema.container import Application
+from core.model.schema.scope import Scope
+from core.model.schema.value import GeneratedValue, SharedValue
 
 
 def _start_glassfish(home: Path, asadmin: str) -> subprocess.CompletedProcess[str]:

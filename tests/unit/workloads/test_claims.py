@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from core.model.declaration import Declaration
+from core.model.schema.declaration import Declaration
 from core.support.errors import Refusal
 from tests.unit.workloads.world import World, application, declare, web
 

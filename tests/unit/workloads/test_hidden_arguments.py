@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from core.model.container import Application
-from core.model.pod import KubernetesPod
+from core.model.schema.container import Application
+from core.model.schema.pod import KubernetesPod
 from core.workloads.docker import applications, labels
 from core.workloads.docker.configuration import Placement, container_configuration
-from core.workloads.manifest import Manifest, workload_manifest
-from core.workloads.outline import outline
+from core.workloads.pods.manifest import Manifest, workload_manifest
+from core.workloads.pods.outline import outline
 
 VALUES = {"DB_PASSWORD": "SAMPLE-variable", "DB_USER": "shop"}
 

@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 from types import SimpleNamespace
 from typing import Any, cast
 
-from core.kube.log_lines import LogBack, LogItem, LogLine, LogLost, LogRestarted
+from core.kube.logs.lines import LogBack, LogItem, LogLine, LogLost, LogRestarted
 from core.support.errors import Unreachable
+from core.workloads.docker.context import HostSite
 from core.workloads.docker.logs import host_log
-from core.workloads.docker.site import HostSite
 
 
 def stamped(second: int, text: str) -> str:

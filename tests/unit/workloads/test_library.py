@@ -14,7 +14,7 @@ from core.catalogue.classes.class_entry import ClassEntry
 from core.model.document import DocumentError, parse
 from core.model.environment import Environment
 from core.support.errors import Trouble
-from core.workloads.pod import pod_host
+from core.workloads.pods.steps import pod_host
 from tests.packages import installed_boats
 from tests.unit.workloads.world import SERVICES, World
 

@@ -9,12 +9,19 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from core.kube.rows import Metadata, ServiceRow, ServiceSpec
-from core.model.pod import KubernetesPod
-from core.model.scope import Scope
-from core.workloads.endpoints import pod_endpoints
-from core.workloads.manifest import Manifest, digest_of, service_manifest, service_name, volume_name, workload_manifest
-from core.workloads.outline import outline
-from core.workloads.ports import wanted_services
+from core.model.schema.pod import KubernetesPod
+from core.model.schema.scope import Scope
+from core.workloads.pods.endpoints import pod_endpoints
+from core.workloads.pods.manifest import (
+    Manifest,
+    digest_of,
+    service_manifest,
+    service_name,
+    volume_name,
+    workload_manifest,
+)
+from core.workloads.pods.outline import outline
+from core.workloads.pods.ports import wanted_services
 from tests.unit.workloads.world import application, declare, web
 
 _LABEL = re.compile(r"[a-z]([a-z0-9-]{0,61}[a-z0-9])?")

@@ -10,9 +10,9 @@ import pytest
 
 from core.engine.consent import losses_of
 from core.engine.step import Change, Graph
-from core.kube.access import Cluster
-from core.kube.transport import Transport
-from core.model.declaration import Declaration
+from core.kube.client.api import Cluster
+from core.kube.client.transport import Transport
+from core.model.schema.declaration import Declaration
 from core.support.errors import Refusal, Transient
 from core.workloads.manifests.inventory import read_inventory
 from core.workloads.manifests.live import wait_until_served

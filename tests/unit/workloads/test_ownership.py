@@ -10,19 +10,19 @@ from typing import Any
 
 import pytest
 
-from core.kube.access import Cluster
-from core.kube.drain import drain
-from core.kube.problems import Conflict
-from core.kube.scale import scale
-from core.model.declaration import Declaration
-from core.model.pod import KubernetesPod
+from core.kube.client.api import Cluster
+from core.kube.client.errors import Conflict
+from core.kube.operations.drain import drain
+from core.kube.operations.scale import scale
+from core.model.schema.declaration import Declaration
+from core.model.schema.pod import KubernetesPod
 from core.support.errors import Refusal
-from core.workloads.actions import recreate_pod, restart_containers
-from core.workloads.claims import local_volume_name
 from core.workloads.managed import ManagedCluster
-from core.workloads.manifest import files_name, secret_name, service_name
-from core.workloads.ownership import apply_owned
 from core.workloads.place import OWN
+from core.workloads.pods.actions import recreate_pod, restart_containers
+from core.workloads.pods.claims import local_volume_name
+from core.workloads.pods.manifest import files_name, secret_name, service_name
+from core.workloads.pods.ownership import apply_owned
 from tests.unit.kube.conftest import serving
 from tests.unit.kube.fake_api import FakeApi
 from tests.unit.workloads.test_actions import Runtime

@@ -8,11 +8,11 @@ import msgspec
 import pytest
 
 from core.kube.rows import PodRow
-from core.model.endpoint import GatewayAddress
-from core.model.scope import Scope
+from core.model.ports.endpoint import GatewayAddress
+from core.model.schema.scope import Scope
 from core.support.errors import Refusal, Trouble
-from core.workloads import missing_images
-from core.workloads.rollout import unavailable_images
+from core.workloads.pods import missing_images
+from core.workloads.pods.rollout import unavailable_images
 from tests.unit.workloads.world import (
     CONTROLLERS,
     DEPLOYMENTS,

@@ -10,14 +10,14 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from core.model.container import Application
-from core.model.pod import KubernetesPod
+from core.model.schema.container import Application
+from core.model.schema.pod import KubernetesPod
 from core.simulator.kubernetes.kubelet.variables import expand
 from core.store.vault import MarkedSecret
 from core.support.errors import Refusal
 from core.workloads.docker import labels
 from core.workloads.docker.configuration import Placement, container_configuration
-from core.workloads.manifest import workload_manifest
+from core.workloads.pods.manifest import workload_manifest
 from core.workloads.variables import Value
 
 Seen = tuple[dict[str, str], str, str, str]

@@ -9,15 +9,15 @@ from typing import TYPE_CHECKING, Any, cast
 
 import pytest
 
-from core.cluster.blueprint import Quirks
+from core.cluster.spec.blueprint import Quirks
 from core.environment.docker_host import DAEMON, daemon_settings, engine_state, smaller_mtu
-from core.model.allocation import EVERY_PORT, PortKey
-from core.model.container import Application
-from core.model.endpoint import GatewayAddress
-from core.model.host import DockerStandaloneHost
-from core.model.quantities import memory_bytes
-from core.model.registry import Registry
-from core.model.scope import Protocol
+from core.model.ports.allocation import EVERY_PORT, PortKey
+from core.model.ports.endpoint import GatewayAddress
+from core.model.schema.container import Application
+from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.quantities import memory_bytes
+from core.model.schema.registry import Registry
+from core.model.schema.scope import Protocol
 from core.store.vault import MarkedSecret
 from core.support.errors import Refusal
 from core.workloads.docker import labels

@@ -11,10 +11,10 @@ import pytest
 
 from core.kube.rows import DIGEST
 from core.machines.steps import Unknown
-from core.model.connections import application_hosts, connection_contradictions, required_units
-from core.model.declaration import Declaration
-from core.model.endpoint import Endpoint
-from core.model.scope import Protocol, Scope
+from core.model.ports.connections import application_hosts, connection_contradictions, required_units
+from core.model.ports.endpoint import Endpoint
+from core.model.schema.declaration import Declaration
+from core.model.schema.scope import Protocol, Scope
 from core.store.vault import UNMARKED, MarkedSecret, Vault
 from core.workloads.variables import Resolver, ValueSources
 from tests.unit.workloads.world import DEPLOYMENTS, World, application, declare, web

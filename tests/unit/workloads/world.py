@@ -9,12 +9,12 @@ from typing import Any
 import pytest
 
 from core.engine.step import Change, Graph, Level
-from core.kube.access import Cluster
-from core.model.declaration import Declaration
-from core.model.endpoint import Endpoint, GatewayAddress
+from core.kube.client.api import Cluster
+from core.model.ports.endpoint import Endpoint, GatewayAddress
+from core.model.schema.declaration import Declaration
 from core.store.vault import Vault
-from core.workloads.pod import pod_steps
-from core.workloads.site import Site
+from core.workloads.pods.context import Site
+from core.workloads.pods.steps import pod_steps
 from core.workloads.variables import ValueSources
 from tests.unit.kube.fake_api import FakeApi
 

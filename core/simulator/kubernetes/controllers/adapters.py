@@ -4,22 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from core.simulator.kubernetes.controllers import (
-    cronjob,
-    daemonset,
-    deployment,
-    disruption,
-    endpoints,
-    endpointslice,
-    garbage,
-    job,
-    orphans,
-    replicas,
-    statefulset,
-)
+from core.simulator.kubernetes.controllers import disruption, endpoints, endpointslice, garbage, orphans
 from core.simulator.kubernetes.controllers.adoption import adopt_and_release
 from core.simulator.kubernetes.controllers.changes import Change
 from core.simulator.kubernetes.controllers.view import ObjectRef, View
+from core.simulator.kubernetes.controllers.workloads import cronjob, daemonset, deployment, job, replicas, statefulset
 from core.simulator.kubernetes.pods import PodRow
 from core.simulator.kubernetes.scheduler.nodes import node_row
 from core.simulator.kubernetes.shape import Object, replicas_of, uid_of

@@ -2,14 +2,9 @@
 
 from __future__ import annotations
 
-from core.simulator.kubernetes.controllers import adapters, statefulset
-from core.simulator.kubernetes.controllers.cronjob import RESOURCE as CRON_JOBS
-from core.simulator.kubernetes.controllers.daemonset import RESOURCE as DAEMON_SETS
-from core.simulator.kubernetes.controllers.deployment import RESOURCE as DEPLOYMENTS
-from core.simulator.kubernetes.controllers.deployment import SETS
+from core.simulator.kubernetes.controllers import adapters
 from core.simulator.kubernetes.controllers.disruption import RESOURCE as BUDGETS
 from core.simulator.kubernetes.controllers.driver import ANY, Controller
-from core.simulator.kubernetes.controllers.job import RESOURCE as JOBS
 from core.simulator.kubernetes.controllers.lifecycle import LifecycleControllers, Settings
 from core.simulator.kubernetes.controllers.relations import (
     affected_namespace,
@@ -23,6 +18,12 @@ from core.simulator.kubernetes.controllers.relations import (
     selecting_objects,
 )
 from core.simulator.kubernetes.controllers.volumes import VolumeControllers, deleted_claims
+from core.simulator.kubernetes.controllers.workloads import statefulset
+from core.simulator.kubernetes.controllers.workloads.cronjob import RESOURCE as CRON_JOBS
+from core.simulator.kubernetes.controllers.workloads.daemonset import RESOURCE as DAEMON_SETS
+from core.simulator.kubernetes.controllers.workloads.deployment import RESOURCE as DEPLOYMENTS
+from core.simulator.kubernetes.controllers.workloads.deployment import SETS
+from core.simulator.kubernetes.controllers.workloads.job import RESOURCE as JOBS
 from core.simulator.kubernetes.storage import CLAIMS, CLASSES, VOLUMES
 
 STATEFUL_SETS, CONTROLLERS = statefulset.RESOURCE, "replicationcontrollers"

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from core.simulator.kubernetes.controllers import cronjob, job
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, SetStatus
+from core.simulator.kubernetes.controllers.workloads import cronjob, job
 from core.simulator.kubernetes.shape import Object, stamp
 from tests.simulator.kubernetes.made import NOW, meta, pod, row, template
 

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from core.simulator.kubernetes.controllers import deployment
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, RequeueAfter, SetStatus, Update
-from core.simulator.kubernetes.controllers.rolling import bounds, recreate, roll_out, scale_proportionally
+from core.simulator.kubernetes.controllers.workloads import deployment
+from core.simulator.kubernetes.controllers.workloads.rolling import bounds, recreate, roll_out, scale_proportionally
 from core.simulator.kubernetes.shape import Object
 from tests.simulator.kubernetes.made import LONG_AGO, NOW, meta, template
 

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.kube.log_lines import parse_stamp
+from core.kube.logs.lines import parse_stamp
 from core.simulator.kubernetes.kubelet.log import KEPT, RunLog, nano_stamp
 from core.simulator.kubernetes.kubelet.log_style import log_style_of
 from tests.simulator.kubernetes.made import NOW

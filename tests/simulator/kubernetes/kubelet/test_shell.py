@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Sequence
 
-from core.kube.terminal import SHELL
+from core.kube.streams.terminal import SHELL
 from core.simulator.kubernetes.hooks import Streams
 from core.simulator.kubernetes.kubelet.shell import Box, serve
 from core.simulator.kubernetes.objects import Objects

@@ -1,0 +1,90 @@
+"""The manifests of what workloads expect of a cluster: metrics, storage, ingress, load balancers; no API."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+import yaml
+
+from core.cluster.daemons.system_objects import LABELS, Manifest
+from core.cluster.spec.blueprint import Blueprint, render
+from core.cluster.spec.node_labels import CONTROL_PLANE_TAINT
+from core.model.schema.node_groups import taint_object
+from core.providers.cloud_services import FOLDER, CloudClient
+
+ADDON = "gondolier.io/addon"
+"""Label of an add-on's objects; its value is the add-on's name."""
+
+_DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
+_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+
+
+@dataclass(frozen=True, slots=True)
+class Addon:
+    """An add-on; `default_mark` is the annotation that makes one class of its kind the cluster's default.
+
+    One that is `of_cloud` exists only with a provider whose cloud serves clusters. `switch` is its field in the
+    document, if that has another name.
+    """
+
+    name: str
+    title: str
+    images: tuple[str, ...]
+    default_mark: str = ""
+    of_cloud: bool = False
+    switch: str = ""
+
+    def owns(self, thing: Manifest) -> bool:
+        return bool((thing["metadata"].get("labels") or {}).get(ADDON) == self.name)
+
+    def is_default(self, thing: Manifest) -> bool:
+        return bool((thing["metadata"].get("annotations") or {}).get(self.default_mark) == "true")
+
+
+_CSI_HELPERS = (
+    *("csi-provisioner", "csi-attacher", "csi-resizer", "csi-snapshotter"),
+    *("csi-node-driver-registrar", "livenessprobe"),
+)
+
+ADDONS = (
+    Addon("metrics", "metrics-server", ("metrics-server",)),
+    Addon("storage", "storage class local-path", ("local-path", "busybox"), _DEFAULT_CLASS),
+    Addon("ingress", "ingress controller", ("traefik",), "ingressclass.kubernetes.io/is-default-class"),
+    Addon("cinder", "storage class cinder", ("cinder", *_CSI_HELPERS), _DEFAULT_CLASS, of_cloud=True),
+    Addon("snapshots", "snapshots of volumes", ("snapshot-controller",), of_cloud=True, switch="cinder"),
+    Addon("octavia", "load balancers of Octavia", ("octavia",), of_cloud=True),
+)
+
+
+def addon_objects(
+    addon: Addon, blueprint: Blueprint, *, default: bool = True, cloud: CloudClient | None = None
+) -> list[Manifest]:
+    """The objects of an add-on: the last one offers it to the cluster, the one before it is its Deployment."""
+    values = _values(blueprint, cloud or CloudClient())
+    text = render(f"addon-{addon.name}.yaml.j2", name=f"gondolier-{addon.name}", default=default, **values)
+    objects: list[Manifest] = list(yaml.load_all(text, _LOADER))
+    for metadata in (one["metadata"] for one in objects):
+        metadata["labels"] = metadata.get("labels", {}) | LABELS | {ADDON: addon.name}
+    return objects
+
+
+def _values(blueprint: Blueprint, cloud: CloudClient) -> Mapping[str, object]:
+    planes, pair = blueprint.cluster.control_plane, blueprint.pair("metrics-server")
+    keys = {"ca.crt": blueprint.authority("ca"), "tls.crt": pair.certificate, "tls.key": pair.key}
+    taints = dict.fromkeys([CONTROL_PLANE_TAINT, *(taint_object(taint)["key"] for taint in planes.taints or ())])
+    read_once = (keys["ca.crt"], pair.certificate, *(file.content for file in cloud.files))
+    return {
+        "image": blueprint.image,
+        "pod_cidr": blueprint.cluster.pod_cidr,
+        "spare": min(2, planes.count),
+        "tolerations": [{"key": key, "operator": "Exists"} for key in taints],
+        "keys": {name: base64.b64encode(content).decode() for name, content in keys.items()},
+        # Their clients read authorities and logins only at start, so new ones must cause a rollout.
+        "digest": hashlib.sha256(b"".join(read_once)).hexdigest(),
+        "cloud": cloud,
+        "cloud_volume": {"name": "cloud", "hostPath": {"path": FOLDER, "type": "Directory"}},
+        "cloud_mount": {"name": "cloud", "mountPath": FOLDER, "readOnly": True},
+    }

@@ -1,0 +1,94 @@
+"""The control plane: API server, controller manager and scheduler on one machine."""
+
+from __future__ import annotations
+
+from core.cluster.daemons.api_server import AUDIT_DIRECTORY, READ_AT_START, api_files
+from core.cluster.daemons.flags import control_plane_flags, unit_words
+from core.cluster.spec.blueprint import Blueprint, drop_in_file, pair_files, secret_file, unit_file
+from core.cluster.spec.certificates import api_certificate
+from core.cluster.spec.layout import Node
+from core.machines.state import Binary, DesiredState, File, Unit
+
+_PKI = "/etc/kubernetes/pki"
+_PAIRS = ("apiserver-kubelet-client", "apiserver-etcd-client", "front-proxy-client")
+_CLIENTS = ("controller-manager", "scheduler")
+
+
+def control_plane_state(blueprint: Blueprint, node: Node) -> DesiredState:
+    """The three daemons with their certificates; each requires authentication."""
+    version = blueprint.versions["kubernetes"]
+    certificates = _certificates(blueprint, node)
+    server = blueprint.server(node)
+    kubeconfigs = tuple(
+        secret_file(f"/etc/kubernetes/{name}.kubeconfig", blueprint.kubeconfig(name, server)) for name in _CLIENTS
+    )
+    state = DesiredState(
+        directories=(AUDIT_DIRECTORY,),
+        binaries=tuple(
+            Binary(f"/usr/local/bin/{name}", name, version)
+            for name in ("kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl")
+        ),
+        files=(
+            *certificates,
+            *kubeconfigs,
+            *api_files(blueprint.cluster.api),
+            *_unit_files(blueprint, node),
+            *(drop_in_file("kube-apiserver", setting) for setting in blueprint.spared(node)),
+        ),
+        units=(_api_unit(certificates), *(_client_unit(name) for name in _CLIENTS)),
+    )
+    return blueprint.versioned(state)
+
+
+def _certificates(blueprint: Blueprint, node: Node) -> tuple[File, ...]:
+    pairs = [file for name in _PAIRS for file in pair_files(f"{_PKI}/{name}", blueprint.pair(name))]
+    return (
+        *pair_files(f"{_PKI}/apiserver", blueprint.pair(api_certificate(node))),
+        *pairs,
+        File(f"{_PKI}/ca.crt", blueprint.authority("ca")),
+        File(f"{_PKI}/front-proxy-ca.crt", blueprint.authority("front-proxy-ca")),
+        File("/etc/etcd/pki/ca.crt", blueprint.authority("etcd-ca")),
+        File(f"{_PKI}/sa.pub", blueprint.secret("sa.pub")),
+        secret_file(f"{_PKI}/sa.key", blueprint.secret("sa.key")),
+        secret_file(f"{_PKI}/encryption.yaml", blueprint.secret("encryption.yaml")),
+    )
+
+
+def _unit_files(blueprint: Blueprint, node: Node) -> tuple[File, ...]:
+    values = {
+        "node": blueprint.with_address(node),
+        "cluster": blueprint.cluster,
+        "pod_cidr": str(blueprint.cluster.pod_cidr),
+        "metrics_address": blueprint.metrics_address(node),
+        # Controllers elect a leader, and now and then an API server has a client choose again: one that was restarted
+        # would have none for long (k8s.io/apiserver, pkg/server/options/server_run_options.go, `--goaway-chance`).
+        "several": blueprint.balanced,
+    }
+    return tuple(
+        unit_file(f"{name}.service", **values, flags=unit_words(flags))
+        for name, flags in control_plane_flags(blueprint.cluster).items()
+    )
+
+
+def _api_unit(certificates: tuple[File, ...]) -> Unit:
+    return Unit(
+        "kube-apiserver.service",
+        reads=(
+            "/etc/systemd/system/kube-apiserver.service",
+            "/usr/local/bin/kube-apiserver",
+            *(file.path for file in certificates),
+            *READ_AT_START,
+        ),
+    )
+
+
+def _client_unit(name: str) -> Unit:
+    service = f"kube-{name}"
+    return Unit(
+        f"{service}.service",
+        reads=(
+            f"/etc/systemd/system/{service}.service",
+            f"/usr/local/bin/{service}",
+            f"/etc/kubernetes/{name}.kubeconfig",
+        ),
+    )

@@ -1,0 +1,28 @@
+"""Everything that the machines of a cluster download for its own software; no I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from core.cluster.daemons import balancer, gateway, shared_address, system
+from core.cluster.daemons.addons import ADDONS
+from core.cluster.spec.blueprint import Blueprint
+from core.machines.artifacts import VersionTable
+
+PACKAGES = frozenset({*system.PACKAGES, *balancer.PACKAGES, *gateway.PACKAGES, *shared_address.PACKAGES})
+"""The packages of all roles, whatever the document chooses."""
+
+
+def needed_artifacts(blueprint: Blueprint, table: VersionTable) -> list[tuple[str, str]]:
+    """The artifacts with their versions."""
+    unused = {"calico": "flannel", "flannel": "calico"}[blueprint.cluster.network]
+    return [(name, version) for name, version in table.artifacts(blueprint.versions) if not name.startswith(unused)]
+
+
+def pod_images(blueprint: Blueprint, addons: Collection[str]) -> list[str]:
+    """The images of the cluster's own pods, with these add-ons."""
+    cluster = blueprint.cluster
+    names = ["pause", *(name for addon in ADDONS if addon.name in addons for name in addon.images)]
+    names += ["coredns"] if cluster.dns else []
+    names += ["calico-controllers"] if cluster.network == "calico" else []
+    return [blueprint.image(name) for name in names]

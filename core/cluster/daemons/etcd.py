@@ -1,0 +1,205 @@
+"""The desired state of a machine's etcd, and the commands that read and change the cluster's membership."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Sequence
+from typing import Any
+
+from core.cluster.spec.blueprint import Blueprint, drop_in_file, pair_files, render, unit_file
+from core.cluster.spec.certificates import ETCD_MEMBER
+from core.cluster.spec.layout import Node
+from core.cluster.spec.membership import Member
+from core.machines.connection import Connection
+from core.machines.state import Binary, DesiredState, Directory, File, Unit
+from core.support.errors import Transient
+
+DATA = "/var/lib/etcd/data"
+INITIAL = "/etc/etcd/initial.env"
+
+_ETCDCTL = (
+    "/usr/local/bin/etcdctl --endpoints={endpoints} --cacert=/etc/etcd/pki/ca.crt "
+    "--cert=/etc/etcd/pki/operator.crt --key=/etc/etcd/pki/operator.key "
+    "--dial-timeout=3s --command-timeout={seconds}s "
+)
+LOCAL = "https://127.0.0.1:2379"
+
+_CHECKS = (
+    "# A member whose data was damaged, as by a power cut, must not serve it.",
+    "Environment=ETCD_FEATURE_GATES=InitialCorruptCheck=true",
+    "# Lets the API server answer lists out of its cache.",
+    "Environment=ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL=5s",
+    "# The largest database that etcd suggests, instead of 2 GiB.",
+    f"Environment=ETCD_QUOTA_BACKEND_BYTES={8 * 1024**3}",
+)
+"""The first two are kubeadm's (kubernetes, cmd/kubeadm/app/phases/etcd/local.go), the quota that of etcd.io, "System
+limits".
+"""
+
+
+def etcd_state(blueprint: Blueprint, node: Node) -> DesiredState:
+    """A voter's etcd, without the file for its first start: see `initial_file`."""
+    version = blueprint.versions["etcd"]
+    server = blueprint.pair(f"etcd-{node.name}")
+    files = (
+        unit_file("etcd.service"),
+        File("/etc/etcd/etcd.env", _settings(blueprint, node)),
+        File("/etc/etcd/pki/ca.crt", blueprint.authority("etcd-ca")),
+        *pair_files("/etc/etcd/pki/server", server),
+        *pair_files("/etc/etcd/pki/operator", blueprint.pair("etcd-operator")),
+    )
+    reads = tuple(file.path for file in files if "operator" not in file.path)
+    state = DesiredState(
+        directories=(Directory("/etc/etcd/pki", 0o700), Directory("/var/lib/etcd", 0o700)),
+        binaries=tuple(
+            Binary(f"/usr/local/bin/{name}", "etcd", version, name) for name in ("etcd", "etcdctl", "etcdutl")
+        ),
+        files=(*files, drop_in_file("etcd", *_CHECKS, *blueprint.spared(node))),
+        units=(Unit("etcd.service", reads=(*reads, "/usr/local/bin/etcd")),),
+    )
+    return blueprint.versioned(state)
+
+
+def _settings(blueprint: Blueprint, node: Node) -> bytes:
+    return render("etcd.env.j2", node=blueprint.with_address(node), member_name=ETCD_MEMBER)
+
+
+def no_etcd_state() -> DesiredState:
+    """The desired state of a machine without etcd."""
+    return DesiredState(
+        absent=(DATA, "/etc/etcd"),
+        units=(Unit("etcd.service", enabled=False, running=False),),
+    )
+
+
+def initial_file(peers: dict[str, str], *, existing: bool, token: str) -> File:
+    """The file that etcd reads only while its data directory is empty. `peers` maps names to peer URLs."""
+    roster = ",".join(f"{name}={url}" for name, url in peers.items())
+    state = "existing" if existing else "new"
+    text = f"ETCD_INITIAL_CLUSTER={roster}\nETCD_INITIAL_CLUSTER_STATE={state}\nETCD_INITIAL_CLUSTER_TOKEN={token}\n"
+    return File(INITIAL, text.encode())
+
+
+def peer_url(blueprint: Blueprint, node: Node) -> str:
+    return f"https://{blueprint.address(node)}:2380"
+
+
+async def etcdctl(connection: Connection, arguments: str, *, endpoints: str = LOCAL, seconds: int = 8) -> str:
+    """Run etcdctl on a voter. Raises `Transient` with etcd's error message if it fails."""
+    command = _ETCDCTL.format(endpoints=endpoints, seconds=seconds) + arguments
+    done = await connection.run(command, check=False, timeout=seconds + 12)
+    if done.status:
+        raise Transient(
+            f"etcdctl {arguments.split(' -', maxsplit=1)[0]}: {_last_line(done.stderr)}", where=connection.name
+        )
+    return done.stdout
+
+
+async def list_members(connection: Connection) -> tuple[Member, ...]:
+    """The members and their health, as seen by one voter.
+
+    Raises:
+        Transient: etcd does not answer there, or has no quorum.
+    """
+    listed = await _fetch_members(connection)
+    urls = _voting_urls(listed)
+    healthy, states = await asyncio.gather(
+        _healthy_endpoints(connection, urls), _query_endpoints(connection, urls, "status")
+    )
+    return tuple(_parse_member(entry, healthy, states) for entry in listed)
+
+
+async def find_member_at(connection: Connection, peer: str) -> Member | None:
+    """The member with this peer URL and its own health, or None; no other member's health is checked.
+
+    Raises:
+        Transient: etcd does not answer there, or has no quorum.
+    """
+    listed = [entry for entry in await _fetch_members(connection) if entry["peerURLs"][0] == peer]
+    healthy = await _healthy_endpoints(connection, _voting_urls(listed))
+    return next((_parse_member(entry, healthy, ()) for entry in listed), None)
+
+
+async def _fetch_members(connection: Connection) -> list[dict[str, Any]]:
+    found: list[dict[str, Any]] = json.loads(await etcdctl(connection, "member list -w json"))["members"]
+    return found
+
+
+def _voting_urls(listed: Sequence[dict[str, Any]]) -> list[str]:
+    return [url for entry in listed for url in entry.get("clientURLs", [])[:1] if not entry.get("isLearner")]
+
+
+async def _healthy_endpoints(connection: Connection, urls: Sequence[str]) -> set[str]:
+    return {entry["endpoint"] for entry in await _query_endpoints(connection, urls, "health") if entry.get("health")}
+
+
+async def _query_endpoints(connection: Connection, urls: Sequence[str], what: str) -> list[dict[str, Any]]:
+    """The answers of `etcdctl endpoint health` or `status`; endpoints that do not answer are left out."""
+    if not urls:
+        return []
+    # A short timeout, so that one dead endpoint does not delay the other answers for long.
+    command = f"{_ETCDCTL.format(endpoints=','.join(urls), seconds=3)}endpoint {what} -w json"
+    return _json_list((await connection.run(command, check=False, timeout=25)).stdout)
+
+
+def _parse_member(entry: dict[str, Any], healthy: set[str], states: Sequence[dict[str, Any]]) -> Member:
+    """A member as listed; `states` are the answers of `endpoint status`."""
+    learner = bool(entry.get("isLearner"))
+    urls = entry.get("clientURLs", [])
+    versions = {state["Endpoint"]: state["Status"].get("version", "") for state in states}
+    leaders = [leader for state in states if (leader := state["Status"].get("leader"))]
+    return Member(
+        id=f"{entry['ID']:x}",
+        name=entry.get("name", ""),
+        peer=entry["peerURLs"][0],
+        learner=learner,
+        # Learners do not serve linearizable reads; whether one is in sync shows when it is promoted.
+        healthy=bool(urls) and (learner or urls[0] in healthy),
+        leader=entry["ID"] in leaders[:1],
+        version=next((versions[url] for url in urls if url in versions), ""),
+    )
+
+
+def _json_list(text: str) -> list[dict[str, Any]]:
+    # If an endpoint is down, etcdctl prints the JSON on the first line and errors after it.
+    for line in text.splitlines():
+        if line.startswith("["):
+            found: list[dict[str, Any]] = json.loads(line)
+            return found
+    return []
+
+
+def find_member(known: Sequence[Member], peer: str) -> Member | None:
+    """The member with exactly this peer URL, or None."""
+    return next((member for member in known if member.peer == peer), None)
+
+
+def leader_endpoint(known: Sequence[Member]) -> str:
+    """The leader's client URL.
+
+    With access control on, only the leader can promote: requests forwarded by another member carry no user.
+
+    Raises:
+        Transient: etcd has no leader at the moment.
+    """
+    leader = next((member for member in known if member.leader), None)
+    if leader is None:
+        raise Transient("etcd has no leader at the moment")
+    return leader.peer.replace(":2380", ":2379")
+
+
+async def has_data(connection: Connection) -> bool:
+    """Whether the machine has an etcd data directory."""
+    done = await connection.run(f"test -d {DATA}/member", check=False)
+    return done.status == 0
+
+
+def _last_line(text: str) -> str:
+    lines = [line for line in text.strip().splitlines() if line.strip()]
+    if not lines:
+        return "no answer"
+    try:
+        return str(json.loads(lines[-1]).get("error", lines[-1]))
+    except (ValueError, AttributeError):
+        return lines[-1]

@@ -1,0 +1,41 @@
+"""The flags of a control plane's daemons that follow from a document, as their units contain them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+
+from core.cluster.daemons.api_server import api_flags
+from core.model.schema.cluster import KubernetesCluster
+
+_PLAIN = re.compile(r"[\w@+=:,./-]*", re.ASCII)
+
+_CONTROLLERS_RATE = {"kube-api-qps": "50", "kube-api-burst": "100"}
+"""The scheduler's and the kubelet's rate. The controller manager's default is 20 and 30 (kubernetes,
+pkg/controller/apis/config/v1alpha1), and in a new cluster it first creates a service account for each controller."""
+
+
+def control_plane_flags(cluster: KubernetesCluster) -> dict[str, dict[str, str]]:
+    """By program: what is added to the flags that every cluster has; those of the document come last and win."""
+    daemons = cluster.daemons
+    gates = ",".join(f"{name}={str(on).lower()}" for name, on in daemons.feature_gates.items())
+    common = {"feature-gates": gates} if gates else {}
+    return {
+        "kube-apiserver": api_flags(cluster.api) | common | daemons.api_server,
+        "kube-controller-manager": _CONTROLLERS_RATE | common | daemons.controller_manager,
+        "kube-scheduler": common | daemons.scheduler,
+    }
+
+
+def unit_words(flags: Mapping[str, str]) -> tuple[str, ...]:
+    """Each flag with its value as one word of ExecStart."""
+    return tuple(_word(f"--{name}={value}") for name, value in flags.items())
+
+
+def _word(text: str) -> str:
+    """Quote a word where systemd would split or expand it (systemd.service, "Command lines")."""
+    if _PLAIN.fullmatch(text):
+        return text
+    for character, escaped in (("\\", "\\\\"), ('"', '\\"'), ("$", "$$"), ("%", "%%")):
+        text = text.replace(character, escaped)
+    return f'"{text}"'

@@ -1,0 +1,147 @@
+"""Gateway: a node whose HAProxy and nftables publish the cluster's Services, configured by Gondolier's agent."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+from core.cluster.agent.gondolier_gateway.objects import GATEWAYS_NAME
+from core.cluster.daemons.system_objects import LABELS
+from core.cluster.spec.blueprint import Blueprint
+from core.cluster.spec.certificates import GATEWAYS
+from core.machines.state import DesiredState, Directory, File, Unit
+
+AGENT = "/usr/local/lib/gondolier/gateway.py"
+CONFIGURATION = "/etc/gondolier/gateway.json"
+STATUS = "/var/lib/gondolier-gateway/status.json"
+"""The agent's status file: `updated`, `api`, `services`, `reloads`, `last_reload`, `errors`."""
+
+_PARTS = Path(__file__).parents[1] / "agent"
+_PACKAGE = "/usr/local/lib/gondolier/gondolier_gateway"
+_KEYS = "/etc/gondolier/pki"
+_UNIT = "/etc/systemd/system/gondolier-gateway.service"
+_DROP_IN = "/etc/systemd/system/haproxy.service.d/gondolier.conf"
+
+RESERVED_PORTS: dict[str, str] = {
+    "22": "ssh",
+    "68/UDP": "DHCP client",
+    "179/TCP": "BGP",
+    "2379/TCP": "etcd clients",
+    "2380/TCP": "etcd peers",
+    "4789/UDP": "VXLAN (Calico)",
+    "6443/TCP": "Kubernetes API",
+    "8472/UDP": "VXLAN (Flannel)",
+    "9098/TCP": "Calico Typha health",
+    "9099/TCP": "Calico Felix health",
+    "10248/TCP": "kubelet health",
+    "10249/TCP": "kube-proxy metrics",
+    "10250/TCP": "kubelet",
+    "10256/TCP": "kube-proxy health",
+    "10257/TCP": "kube-controller-manager",
+    "10259/TCP": "kube-scheduler",
+    "51820/UDP": "WireGuard",
+}
+"""Gateway ports that no Service can use, and what uses them; without a protocol, TCP and UDP are reserved."""
+
+PACKAGES = ("haproxy", "nftables", "conntrack", "python3", "procps")
+"""What a gateway needs of its distribution."""
+
+
+def gateway_state(
+    *, node: str, server: str, authority: bytes, certificate: bytes, key: bytes, reserved: Iterable[str | int] = ()
+) -> DesiredState:
+    """The desired state of a gateway, without HAProxy's configuration, which only the agent writes.
+
+    `server` is the API's URL; `certificate` and `key` (PEM) belong to a client in the group that `gateway_rbac`
+    grants access; `reserved` are ports in addition to `RESERVED_PORTS`, such as 8080 or "5353/UDP".
+    """
+    configuration = _configuration(node, server, [*RESERVED_PORTS, *map(str, reserved)])
+    return DesiredState(
+        # procps: the distribution's haproxy.service reloads with /bin/kill.
+        packages=PACKAGES,
+        sysctls={"net.ipv4.ip_forward": "1"},
+        directories=(
+            Directory("/usr/local/lib/gondolier"),
+            Directory(_PACKAGE),
+            Directory("/etc/gondolier"),
+            Directory(_KEYS, 0o700),
+        ),
+        files=(
+            *agent_files(),
+            File(CONFIGURATION, (json.dumps(configuration, indent=2) + "\n").encode()),
+            File(f"{_KEYS}/ca.crt", authority),
+            File(f"{_KEYS}/gateway.crt", certificate),
+            File(f"{_KEYS}/gateway.key", key, 0o600, secret=True),
+            File(_UNIT, _part("gondolier-gateway.service")),
+            File(_DROP_IN, _part("haproxy.conf")),
+        ),
+        units=(
+            # The certificate is read again for every connection, so a new one needs no restart.
+            Unit("gondolier-gateway.service", reads=(*(file.path for file in agent_files()), CONFIGURATION, _UNIT)),
+            Unit("haproxy.service", reads=(_DROP_IN,)),
+        ),
+    )
+
+
+@cache
+def agent_files() -> tuple[File, ...]:
+    """The agent's program on a gateway."""
+    modules = sorted((_PARTS / "gondolier_gateway").glob("*.py"))
+    package = (File(f"{_PACKAGE}/{module.name}", module.read_bytes()) for module in modules)
+    return *package, File(AGENT, _part("gateway.py"), 0o755)
+
+
+def gateway_rbac() -> list[dict[str, Any]]:
+    """Manifests that allow the gateways' group to read what they publish and to report on it, and nothing else."""
+    group, name = "rbac.authorization.k8s.io", "gondolier:gateway"
+    rules = [
+        {"apiGroups": [""], "resources": ["services"], "verbs": ["list", "watch"]},
+        {"apiGroups": ["discovery.k8s.io"], "resources": ["endpointslices"], "verbs": ["list", "watch"]},
+        {"apiGroups": [""], "resources": ["configmaps"], "resourceNames": [GATEWAYS_NAME], "verbs": ["list", "watch"]},
+        {"apiGroups": [""], "resources": ["services/status"], "verbs": ["patch"]},
+        {"apiGroups": [""], "resources": ["events"], "verbs": ["create"]},
+    ]
+    return [
+        {"apiVersion": f"{group}/v1", "kind": "ClusterRole", "metadata": {"name": name}, "rules": rules},
+        {
+            "apiVersion": f"{group}/v1",
+            "kind": "ClusterRoleBinding",
+            "metadata": {"name": name},
+            "roleRef": {"apiGroup": group, "kind": "ClusterRole", "name": name},
+            "subjects": [{"apiGroup": group, "kind": "Group", "name": GATEWAYS}],
+        },
+    ]
+
+
+def addresses_object(addresses: Mapping[str, str], *, default: bool = True) -> dict[str, Any]:
+    """The ConfigMap from which agents learn each gateway's address, and whether to serve Services without a class."""
+    metadata = {"name": GATEWAYS_NAME, "namespace": "kube-system", "labels": dict(LABELS)}
+    data = {"addresses": json.dumps(addresses, sort_keys=True), "default": json.dumps(default)}
+    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}
+
+
+def balancer_addresses(blueprint: Blueprint) -> dict[str, str]:
+    """The address at which clients reach each gateway."""
+    gateways = blueprint.cluster.gateways
+    nodes = blueprint.layout.of("gateway")
+    return {
+        node.name: gateways.address or blueprint.floating.get(node.name) or blueprint.address(node) for node in nodes
+    }
+
+
+def _configuration(node: str, server: str, reserved: list[str]) -> dict[str, Any]:
+    return {
+        "node": node,
+        "server": server,
+        "ca": f"{_KEYS}/ca.crt",
+        "cert": f"{_KEYS}/gateway.crt",
+        "key": f"{_KEYS}/gateway.key",
+        "reserved_ports": reserved,
+    }
+
+
+def _part(name: str) -> bytes:
+    return (_PARTS / name).read_bytes()

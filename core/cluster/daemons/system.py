@@ -1,0 +1,44 @@
+"""The desired state of every machine of a cluster before its daemons are installed."""
+
+from __future__ import annotations
+
+from core.cluster.spec.blueprint import Blueprint, Quirks, drop_in_file
+from core.cluster.spec.layout import Node
+from core.machines.state import DesiredState, Directory
+from core.providers.proxy import APT_PROXY
+
+PACKAGES = ("conntrack", "iptables", "ipset", "nftables", "socat", "ethtool", "iproute2", "kmod", "procps")
+
+SYSCTLS = {
+    "net.ipv4.ip_forward": "1",
+    "net.ipv4.conf.all.rp_filter": "0",
+    # All containers of root share one user's limit, and Debian's 128 are soon used up: "too many open files".
+    "fs.inotify.max_user_instances": "8192",
+}
+
+BRIDGE_MODULE, BRIDGE_SYSCTLS = "br_netfilter", {"net.bridge.bridge-nf-call-iptables": "1"}
+"""Kernel settings for Flannel's bridge: flanneld exits if the sysctl does not exist (flannel, main.go, "Failed to check
+br_netfilter"), and neither flanneld nor Kubernetes loads the module."""
+
+
+def system_state(blueprint: Blueprint, node: Node) -> DesiredState:
+    """Packages, kernel modules and settings, and the directories that the daemons share."""
+    bridged = blueprint.cluster.network == "flannel"
+    # A machine without facts yet is planned as an ordinary one.
+    quirks = blueprint.quirks.get(node.name, Quirks())
+    return DesiredState(
+        packages=PACKAGES,
+        absent=() if blueprint.cluster.http_proxy else (APT_PROXY,),
+        modules=(BRIDGE_MODULE,) if bridged and quirks.modules_loadable else (),
+        sysctls=SYSCTLS | (BRIDGE_SYSCTLS if bridged else {}),
+        directories=(
+            Directory("/etc/kubernetes", 0o755),
+            Directory("/etc/kubernetes/pki", 0o755),
+            Directory("/etc/kubernetes/network", 0o755),
+            Directory("/etc/cni/net.d", 0o755),
+            Directory("/opt/cni/bin", 0o755),
+            Directory("/var/lib/gondolier", 0o700),
+        ),
+        # As in containerd's upstream unit file.
+        files=tuple(drop_in_file("containerd", setting) for setting in blueprint.spared(node)),
+    )

@@ -1,0 +1,98 @@
+"""The way out when most of etcd's members are gone for good: the latest state that is left, as a snapshot."""
+
+from __future__ import annotations
+
+import asyncio
+import shlex
+from collections.abc import Sequence
+from pathlib import Path
+
+from core.cluster.context import ClusterContext
+from core.cluster.daemons.etcd import has_data, list_members
+from core.cluster.etcd.snapshots import LONGEST, ON_MACHINE, fetch_snapshot, snapshot_status
+from core.cluster.spec.layout import Node
+from core.cluster.spec.membership import quorum
+from core.cluster.templates import TEMPLATES
+from core.engine.step import Report
+from core.machines.connection import Connection
+from core.support.errors import Refusal, Trouble
+
+_SCRIPT = TEMPLATES.joinpath("rescue.sh").read_text(encoding="utf-8")
+
+
+def lost_voters(context: ClusterContext) -> list[str]:
+    """The voters whose machines are gone or do not answer, if too few are left for a quorum; otherwise none."""
+    records = context.store.machines
+    wanted = list(context.blueprint.voters)
+    # Those that were declared since are not lost: they never were there.
+    voters = [name for name in wanted if records.get(context.environment, name)] or wanted
+    layout = context.blueprint.layout
+    lost = [name for name in voters if not _is_there(context, layout.node(name))]
+    return lost if len(voters) - len(lost) < quorum(len(voters)) else []
+
+
+def quorum_lost(context: ClusterContext, lost: Sequence[str]) -> str:
+    """What it means that these voters are away, and the way out."""
+    return (
+        f"etcd has lost its quorum, and does not answer on {', '.join(lost)}: start these machines; "
+        f"if they are gone for good, `gondolier recover {context.environment}/{context.name}` goes on with what is left"
+    )
+
+
+def _is_there(context: ClusterContext, node: Node) -> bool:
+    return context.exists(node) and context.met(node)
+
+
+async def refuse_recovery(context: ClusterContext) -> None:
+    """Raises `Refusal` if etcd has its quorum, or no machine has data of it."""
+    await _refuse_quorum(context)
+    if not any([await has_data(await context.connect(node)) for node in _survivors(context)]):
+        raise _nothing_left(context)
+
+
+def _survivors(context: ClusterContext) -> list[Node]:
+    layout = context.blueprint.layout
+    return [node for node in (*layout.nodes, *layout.leaving) if _is_there(context, node)]
+
+
+def _nothing_left(context: ClusterContext) -> Refusal:
+    fix = "`gondolier restore FILE` starts it from a backup"
+    return Refusal("no machine that answers has etcd's data", where=context.name, fix=fix)
+
+
+async def rescue_snapshot(context: ClusterContext, report: Report) -> tuple[Path, str]:
+    """A snapshot of the member with the latest state, and the name of its machine.
+
+    Raises:
+        Refusal: etcd has its quorum, or no machine has data of it.
+    """
+    await _refuse_quorum(context)
+    answers = await asyncio.gather(*(_saved(context, node, report) for node in _survivors(context)))
+    if not (saved := [answer for answer in answers if answer]):
+        raise _nothing_left(context)
+    _, member = max(saved, key=lambda answer: answer[0])
+    return await fetch_snapshot(context, member, report), member.name
+
+
+async def _refuse_quorum(context: ClusterContext) -> None:
+    try:
+        await context.ask_voter(list_members)
+    except Trouble:
+        return
+    fix = "`gondolier restore FILE` takes it back to a backup"
+    raise Refusal("etcd has its quorum, so there is nothing to recover", where=context.name, fix=fix)
+
+
+async def _saved(context: ClusterContext, node: Node, report: Report) -> tuple[int, Connection] | None:
+    """The revision of a machine's member, whose snapshot is on the machine then; None if it has none."""
+    connection = await context.connect(node)
+    if not await has_data(connection):
+        return None
+    try:
+        await connection.run(f"sh -s {shlex.quote(ON_MACHINE)}", stdin=_SCRIPT, timeout=LONGEST)
+        status = await snapshot_status(connection, ON_MACHINE)
+    except Trouble as trouble:
+        report(f"{node.name}: its data cannot be read: {trouble}", "warning")
+        return None
+    report(f"{node.name} has {status}")
+    return status.revision, connection

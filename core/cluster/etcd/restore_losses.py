@@ -1,0 +1,51 @@
+"""What a cluster has that a snapshot lacks."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Sequence
+
+from core.cluster.context import ClusterContext
+from core.cluster.daemons.etcd import etcdctl
+from core.kube.rows import AnyRow
+from core.machines.steps import Unknown
+from core.support.errors import Trouble
+
+_PATIENCE = 5.0
+
+_REGISTRY = "/registry/"
+_FLEETING = frozenset({"events", "leases", "masterleases", "endpointslices", "ranges", "peerserverleases"})
+"""Kinds that Kubernetes writes for itself all the time."""
+
+_NAMES = {"minions": "nodes", "services": "services and endpoints"}
+"""Kubernetes' own names for some kinds (pkg/registry/core/rest)."""
+
+
+async def listed_claims(context: ClusterContext) -> Sequence[AnyRow] | None:
+    """The cluster's volume claims; None if its API does not answer."""
+    if not context.api_exists:
+        return None
+    try:
+        async with asyncio.timeout(_PATIENCE):
+            return await (await context.api()).list("/api/v1/persistentvolumeclaims", AnyRow)
+    except (Trouble, OSError, Unknown):
+        return None
+
+
+async def newer_objects(context: ClusterContext, revision: int) -> Counter[str]:
+    """The number of Kubernetes objects by kind that were created after a revision.
+
+    Raises:
+        Trouble: etcd does not answer.
+    """
+    command = f"get {_REGISTRY} --prefix --keys-only --min-create-rev={revision + 1}"
+    listed = await context.ask_voter(lambda voter: etcdctl(voter, command, seconds=30))
+    kinds = (_kind(line) for line in listed.splitlines() if line.startswith(_REGISTRY))
+    return Counter(_NAMES.get(kind, kind) for kind in kinds if kind not in _FLEETING)
+
+
+def _kind(key: str) -> str:
+    """The kind in a key: /registry/pods/shop/web, or /registry/example.org/boats/shop/anna."""
+    first, _, rest = key.removeprefix(_REGISTRY).partition("/")
+    return rest.partition("/")[0] if "." in first else first

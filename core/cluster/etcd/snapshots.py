@@ -1,0 +1,239 @@
+"""Snapshots of a cluster's etcd: taken from any member that answers, checked, and kept in files of the home."""
+
+from __future__ import annotations
+
+import asyncio
+import gzip
+import hashlib
+import json
+import re
+import time
+import zlib
+from collections.abc import Mapping, Sequence
+from contextlib import aclosing, suppress
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import IO
+
+from core.cluster.context import ClusterContext
+from core.cluster.daemons.etcd import etcdctl
+from core.cluster.encryption.adoption import keys_on_machines
+from core.cluster.encryption.label import Label, read_label
+from core.cluster.etcd.restore_losses import listed_claims
+from core.cluster.fixed_options import OPTIONS
+from core.cluster.spec.keyring import Keyring
+from core.cluster.spec.versions import recorded_versions
+from core.engine.step import Change, Report, Step
+from core.machines.connection import Connection
+from core.model.schema.versions import version_order
+from core.store.keys import private_draft
+from core.support.errors import Refusal, Transient, Trouble
+
+ON_MACHINE = "/var/lib/etcd/snapshot.db"
+"""Where a machine has a snapshot for a moment; the next one replaces what a killed run has left there."""
+
+LONGEST = 1800
+"""Seconds for one command, because a database may have some GB."""
+
+_TIME = "%Y%m%dT%H%M%SZ"
+_NAME = re.compile(r"(?P<cluster>.+)-(?P<time>\d{8}T\d{6}Z)-(?P<revision>\d+)\.db\.gz")
+_PIECE = 1 << 20
+_DAY = 86400
+
+
+@dataclass(frozen=True, slots=True)
+class SnapshotStatus:
+    """What a snapshot contains; `size` is in bytes."""
+
+    revision: int
+    keys: int
+    size: int
+
+    def __str__(self) -> str:
+        return f"revision {self.revision}, {self.keys} keys, {self.size / 1e6:.1f} MB"
+
+
+async def take_snapshot(context: ClusterContext, report: Report) -> Path:
+    """Take a snapshot from the first member that gives one; its private file is named by cluster, time and revision.
+
+    Raises:
+        Trouble: no member answers, or all that do have failed.
+    """
+    failures: dict[str, Trouble] = {}
+    while True:
+        try:
+            member = await context.ask_voter(_answering, besides=failures)
+        except Trouble as silence:
+            raise next(reversed(failures.values()), silence) from None
+        try:
+            await etcdctl(member, f"snapshot save {ON_MACHINE}", seconds=LONGEST)
+            return await fetch_snapshot(context, member, report)
+        except Trouble as trouble:
+            failures[member.name] = trouble
+            report(f"etcd: no snapshot from {member.name}: {trouble.what}", "warning")
+
+
+def snapshot_step(context: ClusterContext) -> Step:
+    """The step that takes one new snapshot."""
+    taken: list[Path] = []
+
+    async def probe() -> Sequence[Change]:
+        return [] if taken else [Change("create", f"snapshot of {context.name}")]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        taken.append(await take_snapshot(context, report))
+        _forget_unneeded_keys(context)
+
+    return context.step("snapshot", f"take a snapshot of {context.name}", probe, apply, deadline=2 * LONGEST)
+
+
+async def fetch_snapshot(context: ClusterContext, member: Connection, report: Report) -> Path:
+    """Check the snapshot that a machine has, and move it to the home.
+
+    Raises:
+        Trouble: it is damaged, or what arrived is not what etcd saved.
+    """
+    try:
+        status = await snapshot_status(member, ON_MACHINE)
+        moment = time.strftime(_TIME, time.gmtime())
+        target = snapshots_directory(context) / f"{context.name}-{moment}-{status.revision}.db.gz"
+        await _fetch(member, target, await _label(context, target, report))
+    finally:
+        await member.run(f"rm -f {ON_MACHINE}", check=False)
+    report(f"etcd: the snapshot from {member.name} is in {target}: {status}")
+    return target
+
+
+def snapshots_directory(context: ClusterContext) -> Path:
+    """The directory of an environment's snapshots."""
+    return context.store.home / "snapshots" / context.environment
+
+
+def list_snapshots(context: ClusterContext) -> list[Path]:
+    """The cluster's snapshots, the newest first."""
+    found = [path for path in snapshots_directory(context).glob("*.db.gz") if cluster_of(path) == context.name]
+    return sorted(found, reverse=True)
+
+
+def thin_out_snapshots(
+    context: ClusterContext, *, count: int, days: float, now: float | None = None, besides: str = ""
+) -> list[Path]:
+    """Delete the cluster's snapshots beyond the newest `count` and those older than `days`, and return them.
+
+    The newest one always stays: a cluster that gives none any more needs it. So does the one named `besides`, and
+    within `days` the way back from an upgrade.
+    """
+    oldest = (time.time() if now is None else now) - days * _DAY
+    spared = {besides, *(path.name for path in _way_back(context) if taken_at(path) >= oldest)}
+    snapshots = [path for at, path in enumerate(list_snapshots(context)) if not at or path.name not in spared]
+    surplus = [path for at, path in enumerate(snapshots) if at and (at >= count or taken_at(path) < oldest)]
+    for path in surplus:
+        path.unlink(missing_ok=True)
+    _forget_unneeded_keys(context)
+    return surplus
+
+
+def _way_back(context: ClusterContext) -> list[Path]:
+    """The last snapshot from before the installed versions, if there is one."""
+    installed = recorded_versions(context.store.values.all(context.environment, context.name))
+    labels = {path: _label_of(path) for path in list_snapshots(context)}
+    return [path for path, label in labels.items() if label and _is_upgraded(label.versions, installed)][:1]
+
+
+def _is_upgraded(then: Mapping[str, str], now: Mapping[str, str]) -> bool:
+    return any(version_order(version) < version_order(now[name]) for name, version in then.items() if name in now)
+
+
+def _label_of(snapshot: Path) -> Label | None:
+    """None if it has none, or a damaged one."""
+    with snapshot.open("rb") as file, suppress(Refusal):
+        return read_label(file)
+    return None
+
+
+def _forget_unneeded_keys(context: ClusterContext) -> None:
+    """Delete the retired keys that no snapshot of the home names; one without a label may need any."""
+    needed = set[str]()
+    for snapshot in list_snapshots(context):
+        if (label := _label_of(snapshot)) is None:
+            return
+        needed.update(label.keys)
+    Keyring(context.blueprint.pki.directory).forget_unless(needed)
+
+
+def taken_at(snapshot: Path) -> float:
+    """When a snapshot was taken, in seconds since 1970."""
+    return datetime.strptime(_part(snapshot, "time"), _TIME).replace(tzinfo=UTC).timestamp()
+
+
+def revision_of(snapshot: Path) -> int:
+    """etcd's revision in a snapshot."""
+    return int(_part(snapshot, "revision"))
+
+
+def cluster_of(snapshot: Path) -> str:
+    """The cluster that a snapshot is of; "" if this is no snapshot's name."""
+    found = _NAME.fullmatch(snapshot.name)
+    return found["cluster"] if found else ""
+
+
+def _part(snapshot: Path, part: str) -> str:
+    found = _NAME.fullmatch(snapshot.name)
+    if found is None:
+        raise ValueError(f"{snapshot.name} is not the name of a snapshot")
+    return found[part]
+
+
+async def snapshot_status(connection: Connection, path: str) -> SnapshotStatus:
+    """Check a snapshot on a machine page by page. Raises `Trouble` with etcd's message if it is damaged."""
+    done = await connection.run(f"/usr/local/bin/etcdutl snapshot status {path} -w json", timeout=LONGEST)
+    found = json.loads(done.stdout)
+    return SnapshotStatus(found["revision"], found["totalKey"], found["totalSize"])
+
+
+async def _answering(connection: Connection) -> Connection:
+    """The connection, if its member serves; a snapshot needs no quorum."""
+    await etcdctl(connection, "endpoint status -w json", seconds=3)
+    return connection
+
+
+async def _label(context: ClusterContext, target: Path, report: Report) -> Label:
+    """The label of a new snapshot; the home keeps every key that it names."""
+    keyring = Keyring(context.blueprint.pki.directory)
+    keys, stored = keyring.accepted, context.store.values.all(context.environment, context.name)
+    try:
+        keys += [key for configured in await keys_on_machines(context) for key in configured]
+    except Trouble as trouble:
+        report(f"etcd: the snapshot may need keys that only a control plane has: {trouble}", "warning")
+    keyring.remember(keys)
+    names = {key.fingerprint: key.name for key in keys}
+    claims = await listed_claims(context)
+    uids = None if claims is None else [claim.metadata.uid for claim in claims]
+    return Label(context.environment, target.name, names, stored.get(OPTIONS, {}), recorded_versions(stored), uids)
+
+
+async def _fetch(member: Connection, target: Path, label: Label) -> None:
+    # Kubernetes' objects shrink to a fifth or less; the lowest priority, because etcd serves beside it.
+    with private_draft(target) as file:
+        file.write(label.encoded())
+        async with aclosing(member.receive(f"nice -n 19 gzip -1 -c {ON_MACHINE}")) as pieces:
+            async for piece in pieces:
+                file.write(piece)
+    if not await asyncio.to_thread(is_whole, target):
+        target.unlink()
+        raise Transient("the snapshot did not arrive as etcd saved it", where=member.name)
+
+
+def is_whole(snapshot: Path | IO[bytes]) -> bool:
+    """Whether a snapshot ends with the SHA-256 of what comes before (etcdutl/snapshot/v3_snapshot.go)."""
+    digest, rest = hashlib.sha256(), b""
+    try:
+        with gzip.open(snapshot) as file:
+            while piece := file.read(_PIECE):
+                rest += piece
+                digest.update(rest[:-32])
+                rest = rest[-32:]
+    except (OSError, EOFError, zlib.error):
+        return False
+    return digest.digest() == rest

@@ -1,0 +1,323 @@
+"""etcd's steps: voters bootstrap in parallel; later ones join one after another, first as learners."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from core.cluster.context import ETCD_ROSTER, ETCD_STARTED, ClusterContext, single_change
+from core.cluster.daemons.etcd import (
+    DATA,
+    etcd_state,
+    etcdctl,
+    find_member,
+    find_member_at,
+    has_data,
+    initial_file,
+    leader_endpoint,
+    list_members,
+    no_etcd_state,
+    peer_url,
+)
+from core.cluster.spec.layout import Node
+from core.cluster.spec.membership import Member, Move, all_voters_started, reason_against
+from core.engine.step import Change, Report, Step
+from core.machines.apply_state import apply_state
+from core.machines.connection import Connection
+from core.machines.difference import diff
+from core.machines.facts import Facts, gather
+from core.machines.steps import Unknown
+from core.support.backoff import Backoff
+from core.support.errors import Refusal, Transient, Trouble
+
+
+def voter_step(context: ClusterContext, node: Node, roster: Sequence[str], requires: frozenset[str]) -> Step:
+    """Make a node a voter: bootstrap it together with the others of `roster`, or join it to them."""
+
+    async def probe() -> Sequence[Change]:
+        if not context.exists(node):
+            return await _new_machine_changes(context, node)
+        connection = await context.connect(node)
+        changes = await _state_changes(context, connection, node)
+        return changes or await _membership_changes(context, connection, node)
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        if await _was_bootstrapped(context):
+            await _join(context, node, report)
+        else:
+            await _bootstrap(context, node, roster, report)
+
+    return context.step("etcd", f"etcd on {node.name}", probe, apply, node=node, requires=requires, deadline=240)
+
+
+def absent_step(context: ClusterContext, node: Node, requires: frozenset[str]) -> Step:
+    """Remove etcd from a node that should not vote."""
+    return context.state_step("etcd", f"no etcd on {node.name}", node, no_etcd_state, requires=requires)
+
+
+def leave_step(context: ClusterContext, node: Node, requires: frozenset[str], move: Move | None) -> Step:
+    """Remove a node from etcd's members, whether its machine still exists or not.
+
+    `move` is None if it is not known yet whether the node is a member.
+    """
+
+    async def probe() -> Sequence[Change]:
+        known = await list_members(await context.voter(besides=node.name))
+        if _member_of(context, known, node) is None:
+            return []
+        return single_change("delete", f"etcd member {node.name}", move.preview() if move else "")
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        await _leave(context, node, report)
+
+    return context.step(
+        "etcd-leave", f"remove {node.name} from etcd", probe, apply, node=node, requires=requires, deadline=120
+    )
+
+
+def strays_step(context: ClusterContext, names: Sequence[str]) -> Step:
+    """Remove learners that should not vote: left by an interrupted join, they block other learners.
+
+    `names` are the nodes that should vote.
+    """
+
+    async def probe() -> Sequence[Change]:
+        found = stray_learners(context, await context.ask_voter(list_members), names)
+        return [Change("delete", f"etcd learner {member.name or member.peer}") for member in found]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        voter = await context.voter()
+        for member in stray_learners(context, await list_members(voter), names):
+            await _change_membership(voter, f"member remove {member.id}", report)
+            report(f"etcd: removed learner {member.name or member.peer}")
+
+    return context.step("etcd-strays", "remove stray etcd learners", probe, apply, deadline=120)
+
+
+def stray_learners(context: ClusterContext, known: Sequence[Member], names: Sequence[str]) -> list[Member]:
+    """The learners that are not among these nodes; a learner that never started has only its peer URL."""
+    nodes = [node for node in context.blueprint.layout.nodes if node.name in names]
+    peers = {peer_url(context.blueprint, node) for node in nodes if node.name in context.blueprint.addresses}
+    return [member for member in known if member.learner and member.peer not in peers]
+
+
+async def _new_machine_changes(context: ClusterContext, node: Node) -> Sequence[Change]:
+    try:
+        return diff(etcd_state(context.blueprint, node), Facts.absent(), context.artifacts)
+    except Unknown as unknown:
+        return single_change("create", f"etcd on {node.name}", f"when {unknown} is known")
+
+
+async def _state_changes(context: ClusterContext, connection: Connection, node: Node) -> list[Change]:
+    try:
+        desired = etcd_state(context.blueprint, node)
+    except Unknown as unknown:
+        return single_change("create", f"etcd on {node.name}", f"when {unknown} is known")
+    return list(diff(desired, await gather(connection, desired), context.artifacts))
+
+
+async def _membership_changes(context: ClusterContext, connection: Connection, node: Node) -> list[Change]:
+    try:
+        own = await find_member_at(connection, peer_url(context.blueprint, node))
+    except Transient as trouble:
+        return single_change("wait", f"etcd member {node.name}", trouble.what)
+    if own is None or not own.name:
+        return single_change("create", f"etcd member {node.name}", "add as learner, then promote")
+    if own.learner:
+        return single_change("update", f"etcd member {node.name}", "promote the learner")
+    return [] if own.healthy else single_change("wait", f"etcd member {node.name}", "is not healthy")
+
+
+async def _was_bootstrapped(context: ClusterContext) -> bool:
+    """Whether this cluster's etcd was ever up, according to the store or to a voter."""
+    if context.store.values.get(context.environment, context.name, ETCD_STARTED):
+        return True
+    try:
+        known = await context.ask_voter(list_members)
+    except (Trouble, OSError):
+        return False
+    return all_voters_started(known)
+
+
+async def _bootstrap(context: ClusterContext, node: Node, roster: Sequence[str], report: Report) -> None:
+    await _store_roster(context, roster)
+    connection = await context.connect(node)
+    report(f"etcd on {node.name}: bootstrapping with {', '.join(roster)}")
+    if not await has_data(connection):
+        layout = context.blueprint.layout
+        peers = {name: peer_url(context.blueprint, layout.node(name)) for name in roster}
+        await connection.put(initial_file(peers, existing=False, token=_token(context)))
+    await _start_etcd(context, connection, node, report)
+    await _wait_until_member(context, connection, node)
+    report(f"etcd on {node.name} is up")
+
+
+async def _store_roster(context: ClusterContext, roster: Sequence[str]) -> None:
+    """Store the nodes that bootstrap etcd, and refuse if others began before: their data would never match."""
+    earlier: list[str] = context.store.values.get(context.environment, context.name, ETCD_ROSTER, [])
+    layout = context.blueprint.layout
+    existing = [node for node in (*layout.nodes, *layout.leaving) if node.name in earlier and context.exists(node)]
+    if sorted(earlier) != sorted(roster):
+        for node in existing:
+            if await has_data(await context.connect(node)):
+                raise Refusal(
+                    f"etcd's bootstrap was interrupted and must be finished on the same nodes: {', '.join(earlier)}",
+                    where=context.name,
+                    fix="deploy once with the previous numbers of machines, or destroy the environment",
+                )
+    context.store.values.set(context.environment, context.name, ETCD_ROSTER, list(roster))
+
+
+async def _join(context: ClusterContext, node: Node, report: Report) -> None:
+    connection = await context.connect(node)
+    if await has_data(connection):
+        await _start_with_data(context, connection, node, report)
+        if not await _membership_changes(context, connection, node):
+            return
+    peer = peer_url(context.blueprint, node)
+    voter = await context.voter(besides=node.name)
+    own = await _ensure_member(context, voter, connection, node, report)
+    if not await has_data(connection):
+        known = await list_members(voter)
+        peers = {member.name or node.name: member.peer for member in known}
+        await connection.put(initial_file(peers, existing=True, token=_token(context)))
+    await _start_etcd(context, connection, node, report)
+    if own.learner:
+        await _promote(voter, peer, node, report)
+    await _wait_until_member(context, connection, node)
+
+
+async def _start_with_data(context: ClusterContext, connection: Connection, node: Node, report: Report) -> None:
+    """Write etcd's files and start it before any member is asked: with expired certificates, none of them answers."""
+    try:
+        await _start_etcd(context, connection, node, report)
+    except (Transient, Refusal):
+        raise
+    except Trouble as trouble:
+        # The data of a removed member does not start. The others tell, and then it is set aside.
+        report(f"etcd on {node.name} does not start with the data that it has: {trouble.what}", "warning")
+
+
+async def _ensure_member(
+    context: ClusterContext, voter: Connection, connection: Connection, node: Node, report: Report
+) -> Member:
+    """The node's own membership: an existing one is kept, otherwise the node is added as a learner."""
+    peer = peer_url(context.blueprint, node)
+    known = await list_members(voter)
+    own = _member_of(context, known, node)
+    data = await has_data(connection)
+    if own is not None and own.name and not data:
+        report(f"etcd: {node.name} has lost its data; removing its old membership", "warning")
+        await _change_membership(voter, f"member remove {own.id}", report)
+        known, own = await list_members(voter), None
+    elif own is not None and own.peer != peer:
+        # It still reaches the others, but they use the address that the membership has (etcd.io, "Runtime
+        # reconfiguration", "Update advertise peer URLs").
+        report(f"etcd: {node.name} has moved from {own.peer} to {peer}")
+        await _change_membership(voter, f"member update {own.id} --peer-urls={peer}", report)
+    if own is None:
+        _refuse_unsafe(known, "join", node)
+        if data:
+            await _set_aside(connection, report)
+        voters = sum(not member.learner for member in known)
+        report(f"etcd: adding {node.name} as a learner; {Move('join', node.name, voters, voters + 1).preview()}")
+        await _change_membership(voter, f"member add {node.name} --learner --peer-urls={peer}", report)
+        own = find_member(await list_members(voter), peer)
+    if own is None:
+        raise Transient("etcd does not list the newly added member", where=node.name)
+    return own
+
+
+async def _set_aside(connection: Connection, report: Report) -> None:
+    report(f"etcd: the data on {connection.name} belongs to no member; setting it aside", "warning")
+    await connection.run(f"systemctl stop etcd.service; mv {DATA} {DATA}.removed-$(date +%s)")
+
+
+async def _promote(voter: Connection, peer: str, node: Node, report: Report) -> None:
+    """Promote the learner once it is in sync; etcd refuses earlier (before 90 % of the leader's log)."""
+    pauses = Backoff()
+    while True:
+        known = await list_members(voter)
+        own = find_member(known, peer)
+        if own is None:
+            raise Transient("the learner is no longer a member", where=node.name)
+        if not own.learner:
+            return
+        try:
+            await etcdctl(voter, f"member promote {own.id}", endpoints=leader_endpoint(known))
+            report(f"etcd: {node.name} is now a voter")
+            return
+        except Transient as trouble:
+            if "in sync" not in trouble.what and "unhealthy" not in trouble.what:
+                raise
+            await pauses.wait()
+
+
+async def _leave(context: ClusterContext, node: Node, report: Report) -> None:
+    voter = await context.voter(besides=node.name)
+    known = await list_members(voter)
+    own = _member_of(context, known, node)
+    if own is None:
+        return
+    if not own.learner:
+        _refuse_unsafe(known, "leave", node)
+    # Only the leader accepts move-leader. If its machine cannot be entered, the others elect one when it is removed.
+    if own.leader and context.exists(node):
+        successor = next(m for m in known if m.healthy and not m.learner and m.id != own.id)
+        report(f"etcd: moving leadership from {node.name} to {successor.name}")
+        await etcdctl(await context.connect(node), f"move-leader {successor.id}")
+    await _change_membership(voter, f"member remove {own.id}", report)
+    report(f"etcd: removed {node.name}")
+
+
+async def _start_etcd(context: ClusterContext, connection: Connection, node: Node, report: Report) -> None:
+    desired = etcd_state(context.blueprint, node)
+    await apply_state(connection, desired, await gather(connection, desired), context.artifacts, report)
+
+
+async def _wait_until_member(context: ClusterContext, connection: Connection, node: Node) -> None:
+    pauses = Backoff()
+    while await _membership_changes(context, connection, node):
+        await pauses.wait()
+
+
+async def _change_membership(voter: Connection, command: str, report: Report) -> None:
+    """Change the membership, and retry while etcd reports that it is unhealthy.
+
+    For five seconds after a member joined, etcd's strict check refuses the next change with "unhealthy cluster".
+    """
+    reported, pauses = False, Backoff()
+    while True:
+        try:
+            await etcdctl(voter, command)
+            return
+        except Transient as trouble:
+            if "unhealthy" not in trouble.what:
+                raise
+            if not reported:
+                report(f"waiting until etcd accepts the change: {trouble.what}")
+            reported = True
+            await pauses.wait()
+
+
+def _member_of(context: ClusterContext, known: Sequence[Member], node: Node) -> Member | None:
+    """A node's member: the one with its name, as its address may be another one by now.
+
+    A member that has never started has no name, only the address that it was added with.
+    """
+    if named := next((member for member in known if member.name == node.name), None):
+        return named
+    try:
+        found = find_member(known, peer_url(context.blueprint, node))
+    except Unknown:
+        return None
+    return found if found and not found.name else None
+
+
+def _refuse_unsafe(known: Sequence[Member], kind: str, node: Node) -> None:
+    reason = reason_against(known, "join" if kind == "join" else "leave", node.name)
+    if reason:
+        raise Refusal(reason, where=f"etcd member {node.name}")
+
+
+def _token(context: ClusterContext) -> str:
+    return f"{context.environment}-{context.name}"

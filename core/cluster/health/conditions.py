@@ -1,0 +1,326 @@
+"""A cluster's conditions, always probed and never taken from records."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+from core.api.status import ConditionStatus, EtcdStatus, MemberStatus, NodeStatus, Truth
+from core.cluster.context import ClusterContext
+from core.cluster.daemons.dns import query_dns
+from core.cluster.daemons.etcd import list_members
+from core.cluster.daemons.gateway_status import PublishingStatus, read_publishing_status
+from core.cluster.daemons.network import NodeNetwork, observe_network, tunnel_addresses
+from core.cluster.etcd.maintenance import Alarm, cure, list_alarms
+from core.cluster.etcd.quorum_recovery import lost_voters, quorum_lost
+from core.cluster.health.certificate_expiry import certificates_condition, first_to_end, observe_certificates
+from core.cluster.health.node_status import node_status, shortages
+from core.cluster.spec.key_rotation import unfinished
+from core.cluster.spec.layout import Node
+from core.cluster.spec.membership import Member, quorum, tolerance
+from core.cluster.spec.versions import node_versions, versions_condition
+from core.cluster.volumes.condition import reminders, volumes_condition
+from core.cluster.volumes.local import local_volumes
+from core.engine.step import Change
+from core.machines.connection import Connection
+from core.machines.steps import Unknown
+from core.support.errors import Trouble
+
+CHECK_TIMEOUT = 10.0
+"""Seconds after which one check counts as not answered."""
+
+GATEWAY_STATUS = "/var/lib/gondolier-gateway/status.json"
+
+_CHECK_ERRORS = (Trouble, OSError, TimeoutError, Unknown, KeyError, ValueError)
+
+
+@dataclass(frozen=True, slots=True)
+class ClusterObservation:
+    """The observed state of a cluster.
+
+    `seen` is false if the API did not list the nodes; `nodes` are then the declared ones. `warnings` are problems that
+    do not make the cluster unhealthy. The first certificate ends at `certificates_end`, in seconds since the epoch.
+    """
+
+    conditions: tuple[ConditionStatus, ...]
+    nodes: tuple[NodeStatus, ...]
+    etcd: EtcdStatus
+    seen: bool = True
+    warnings: tuple[str, ...] = ()
+    certificates_end: float | None = None
+
+    def missing(self) -> list[Change]:
+        """The conditions that do not hold yet, as changes to wait for."""
+        return _missing(self.conditions)
+
+
+def _missing(conditions: Iterable[ConditionStatus]) -> list[Change]:
+    return [Change("wait", one.type, after=one.message) for one in conditions if one.status != "True"]
+
+
+async def still_missing(context: ClusterContext, before: Sequence[Change]) -> list[Change]:
+    """Those of the missing conditions that still do not hold; the others cost commands on every machine."""
+    results = await _run_checks(context, [change.subject for change in before if change.subject in _CHECKS])
+    return _missing(condition for condition, _ in results)
+
+
+async def observe_cluster(context: ClusterContext, *, versions: bool = True) -> ClusterObservation:
+    """Run all checks at once; a check without an answer gives an `Unknown` condition, never an error.
+
+    Deployments leave out `versions`: their steps compare the programs themselves, or keep them on purpose.
+    """
+    names = [name for name in _CHECKS if versions or name != "VersionsMatch"]
+    nodes, etcd, network, dns, gateways, certificates, volumes, *further = await _run_checks(context, names)
+    dns_condition = [dns[0]] if context.blueprint.cluster.dns else []
+    conditions = [
+        nodes[0],
+        etcd[0],
+        network[0],
+        *dns_condition,
+        gateways[0],
+        certificates[0],
+        *([volumes[0]] if volumes[1] else []),
+        *(more[0] for more in further),
+    ]
+    found: Any = nodes[1]
+    voters: Any = etcd[1]
+    unpublished: Any = gateways[1]
+    ending: Any = certificates[1]
+    expiring = (certificates[0].message,) if certificates[0].reason == "EndingSoon" else ()
+    return ClusterObservation(
+        conditions=(summary(conditions), *conditions),
+        nodes=found if found is not None else _declared_nodes(context),
+        etcd=EtcdStatus(voters or ()),
+        seen=found is not None,
+        warnings=(*shortages(found or ()), *(unpublished or ()), *expiring, *reminders(volumes[0])),
+        certificates_end=ending,
+    )
+
+
+def summary(conditions: Sequence[ConditionStatus]) -> ConditionStatus:
+    """Ready holds when every other condition holds."""
+    failing = [condition for condition in conditions if condition.status != "True"]
+    if not failing:
+        return ConditionStatus("Ready", "True", "AllConditionsHold", f"all {len(conditions)} conditions hold")
+    status: Truth = "False" if any(condition.status == "False" for condition in failing) else "Unknown"
+    names = ", ".join(condition.type for condition in failing)
+    return ConditionStatus("Ready", status, "ConditionsMissing", f"{names}: {failing[0].message}")
+
+
+CheckResult = tuple[ConditionStatus, object]
+
+
+async def _run_checks(context: ClusterContext, names: Iterable[str]) -> list[CheckResult]:
+    return await asyncio.gather(*(_run_check(name, _CHECKS[name](context)) for name in names))
+
+
+async def _run_check(name: str, check: Awaitable[CheckResult]) -> CheckResult:
+    try:
+        async with asyncio.timeout(CHECK_TIMEOUT):
+            return await check
+    except TimeoutError:
+        return ConditionStatus(name, "Unknown", "NoAnswer", f"no answer within {CHECK_TIMEOUT:.0f} s"), None
+    except _CHECK_ERRORS as error:
+        return ConditionStatus(name, "Unknown", "CannotLook", str(error)), None
+
+
+def api_unavailable(context: ClusterContext, missing: str) -> ConditionStatus | None:
+    """A condition if no control plane's machine is running; `missing` is the message if none exists."""
+    if context.api_exists:
+        return None
+    planes = [
+        context.machines[node.name] for node in context.blueprint.layout.api_servers if node.name in context.machines
+    ]
+    if not planes:
+        return ConditionStatus("Ready", "False", "NotDeployed", missing)
+    states = ", ".join(f"{machine.name} is {machine.status}" for machine in planes)
+    message = f"the control plane's machine {states}; deploy the environment to start it"
+    return ConditionStatus("Ready", "Unknown", "ControlPlaneStopped", message)
+
+
+async def _check_nodes(context: ClusterContext) -> CheckResult:
+    if away := api_unavailable(context, "the control plane does not exist"):
+        return replace(away, type="NodesReady"), None
+    cluster = await context.api()
+    listed = await cluster.get("/api/v1/nodes")
+    live = {item["metadata"]["name"]: item for item in (listed or {}).get("items", [])}
+    layout, addresses = context.blueprint.layout, context.blueprint.addresses
+    found = tuple(
+        node_status(node, addresses.get(node.name, node.address or ""), live.get(node.name))
+        for node in (*layout.nodes, *layout.leaving)
+    )
+    wanted = len(layout.nodes)
+    waiting = [node for node in found[:wanted] if not node.ready]
+    if waiting:
+        message = "; ".join(f"{node.name}: {node.note}" for node in waiting)
+        return ConditionStatus("NodesReady", "False", "NodesNotReady", message), found
+    message = "; ".join([f"{wanted} of {wanted} nodes are ready", *shortages(found)])
+    return ConditionStatus("NodesReady", "True", "AllReady", message), found
+
+
+def _declared_nodes(context: ClusterContext) -> tuple[NodeStatus, ...]:
+    layout, addresses = context.blueprint.layout, context.blueprint.addresses
+    return tuple(
+        NodeStatus(
+            node.name, node.role, False, addresses.get(node.name, node.address or ""), "status unknown", node.pool
+        )
+        for node in (*layout.nodes, *layout.leaving)
+    )
+
+
+async def _check_etcd(context: ClusterContext) -> CheckResult:
+    try:
+        async with asyncio.timeout(CHECK_TIMEOUT - 1):
+            known, alarms = await context.ask_voter(_members_and_alarms)
+    except (Trouble, TimeoutError):
+        if lost := lost_voters(context):
+            return ConditionStatus("EtcdHealthy", "False", "QuorumLost", quorum_lost(context, lost)), None
+        raise
+    found = tuple(MemberStatus(member.name, member.learner, member.healthy) for member in known)
+    if alarms:
+        names = {member.id: member.name for member in known}
+        texts = [cure(alarm, names.get(alarm.member, "a former member"), context.environment) for alarm in alarms]
+        return ConditionStatus("EtcdHealthy", "False", "Alarm", "; ".join(texts)), found
+    return _etcd_condition(known, set(context.blueprint.voters)), found
+
+
+async def _members_and_alarms(voter: Connection) -> tuple[Sequence[Member], Sequence[Alarm]]:
+    return await asyncio.gather(list_members(voter), list_alarms(voter))
+
+
+def _etcd_condition(known: Sequence[Member], wanted: set[str]) -> ConditionStatus:
+    voters = [member for member in known if not member.learner]
+    down = [member.name or member.id for member in known if not member.healthy]
+    if down:
+        healthy = sum(member.healthy for member in voters)
+        needed = f"{healthy} of {len(voters)} voters healthy, {quorum(len(voters))} needed"
+        return ConditionStatus("EtcdHealthy", "False", "MembersDown", f"not healthy: {', '.join(down)}; {needed}")
+    if {member.name for member in voters} != wanted:
+        names = ", ".join(sorted(member.name for member in voters))
+        message = f"voters are {names}, but should be {', '.join(sorted(wanted))}"
+        return ConditionStatus("EtcdHealthy", "False", "WrongVoters", message)
+    leader = next((member.name for member in known if member.leader), "none")
+    message = f"{len(voters)} voters, tolerates the loss of {tolerance(len(voters))}, leader {leader}"
+    return ConditionStatus("EtcdHealthy", "True", "QuorumComplete", message)
+
+
+async def _check_network(context: ClusterContext) -> CheckResult:
+    network = context.blueprint.cluster.network
+    nodes = context.blueprint.layout.nodes
+    looks = asyncio.gather(*(_node_network(context, node) for node in nodes))
+    tunnels, found = await asyncio.gather(_tunnels(context), looks)
+    problems = {node.name: _network_problem(node.name, tunnels, seen) for node, seen in zip(nodes, found, strict=True)}
+    failing = [f"{name}: {problem}" for name, problem in problems.items() if problem]
+    version = context.installed_version(network)
+    if failing:
+        return ConditionStatus("NetworkReady", "False", "NotReady", "; ".join(failing)), None
+    message = f"{network} {version} on {len(nodes)} of {len(nodes)} nodes"
+    return ConditionStatus("NetworkReady", "True", "Active", message), None
+
+
+async def _tunnels(context: ClusterContext) -> dict[str, str] | None:
+    """The tunnel address of each node, "" if it has none yet; None for Flannel.
+
+    A ready flanneld has already announced its subnet.
+    """
+    if context.blueprint.cluster.network != "calico":
+        return None
+    known = await context.ask_voter(tunnel_addresses)
+    return {node.name: known.get(node.name, "") for node in context.blueprint.layout.nodes}
+
+
+def _network_problem(node: str, tunnels: Mapping[str, str] | None, seen: NodeNetwork) -> str:
+    """Why pods on this node cannot reach those on the others, or the reverse; empty if they can."""
+    if seen.problem or tunnels is None:
+        return seen.problem
+    if not tunnels[node]:
+        return "the other nodes have no route to it yet"
+    away = [name for name, address in tunnels.items() if name != node and address not in {"", *seen.neighbours}]
+    return f"it has no route to the pods on {', '.join(away)} yet" if away else ""
+
+
+async def _node_network(context: ClusterContext, node: Node) -> NodeNetwork:
+    try:
+        return await observe_network(await context.connect(node))
+    except Trouble as trouble:
+        return NodeNetwork(trouble.what)
+
+
+async def _unit_state(context: ClusterContext, node: Node, unit: str) -> str:
+    connection = await context.connect(node)
+    return (await connection.run(f"systemctl is-active {unit}", check=False)).stdout.strip()
+
+
+async def _check_dns(context: ClusterContext) -> CheckResult:
+    name = f"kubernetes.default.svc.{context.blueprint.cluster.dns_domain}"
+    started = time.monotonic()
+    address = context.blueprint.dns_service_address
+    answers = await context.ask_voter(lambda voter: query_dns(voter, address, name))
+    wanted = context.blueprint.api_service_address
+    if wanted in answers:
+        took = (time.monotonic() - started) * 1000
+        return ConditionStatus("DnsReady", "True", "Answers", f"{name} answers in {took:.0f} ms"), None
+    return ConditionStatus("DnsReady", "False", "WrongAnswer", f"{name}: {', '.join(answers) or 'no answer'}"), None
+
+
+async def _check_gateways(context: ClusterContext) -> CheckResult:
+    gateways = context.blueprint.layout.of("gateway")
+    states = await asyncio.gather(*(read_gateway(context, node) for node in gateways))
+    # Gateways keep serving without the API, so a stopped control plane is no failure of theirs.
+    stopped = not context.api_exists
+    failing = [
+        f"{node.name}: {state.problem}"
+        for node, state in zip(gateways, states, strict=True)
+        if state.problem and not (stopped and state.api_lost)
+    ]
+    # Every gateway reports the same about a Service.
+    unpublished = tuple(dict.fromkeys(text for state in states for text in state.unpublished))
+    if failing:
+        return ConditionStatus("GatewaysServing", "False", "NotServing", "; ".join(failing)), unpublished
+    served = [f"{node.name}: {state.served}" for node, state in zip(gateways, states, strict=True)]
+    reason = "ServicesLeftOut" if unpublished else "Serving"
+    return ConditionStatus("GatewaysServing", "True", reason, "; ".join([*served, *unpublished])), unpublished
+
+
+async def read_gateway(context: ClusterContext, node: Node) -> PublishingStatus:
+    """What a gateway serves."""
+    connection = await context.connect(node)
+    state = await _unit_state(context, node, "haproxy.service")
+    return read_publishing_status(state, await connection.read(GATEWAY_STATUS))
+
+
+async def _check_certificates(context: ClusterContext) -> CheckResult:
+    found = await observe_certificates(context)
+    first, exchanges = first_to_end(found), unfinished(context.blueprint.pki)
+    condition = certificates_condition(found, context.environment, time.time(), exchanges)
+    return condition, first.ends if first else None
+
+
+async def _check_volumes(context: ClusterContext) -> CheckResult:
+    """The condition is shown only where there are local volumes."""
+    volumes = await local_volumes(await context.api()) if context.api_exists else []
+    return volumes_condition(volumes, context.machines, time.time()), volumes
+
+
+async def _check_versions(context: ClusterContext) -> CheckResult:
+    if away := api_unavailable(context, "the control plane does not exist"):
+        return replace(away, type="VersionsMatch"), None
+    listed = await (await context.api()).get("/api/v1/nodes")
+    declared = {node.name for node in context.blueprint.layout.nodes}
+    nodes = node_versions(item for item in (listed or {}).get("items", ()) if item["metadata"]["name"] in declared)
+    return versions_condition(nodes, context.installed_version("kubernetes"), context.environment), None
+
+
+_CHECKS = {
+    "NodesReady": _check_nodes,
+    "EtcdHealthy": _check_etcd,
+    "NetworkReady": _check_network,
+    "DnsReady": _check_dns,
+    "GatewaysServing": _check_gateways,
+    "CertificatesValid": _check_certificates,
+    "VolumesIntact": _check_volumes,
+    "VersionsMatch": _check_versions,
+}

@@ -1,0 +1,52 @@
+"""The last step of a cluster's deployment: it waits until all conditions hold."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from core.cluster.context import ClusterContext, single_change
+from core.cluster.health.conditions import observe_cluster, still_missing
+from core.cluster.waiting import wait_until_done
+from core.engine.step import Change, Report, Step
+
+
+def conditions_step(context: ClusterContext, requires: Sequence[str], *, new: bool) -> Step:
+    """A `new` cluster is announced, with its warnings, even if there is nothing to wait for."""
+    waiting, title = _Waiting(context, new), "wait for all conditions"
+    return context.step("conditions", title, waiting.probe, waiting.apply, requires=frozenset(requires), deadline=300)
+
+
+@dataclass(slots=True)
+class _Waiting:
+    """Probe and apply, with what the last look found."""
+
+    context: ClusterContext
+    unannounced: bool
+    missing: Sequence[Change] = ()
+    warnings: tuple[str, ...] = ()
+    warned: set[str] = field(default_factory=set)
+
+    async def probe(self) -> Sequence[Change]:
+        observed = await observe_cluster(self.context, versions=False)
+        self.missing, self.warnings = observed.missing(), observed.warnings
+        return self.missing or (single_change("wait", "Ready") if self.unannounced else [])
+
+    async def apply(self, _: Sequence[Change], report: Report) -> None:
+        self.unannounced = False
+        # They may be why the wait never ends.
+        self._warn(report)
+        if self.missing:
+            await wait_until_done(self._pending, report)
+        self._warn(report)
+        report(f"cluster {self.context.name} is up and running")
+
+    async def _pending(self) -> Sequence[Change]:
+        self.missing = await still_missing(self.context, self.missing)
+        return self.missing or await self.probe()
+
+    def _warn(self, report: Report) -> None:
+        for warning in self.warnings:
+            if warning not in self.warned:
+                report(warning, "warning")
+        self.warned.update(self.warnings)

@@ -1,0 +1,42 @@
+"""What a Node object says about its node."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from core.api.status import NodeStatus
+from core.cluster.spec.layout import Node
+from core.cluster.updates.node_update import UPDATING
+
+_SHORTAGES = {"DiskPressure": "disk space", "MemoryPressure": "memory", "PIDPressure": "process ids"}
+_EVICTS = "evicts pods"
+
+
+def node_status(node: Node, address: str, live: Mapping[str, Any] | None) -> NodeStatus:
+    """Whether the node is ready, and what else to know; `live` is None if it has not registered."""
+    if live is None:
+        return NodeStatus(node.name, node.role, False, address, "not registered", node.pool)
+    ready, note = _readiness(live)
+    return NodeStatus(node.name, node.role, ready, address, note, node.pool, live["metadata"].get("uid", ""))
+
+
+def _readiness(live: Mapping[str, Any]) -> tuple[bool, str]:
+    conditions: list[dict[str, Any]] = live["status"].get("conditions", [])
+    ready = next((c for c in conditions if c["type"] == "Ready"), {})
+    if ready.get("status") != "True":
+        return False, str(ready.get("message", "not ready"))
+    if UPDATING in live["metadata"].get("annotations", {}):
+        return True, "its change has begun: deploy to finish it"
+    return True, "cordoned" if live.get("spec", {}).get("unschedulable") else _shortage(conditions)
+
+
+def shortages(nodes: Iterable[NodeStatus]) -> list[str]:
+    """A sentence for each node that is ready, and still runs no new pods."""
+    return [f"{node.name} {node.note}" for node in nodes if node.note.startswith(_EVICTS)]
+
+
+def _shortage(conditions: Sequence[Mapping[str, Any]]) -> str:
+    """Source: kubernetes.io, "Node-pressure Eviction"."""
+    short = [_SHORTAGES[one["type"]] for one in conditions if one["type"] in _SHORTAGES and one["status"] == "True"]
+    return f"{_EVICTS}: it is short of {' and '.join(short)}" if short else ""

@@ -1,0 +1,47 @@
+"""Removes nodes that a restored etcd still knows, but whose machines have gone since."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from core.cluster.context import ClusterContext
+from core.cluster.nodes import removal
+from core.cluster.spec.layout import Node
+from core.cluster.spec.node_labels import ROLE_LABEL
+from core.cluster.waiting import api_problem
+from core.engine.step import Change, Report, Step
+from core.kube.client import paths
+from core.kube.rows import NodeRow
+
+
+def former_nodes_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+    """Delete the nodes that Gondolier once made and no longer has, with their data in the pod network."""
+
+    async def probe() -> Sequence[Change]:
+        if await api_problem(context):
+            return []
+        return [Change("delete", f"node {node.name}") for node in await _former_nodes(context)]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        for node in await _former_nodes(context):
+            for step in (removal.node_step(context, node, ()), removal.network_step(context, node, ())):
+                if pending := await step.probe():
+                    await step.apply(pending, report)
+
+    title = "remove nodes without a machine"
+    return context.step("former-nodes", title, probe, apply, requires=frozenset(requires), deadline=120)
+
+
+def _address(row: NodeRow) -> str | None:
+    return next((one.address for one in row.status.addresses if one.type == "InternalIP"), None)
+
+
+async def _former_nodes(context: ClusterContext) -> list[Node]:
+    layout = context.blueprint.layout
+    known = {node.name for node in (*layout.nodes, *layout.leaving)}
+    listed = await (await context.api()).list(paths.collection("v1", "nodes"), NodeRow)
+    return [
+        Node(row.metadata.name, "worker", 0, _address(row))
+        for row in listed
+        if row.metadata.name not in known and any(label.startswith(ROLE_LABEL) for label in row.metadata.labels)
+    ]

@@ -1,0 +1,145 @@
+"""The step that waits until a node is ready, and gives it what belongs to its role."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from datetime import datetime
+from typing import Any
+
+from core.cluster.context import ClusterContext, single_change
+from core.cluster.daemons.network import network_problem
+from core.cluster.health.conditions import read_gateway
+from core.cluster.registration import KubeletRestarter, pending_registration
+from core.cluster.spec.layout import Node
+from core.cluster.spec.node_labels import label_changes
+from core.cluster.updates.node_update import PODS_SECONDS, UPDATING, end_turn
+from core.cluster.waiting import WaitReasons, api_problem
+from core.engine.step import Change, Report, Step
+from core.kube.client import paths
+from core.kube.client.errors import Conflict
+from core.machines.facts import gather, gather_host
+from core.machines.state import DesiredState, Unit
+from core.support.backoff import Backoff
+from core.support.errors import Trouble
+
+LEAVING = "gondolier.io/leaving"
+"""Annotation of a node that Gondolier cordoned for removal; if the node stays after all, it is uncordoned."""
+
+
+READY_SECONDS = 300.0
+
+_KUBELET = DesiredState(units=(Unit("kubelet.service"),))
+
+
+def ready_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+    """Give the node its labels and taints, wait until Kubernetes reports it as ready, and end its turn."""
+
+    async def probe() -> Sequence[Change]:
+        if await api_problem(context):
+            return single_change("wait", f"node {node.name}")
+        return await _node_changes(context, node)
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        reasons, restarter, pauses = WaitReasons(report), KubeletRestarter(context, node, report), Backoff()
+        began = time.monotonic()
+        while pending := await _node_changes(context, node):
+            if pending[0].action == "update":
+                await _update_node(context, node)
+            elif pending[0].action == "start":
+                await end_turn(await context.api(), node.name, report)
+            elif time.monotonic() - began > READY_SECONDS:
+                raise _stays_away(node, pending[0])
+            else:
+                reasons.report_new(pending)
+                await restarter.observe(pending)
+                await pauses.wait()
+        report(f"node {node.name} is ready")
+
+    # Longer than both waits, so that their own errors say what is missing.
+    deadline = READY_SECONDS + PODS_SECONDS + 60
+    title = f"wait for node {node.name}"
+    return context.step("ready", title, probe, apply, node=node, requires=frozenset(requires), deadline=deadline)
+
+
+def _stays_away(node: Node, pending: Change) -> Trouble:
+    return Trouble(
+        f"{pending.subject} is not ready after {READY_SECONDS:.0f} s: {pending.after}",
+        where=node.name,
+        fix="see `journalctl -u kubelet` on the machine, then deploy again; nodes behind it were left as they are",
+    )
+
+
+async def _node_changes(context: ClusterContext, node: Node) -> list[Change]:
+    cluster, subject = await context.api(), f"node {node.name}"
+    live = await cluster.get(f"/api/v1/nodes/{node.name}")
+    if live is None:
+        return pending_registration(node)
+    declared = node.name not in context.blueprint.layout.undeclared
+    if declared and (updates := [*_staying_changes(node, live), *_labelling(context, node, live)[0]]):
+        return updates
+    if await _is_outdated(context, node, live["status"]):
+        return single_change("wait", subject, "its kubelet has not reported since the machine started")
+    ready = next((c for c in live["status"].get("conditions", []) if c["type"] == "Ready"), None)
+    if ready is None or ready["status"] != "True":
+        return single_change("wait", subject, (ready or {}).get("message", "no Ready condition"))
+    if UPDATING not in live["metadata"].get("annotations", {}):
+        return []
+    if problem := await _problem_after_restart(context, node, ready):
+        return single_change("wait", subject, problem)
+    return single_change("start", subject, "back in service")
+
+
+async def _problem_after_restart(context: ClusterContext, node: Node, ready: dict[str, Any]) -> str:
+    """Why a node whose daemons were restarted does not serve yet, empty if it does.
+
+    Kubernetes goes on calling it ready for a while. A kubelet reports as soon as it has started (kubernetes,
+    pkg/kubelet/kubelet_node_status.go, `isUpdateStatusPeriodExpired`), with the time of its machine.
+    """
+    connection = await context.connect(node)
+    kubelet = (await gather(connection, _KUBELET)).units["kubelet.service"]
+    reported = datetime.fromisoformat(ready["lastHeartbeatTime"]).timestamp()
+    if kubelet.started is None or reported < int(kubelet.started):
+        return "its kubelet has not reported since it was restarted"
+    if problem := await network_problem(connection):
+        return problem
+    return (await read_gateway(context, node)).problem if node.role == "gateway" else ""
+
+
+async def _is_outdated(context: ClusterContext, node: Node, status: dict[str, Any]) -> bool:
+    """Whether the node's status is from an earlier boot of its machine, or from a previous machine."""
+    boot_id = status.get("nodeInfo", {}).get("bootID", "")
+    if boot_id in ("", context.boots.get(node.name, boot_id)):
+        return False
+    # The machine may have restarted since its facts were gathered.
+    context.record_facts(node, await gather_host(await context.connect(node)))
+    return bool(boot_id != context.boots[node.name])
+
+
+async def _update_node(context: ClusterContext, node: Node) -> None:
+    """Update the Node object's labels and taints, and uncordon it if it is no longer to be removed."""
+    api, path = await context.api(), paths.node(node.name)
+    live = await api.get(path)
+    if live and _staying_changes(node, live):
+        live = await api.patch(path, {"metadata": {"annotations": {LEAVING: None}}, "spec": {"unschedulable": None}})
+    if live:
+        await label_node(context, node, live)
+
+
+async def label_node(context: ClusterContext, node: Node, live: Mapping[str, Any]) -> None:
+    """Give the Node object its labels and taints."""
+    if patch := _labelling(context, node, live)[1]:
+        with suppress(Conflict):  # Somebody has just changed the taints: the next look finds what is left to do.
+            await (await context.api()).patch(paths.node(node.name), patch)
+
+
+def _labelling(context: ClusterContext, node: Node, live: Mapping[str, Any]) -> tuple[list[Change], dict[str, Any]]:
+    if node.name in context.blueprint.layout.undeclared:
+        return [], {}
+    return label_changes(context.blueprint.cluster, node, live, context.machines.get(node.name))
+
+
+def _staying_changes(node: Node, live: Mapping[str, Any]) -> list[Change]:
+    leaves = LEAVING in live["metadata"].get("annotations", {})
+    return single_change("update", f"node {node.name}", "schedulable again") if leaves else []

@@ -1,0 +1,154 @@
+"""Steps that remove a machine: drain it, delete its node and its network data, and release it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from core.cluster.context import ClusterContext, single_change
+from core.cluster.daemons.etcd import etcdctl
+from core.cluster.daemons.network import CALICO_NODES
+from core.cluster.nodes.calico import run_calicoctl
+from core.cluster.nodes.cleanup import retire
+from core.cluster.nodes.flannel import flannel_leases
+from core.cluster.nodes.readiness import LEAVING
+from core.cluster.spec.certificates import delete_leaves
+from core.cluster.spec.layout import Node
+from core.cluster.updates.draining import drain_changes, drain_losses, drain_node, drain_seconds
+from core.engine.step import Change, Report, Step
+from core.kube.client import paths
+from core.machines.state import DesiredState, stopped_units
+
+
+def drain_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+    """Move all pods that can run elsewhere off the node; skipped if the machine no longer exists."""
+
+    async def probe() -> Sequence[Change]:
+        if not context.exists(node):
+            return []
+        live = await (await context.api()).get(f"/api/v1/nodes/{node.name}")
+        if live is None:
+            return []
+        return await drain_changes(context, node, live)
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        api = await context.api()
+        await api.patch(paths.node(node.name), {"metadata": {"annotations": {LEAVING: "true"}}})
+        await drain_node(context, node, report)
+
+    # Longer than the drain, so that the drain's own error names the pods and what holds them.
+    step = context.step(
+        "drain",
+        f"drain {node.name}",
+        probe,
+        apply,
+        node=node,
+        requires=frozenset(requires),
+        deadline=drain_seconds(context) + 60,
+    )
+    return replace(step, losses=lambda: drain_losses(context, node))
+
+
+_STOPS: dict[str, tuple[str, DesiredState]] = {
+    "stop-controllers": (
+        "stop the controllers on {}",
+        stopped_units("kube-controller-manager.service", "kube-scheduler.service"),
+    ),
+    # It removes itself from the endpoints of the Service `kubernetes`.
+    "stop-api": ("stop the API server on {}", stopped_units("kube-apiserver.service")),
+}
+"""Title and desired state of each phase that stops daemons of a leaving control plane."""
+
+
+def stop_step(context: ClusterContext, phase: str, node: Node, requires: Sequence[str]) -> Step:
+    """Stop daemons of a leaving control plane before others depend on their absence."""
+    title, state = _STOPS[phase]
+    return context.state_step(phase, title.format(node.name), node, lambda: state, requires=frozenset(requires))
+
+
+def node_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+    """Delete the node from Kubernetes."""
+
+    async def probe() -> Sequence[Change]:
+        live = await (await context.api()).get(f"/api/v1/nodes/{node.name}")
+        return single_change("delete", f"node {node.name}") if live else []
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        if context.exists(node):
+            # A kubelet that still runs would register the node again.
+            connection = await context.connect(node)
+            await connection.run("systemctl stop kubelet.service")
+        else:
+            report(f"machine {node.name} is not running: its pods were not drained", "warning")
+        await (await context.api()).delete(f"/api/v1/nodes/{node.name}")
+        report(f"node {node.name} deleted")
+
+    return context.step(
+        "delete-node", f"delete node {node.name}", probe, apply, node=node, requires=frozenset(requires)
+    )
+
+
+def network_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+    """Delete the machine's data from the pod network's datastore, so that no block of addresses leaks."""
+    calico = context.blueprint.cluster.network == "calico"
+
+    async def probe() -> Sequence[Change]:
+        keys = await (_calico_keys if calico else _flannel_keys)(context, node)
+        return [Change("delete", f"etcd key {key}") for key in keys]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        if calico:
+            # calicoctl also releases the node's address blocks and its tunnel's address.
+            await run_calicoctl(context, f"delete node {node.name} --skip-not-exists", check=True)
+        else:
+            voter = await context.voter()
+            for change in changes:
+                await etcdctl(voter, f"del '{change.subject.removeprefix('etcd key ')}'")
+        report(f"network data of {node.name} deleted")
+
+    return context.step(
+        "forget-network", f"delete network data of {node.name}", probe, apply, node=node, requires=frozenset(requires)
+    )
+
+
+def machine_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+    """Release the machine and delete its certificates and records."""
+
+    async def probe() -> Sequence[Change]:
+        known = context.store.machines.get(context.environment, node.name)
+        if known is None and node.name not in context.machines:
+            return []
+        return single_change("delete", f"machine {node.name}", node.address or "")
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        if context.cloud.keeps_machines and context.exists(node):
+            await _retire_unless_taken(context, node, report)
+        elif context.cloud.keeps_machines:
+            report(f"{node.name} does not answer: its daemons keep running, or start again when it does", "warning")
+        await context.connections.drop(node.name)
+        await context.cloud.delete(node.name, report)
+        delete_leaves(context.blueprint.pki, node)
+        context.forget(node)
+        report(f"machine {node.name} released")
+
+    return context.step(
+        "delete", f"delete {node.name}", probe, apply, node=node, requires=frozenset(requires), deadline=300
+    )
+
+
+async def _retire_unless_taken(context: ClusterContext, node: Node, report: Report) -> None:
+    """Stop the cluster's daemons on a machine that is kept, unless it got another owner since the run started."""
+    if owner := await context.ownership.current_owner(context.connections, context.component, node.name):
+        report(f"{node.name} was left unchanged: it now belongs to {owner}", "warning")
+    else:
+        await retire(context.connections, context.environment, node.name, report)
+
+
+async def _flannel_keys(context: ClusterContext, node: Node) -> list[str]:
+    address = context.blueprint.addresses.get(node.name) or node.address
+    return [key for key, leased in (await flannel_leases(context)).items() if leased == address]
+
+
+async def _calico_keys(context: ClusterContext, node: Node) -> list[str]:
+    listed = await context.ask_voter(lambda voter: etcdctl(voter, f"get --keys-only {CALICO_NODES}{node.name}"))
+    return [line for line in listed.splitlines() if line.strip()]

@@ -1,0 +1,100 @@
+"""Gives a cluster's add-ons a login to its cloud: in a file on the control planes, so that no Secret has it."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Sequence
+from dataclasses import replace
+
+from core.cluster.context import ClusterContext, single_change
+from core.cluster.spec.layout import Node
+from core.engine.step import Change, Report, Step
+from core.machines.apply_state import apply_state
+from core.machines.difference import diff
+from core.machines.facts import gather
+from core.machines.observed import Facts
+from core.machines.state import DesiredState, Directory
+from core.machines.steps import Unknown
+from core.providers.cloud_services import FOLDER, CloudClient, CloudServices
+
+_SECRET = "cloud-secret"
+"""File among the cluster's keys. It is written before the login is created, and deleted after the login."""
+
+_SHARED = (
+    "the control planes get your own application credential, which can create no other one; "
+    "for a separate one, log in with a password"
+)
+
+
+class CloudAccess:
+    """The login of one cluster; `addons` are those that use it, and without any it is removed."""
+
+    def __init__(self, context: ClusterContext, services: CloudServices, addons: frozenset[str]) -> None:
+        self._context = context
+        self._services = services
+        self._addons = addons
+        self._secret = context.blueprint.pki.directory / _SECRET
+        self._clients: dict[bytes, CloudClient] = {}
+
+    def steps(self) -> list[Step]:
+        context = self._context
+        requires = frozenset({context.id("pki")})
+        login = context.step("cloud-login", "login to the cloud", self._probe, self._apply, requires=requires)
+        files = (self._files_step(node, login.id) for node in context.blueprint.layout.control_planes)
+        return [replace(login, advice=self._advice), *files]
+
+    async def client(self) -> CloudClient:
+        """Raises `Unknown` until the login is made."""
+        secret = self._context.blueprint.secret(_SECRET)
+        if secret not in self._clients:
+            volumes = "cinder" in self._addons
+            self._clients[secret] = await self._services.client(self._context.name, secret.decode(), volumes=volumes)
+        return self._clients[secret]
+
+    async def _probe(self) -> Sequence[Change]:
+        subject = f"login of {self._context.name} to the cloud"
+        if not self._addons:
+            return single_change("delete", subject) if self._secret.exists() else []
+        return [] if self._secret.exists() and await self._can_log_in() else single_change("create", subject)
+
+    async def _can_log_in(self) -> bool:
+        return await self._services.shares_login() or await self._services.has_login(self._context.name)
+
+    async def _apply(self, _: Sequence[Change], report: Report) -> None:
+        blueprint, name = self._context.blueprint, self._context.name
+        # One that is there has a secret that was lost, or is no longer wanted.
+        await self._services.remove_login(name, report)
+        if not self._addons:
+            self._secret.unlink(missing_ok=True)
+            return
+        blueprint.pki.make_secret(_SECRET, secrets.token_urlsafe(48).encode())
+        if await self._services.shares_login():
+            report(_SHARED, "warning")
+        else:
+            await self._services.create_login(name, blueprint.secret(_SECRET).decode(), report)
+
+    async def _advice(self) -> Sequence[str]:
+        return [_SHARED] if self._addons and await self._services.shares_login() else []
+
+    async def _desired(self) -> DesiredState:
+        if not self._addons:
+            return DesiredState(absent=(FOLDER,))
+        return DesiredState(directories=(Directory(FOLDER, 0o700),), files=(await self.client()).files)
+
+    def _files_step(self, node: Node, login: str) -> Step:
+        context, title = self._context, f"settings of the cloud on {node.name}"
+
+        async def probe() -> Sequence[Change]:
+            try:
+                desired = await self._desired()
+            except Unknown as unknown:
+                return single_change("create", title, unknown.details)
+            facts = await gather(await context.connect(node), desired) if context.exists(node) else Facts.absent()
+            return diff(desired, facts, context.artifacts)
+
+        async def apply(_: Sequence[Change], report: Report) -> None:
+            connection, desired = await context.connect(node), await self._desired()
+            await apply_state(connection, desired, await gather(connection, desired), context.artifacts, report)
+
+        requires = frozenset({login, context.id("system", node)})
+        return context.step("cloud", title, probe, apply, node=node, requires=requires)

@@ -1,0 +1,163 @@
+"""A cluster's graph: the steps of every phase and their dependencies."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from core.cluster import fixed_options
+from core.cluster.context import ClusterContext
+from core.cluster.etcd import access_control
+from core.cluster.health.conditions_step import conditions_step
+from core.cluster.nodes import calico, certificates, flannel, readiness, removal
+from core.cluster.nodes.prefetch import with_supplies
+from core.cluster.nodes.renewal import renewal_step
+from core.cluster.plan import steps as phases
+from core.cluster.plan.control_planes import after_control_planes, api_users, control_plane_steps
+from core.cluster.plan.etcd import etcd_steps
+from core.cluster.spec.layout import Node
+from core.cluster.spec.membership import Member
+from core.cluster.updates.rolling import Line, in_line
+from core.cluster.volumes.leaving import move_step
+from core.engine.step import Step
+from core.providers import provisioning
+from core.providers.base import MachineSpec
+from core.providers.cloud_services import ServesClusters
+from core.providers.proxy import behind_proxy
+
+
+def cluster_steps(
+    context: ClusterContext,
+    machine_spec: Callable[[Node], MachineSpec],
+    members: Sequence[Member] | None,
+    line: Line = Line(),  # noqa: B008
+) -> list[Step]:
+    """The steps that bring the cluster to its declared state.
+
+    `machine_spec` returns a machine's spec. `members` are etcd's observed members, None if etcd was never up.
+    The nodes in `line` are changed one batch after another.
+    """
+    etcd, new = etcd_steps(context, members), members is None
+    steps = [
+        certificates.pki_step(context),
+        *_machine_steps(context, machine_spec),
+        *etcd,
+        *_daemon_steps(context, new=new),
+        *_object_steps(context),
+        *_calico_steps(context, new=new),
+        *_departure_steps(context, frozenset(step.id for step in etcd)),
+        _conditions_step(context, new=new),
+    ]
+    return in_line(context, line, with_supplies(context, line, steps))
+
+
+def _machine_steps(context: ClusterContext, machine_spec: Callable[[Node], MachineSpec]) -> list[Step]:
+    steps, cluster = [], context.blueprint.cluster
+    for node in context.blueprint.layout.nodes:
+        system = phases.node_step(context, "system", node, [context.id("ssh", node)])
+        steps += [
+            provisioning.create_step(context, node, machine_spec),
+            provisioning.ssh_step(context, node, [context.id("pki")]),
+            certificates.certificates_step(context, node),
+            *behind_proxy(context, node, system, cluster.http_proxy, cluster.no_proxy),
+            phases.node_step(context, "runtime", node, [context.id("system", node)]),
+        ]
+    return steps
+
+
+def _daemon_steps(context: ClusterContext, *, new: bool) -> list[Step]:
+    layout = context.blueprint.layout
+    head = context.head
+    etcd_up, options_stored = context.id("etcd", head), context.id(fixed_options.OPTIONS)
+    steps = [
+        access_control.access_step(context, [etcd_up]),
+        fixed_options.options_step(context, [context.id("etcd-access")]),
+        *control_plane_steps(context, options_stored),
+        phases.api_step(context, [context.id("control-plane", head)]),
+        fixed_options.version_step(context, [context.id("api")]),
+        phases.access_step(context, [context.id("api")]),
+    ]
+    network_needs = [options_stored]
+    if context.blueprint.cluster.network == "flannel":
+        steps.append(flannel.flannel_step(context, [options_stored]))
+        network_needs = [context.id("flannel")]
+    elif new:
+        network_needs = [context.id("calico-settings")]
+    for node in layout.nodes:
+        steps += _node_daemon_steps(context, node, network_needs)
+    return steps
+
+
+def _node_daemon_steps(context: ClusterContext, node: Node, network_needs: Sequence[str]) -> list[Step]:
+    own = [context.id(phase, node) for phase in ("runtime", "identity")]
+    steps = []
+    if node.role == "control-plane":
+        own.append(context.id("control-plane", node))
+    elif context.blueprint.balanced:
+        steps.append(after_control_planes(context, phases.node_step(context, "balancer", node, own)))
+        own.append(context.id("balancer", node))
+    if isinstance(context.cloud, ServesClusters):
+        steps.append(renewal_step(context, node))
+        own.append(steps[-1].id)
+    steps += [
+        phases.node_step(context, "kubelet", node, [*own, context.id("access")]),
+        after_control_planes(
+            context, phases.network_step(context, node, [*own, *network_needs, context.id("kubelet", node)])
+        ),
+        readiness.ready_step(context, node, [context.id("kubelet", node), context.id("network", node)]),
+    ]
+    if node.role == "gateway":
+        steps.append(phases.node_step(context, "gateway", node, [*own, context.id("access")]))
+    return steps
+
+
+def _object_steps(context: ClusterContext) -> list[Step]:
+    cluster = context.blueprint.cluster
+    steps = [phases.gateway_addresses_step(context)]
+    if cluster.registry.credentials:
+        steps.append(phases.registry_step(context, cluster.registry.credentials, [context.id("access")]))
+    if cluster.dns:
+        steps.append(phases.dns_step(context, [context.id("access"), context.id("ssh", context.head)]))
+    return steps
+
+
+def _calico_steps(context: ClusterContext, *, new: bool) -> list[Step]:
+    """Calico's controllers, without which no pod has a network; those of a new cluster start beside calico-node."""
+    if context.blueprint.cluster.network != "calico":
+        return []
+    before = context.id("control-plane" if new else "network", context.head)
+    return [
+        calico.settings_step(context, [before], first=new),
+        phases.calico_step(context, [context.id("access"), context.id("calico-settings")]),
+    ]
+
+
+def _departure_steps(context: ClusterContext, etcd: frozenset[str]) -> list[Step]:
+    """The removal of the leaving machines, last one first; each is drained first. `etcd` are ids of etcd's steps."""
+    steps: list[Step] = []
+    api, previous = context.id("api"), ""
+    for node in context.blueprint.layout.leaving:
+        etcd_left = etcd & {context.id("etcd-leave", node)}
+        after = [api, *([previous] if previous else [])]
+        if node.role == "control-plane":
+            after += api_users(context)
+            steps.append(removal.stop_step(context, "stop-api", node, [context.id("drain", node)]))
+        steps += [
+            removal.drain_step(context, node, after),
+            moved := move_step(context, node, [context.id("drain", node)]),
+            removal.node_step(context, node, [moved.id, *etcd_left]),
+            removal.network_step(context, node, [context.id("delete-node", node)]),
+            removal.machine_step(context, node, [context.id("forget-network", node)]),
+        ]
+        previous = context.id("delete", node)
+    return steps
+
+
+def _conditions_step(context: ClusterContext, *, new: bool) -> Step:
+    layout = context.blueprint.layout
+    ends = [context.id("ready", node) for node in layout.nodes]
+    ends += [context.id("gateway", node) for node in layout.of("gateway")]
+    ends += [context.id("delete", node) for node in layout.leaving]
+    ends += [context.id("etcd", node) for node in layout.nodes]
+    ends += [context.id("dns")] if context.blueprint.cluster.dns else []
+    ends += [context.id("calico")] if context.blueprint.cluster.network == "calico" else []
+    return conditions_step(context, ends, new=new)

@@ -1,0 +1,235 @@
+"""The steps of most phases: runtime, network, control plane, nodes, gateways, and the cluster's system objects."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+from core.cluster.context import ClusterContext, single_change
+from core.cluster.daemons.balancer import balancer_state, drop_unneeded
+from core.cluster.daemons.container_runtime import runtime_state
+from core.cluster.daemons.control_plane import control_plane_state
+from core.cluster.daemons.gateway import addresses_object, balancer_addresses, gateway_rbac, gateway_state
+from core.cluster.daemons.kubelet import kubelet_state
+from core.cluster.daemons.network import network_problem, network_state
+from core.cluster.daemons.registry import registry_objects
+from core.cluster.daemons.shared_address import shared_address_state
+from core.cluster.daemons.system import system_state
+from core.cluster.daemons.system_objects import Manifest, access_objects, calico_objects, differing_paths, dns_objects
+from core.cluster.nodes.readiness import label_node
+from core.cluster.registration import KubeletRestarter, pending_registration
+from core.cluster.spec.blueprint import Blueprint
+from core.cluster.spec.layout import Node
+from core.cluster.waiting import api_problem, wait_until_done
+from core.engine.step import Change, Report, Step
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.machines.connection import Connection
+from core.machines.state import DesiredState, combine
+from core.machines.steps import Unknown, Verify
+from core.model.schema.secret import Credentials
+from core.support.backoff import Backoff
+
+
+def _gateway_state(blueprint: Blueprint, node: Node) -> DesiredState:
+    pair = blueprint.pair(f"gateway-{node.name}")
+    state = gateway_state(
+        node=node.name,
+        server=blueprint.server(node),
+        authority=blueprint.authority("ca"),
+        certificate=pair.certificate,
+        key=pair.key,
+    )
+    return combine([state, shared_address_state(blueprint, node)])
+
+
+def _network_state(blueprint: Blueprint, node: Node) -> DesiredState:
+    # The last daemons of a machine that used the balancer of a cluster with several control planes.
+    return drop_unneeded(blueprint, node, network_state(blueprint, node))
+
+
+_STATES: dict[str, tuple[str, Callable[[Blueprint, Node], DesiredState]]] = {
+    "system": ("prepare {}", system_state),
+    "runtime": ("containerd on {}", runtime_state),
+    "balancer": ("API balancer on {}", balancer_state),
+    "network": ("pod network on {}", _network_state),
+    "control-plane": ("control plane on {}", control_plane_state),
+    "kubelet": ("kubelet and kube-proxy on {}", kubelet_state),
+    "gateway": ("HAProxy and its agent on {}", _gateway_state),
+}
+"""Title and desired state of each phase that only brings a machine into a desired state."""
+
+
+def node_step(context: ClusterContext, phase: str, node: Node, requires: Sequence[str]) -> Step:
+    """The step of a phase that only brings a machine into a desired state."""
+    title, state = _STATES[phase]
+    blueprint = context.blueprint
+    return context.state_step(
+        phase,
+        title.format(node.name),
+        node,
+        lambda: state(blueprint, node),
+        requires=frozenset(requires),
+        deadline=600,
+        verify=_VERIFICATIONS.get(phase),
+    )
+
+
+def network_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+    """Start the pod network on a machine once its node is registered in Kubernetes.
+
+    Calico's controllers delete nodes from its datastore that Kubernetes does not know (kube-controllers,
+    `deleteStaleNodes`). A network that started earlier would lose its tunnel until calico-node restores it, a minute
+    later.
+    """
+    step = node_step(context, "network", node, requires)
+
+    async def probe() -> Sequence[Change]:
+        problem = await api_problem(context)
+        return single_change("wait", "Kubernetes API", problem) if problem else await _registration(context, node)
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        await wait_until_done(probe, report, KubeletRestarter(context, node, report))
+        # Calico's controllers choose their node by its role, which a kubelet may not give itself.
+        if node.role == "control-plane" and (live := await (await context.api()).get(paths.node(node.name))):
+            await label_node(context, node, live)
+        await step.apply(changes, report)
+
+    return replace(step, apply=apply)
+
+
+async def _registration(context: ClusterContext, node: Node) -> list[Change]:
+    live = await (await context.api()).get(paths.node(node.name))
+    return [] if live else pending_registration(node)
+
+
+async def _network_up(connection: Connection, report: Report) -> None:
+    """Wait until the network's daemon reports that it is ready; a running process alone is not enough."""
+    pauses = Backoff()
+    while await network_problem(connection):
+        await pauses.wait()
+
+
+async def _api_server_up(connection: Connection, report: Report) -> None:
+    """Wait until this machine's own API server is ready, whether or not others are."""
+    pauses = Backoff()
+    while (await connection.run(_OWN_READYZ, check=False)).status:
+        await pauses.wait()
+
+
+_OWN_READYZ = "/usr/local/bin/kubectl --kubeconfig=/etc/kubernetes/controller-manager.kubeconfig get --raw=/readyz"
+
+_VERIFICATIONS: dict[str, Verify] = {"network": _network_up, "control-plane": _api_server_up}
+
+
+def api_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+    """Wait until the API server reports that it is ready."""
+
+    async def probe() -> Sequence[Change]:
+        problem = await api_problem(context)
+        return single_change("wait", "Kubernetes API", problem) if problem else []
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        await wait_until_done(probe, report)
+        servers = ", ".join(map(context.blueprint.server_at, context.blueprint.layout.control_planes))
+        report(f"the Kubernetes API is ready at {servers}")
+
+    return context.step("api", "wait for the Kubernetes API", probe, apply, requires=frozenset(requires), deadline=180)
+
+
+def objects_step(
+    context: ClusterContext,
+    phase: str,
+    title: str,
+    manifests: Callable[[], list[Manifest]],
+    requires: Sequence[str],
+) -> Step:
+    """Apply the cluster's system objects, server-side, with Gondolier as the field manager."""
+
+    async def probe() -> Sequence[Change]:
+        try:
+            desired = manifests()
+            if await api_problem(context):
+                return [Change("create", object_name(manifest)) for manifest in desired]
+            return await object_changes(context, desired)
+        except Unknown as unknown:
+            return single_change("create", title, f"when {unknown} is known")
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        cluster = await context.api()
+        for manifest in manifests():
+            await cluster.apply(manifest)
+        report(f"{title}: applied {len(changes)} objects")
+
+    return context.step(phase, title, probe, apply, requires=frozenset(requires), deadline=120)
+
+
+async def object_changes(context: ClusterContext, manifests: list[Manifest]) -> list[Change]:
+    cluster = await context.api()
+    found = await asyncio.gather(*(get_live(cluster, manifest) for manifest in manifests))
+    changes = []
+    for manifest, live in zip(manifests, found, strict=True):
+        if live is None:
+            changes.append(Change("create", object_name(manifest)))
+        elif differing := differing_paths(manifest, live):
+            changes.append(Change("update", object_name(manifest), after=", ".join(differing)))
+    return changes
+
+
+async def get_live(cluster: Cluster, manifest: Manifest) -> Manifest | None:
+    """The object of a manifest; None if it does not exist, or not even its kind."""
+    return await cluster.get(await cluster.path_of(manifest)) if await cluster.serves(manifest) else None
+
+
+def object_name(manifest: Manifest) -> str:
+    return f"{manifest['kind']} {manifest['metadata']['name']}"
+
+
+def access_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+    def manifests() -> list[Manifest]:
+        return [*access_objects(context.blueprint), *gateway_rbac()]
+
+    return objects_step(context, "access", "access rules", manifests, requires)
+
+
+def gateway_addresses_step(context: ClusterContext) -> Step:
+    """Tell the gateways' agents which addresses load balancers get."""
+    created = [context.id("create", node) for node in context.blueprint.layout.of("gateway")]
+
+    def manifests() -> list[Manifest]:
+        cluster = context.blueprint.cluster
+        default = cluster.gateways.load_balancers and not cluster.addons.octavia
+        return [addresses_object(balancer_addresses(context.blueprint), default=default)]
+
+    return objects_step(
+        context, "addresses", "addresses for load balancers", manifests, [context.id("access"), *created]
+    )
+
+
+def dns_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+    node = context.head
+
+    def manifests() -> list[Manifest]:
+        return dns_objects(context.blueprint, context.blueprint.nameservers(node))
+
+    step = objects_step(context, "dns", "cluster DNS", manifests, requires)
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        await step.apply(changes, report)
+        if not context.blueprint.nameservers(node):
+            report(f"{node.name} has no DNS server that pods can reach; {_NAMESERVERS_FIX}", "warning")
+
+    return replace(step, apply=apply)
+
+
+_NAMESERVERS_FIX = "set `nameservers` in the document so that pods can resolve names outside the cluster"
+
+
+def registry_step(context: ClusterContext, credentials: Credentials, requires: Sequence[str]) -> Step:
+    """Give pods the credentials of the private registry."""
+    return objects_step(context, "registry", "registry credentials", lambda: registry_objects(credentials), requires)
+
+
+def calico_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+    return objects_step(context, "calico", "Calico's controllers", lambda: calico_objects(context.blueprint), requires)

@@ -1,0 +1,255 @@
+"""The inputs for a cluster's machines: its spec, versions, certificates and each machine's facts."""
+
+from __future__ import annotations
+
+import ipaddress
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+import yaml
+from jinja2 import Environment, FileSystemLoader, StrictUndefined
+
+from core.cluster.spec.images import system_image
+from core.cluster.spec.layout import Layout, Node
+from core.cluster.spec.membership import cluster_voters
+from core.cluster.spec.pki import Pair, Pki
+from core.cluster.templates import TEMPLATES
+from core.kube.client.embedded_kubeconfig import API_PORT, EmbeddedCertificates, embedded_kubeconfig
+from core.machines.facts import HostFacts
+from core.machines.observed import RESOLV_CONF
+from core.machines.state import DesiredState, File
+from core.machines.steps import Unknown
+from core.model.schema.cluster import KubernetesCluster
+
+LOOPBACK = "127.0.0.1"
+
+_DUMPER = getattr(yaml, "CSafeDumper", yaml.SafeDumper)
+_TEMPLATES = Environment(
+    loader=FileSystemLoader(TEMPLATES),
+    undefined=StrictUndefined,
+    keep_trailing_newline=True,
+    autoescape=False,
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Quirks:
+    """How a machine differs from an ordinary one, as its provider states in /etc/gondolier/machine.json.
+
+    `cgroup_root` is the machine's own cgroup if several machines share one hierarchy. `nameservers` are those of its
+    `resolv_conf` that pods can reach. `mtu` is the largest packet size to the outside, 0 if unknown. If
+    `modules_loadable` is false, the machine's host has loaded the kernel modules. `network_manager` is true if
+    NetworkManager runs. `processors` and `memory` (in bytes) are 0 if unknown. `unreserved` is true if
+    its kubelet was set up without resources for daemons. `shared_disk` is true if its disk is its host's.
+    """
+
+    cgroup_root: str = ""
+    cgroup_driver: str = "systemd"
+    cgroup_v1: bool = False
+    restrict_oom_score_adj: bool = False
+    conntrack_unwritable: bool = False
+    modules_loadable: bool = True
+    nameservers: tuple[str, ...] = ()
+    resolv_conf: str = RESOLV_CONF
+    network_manager: bool = False
+    mtu: int = 0
+    processors: int = 0
+    memory: int = 0
+    unreserved: bool = False
+    shared_disk: bool = False
+
+
+def quirks_of(facts: HostFacts) -> Quirks:
+    """The quirks found in a machine's facts."""
+    stated = facts.machine
+    return Quirks(
+        cgroup_root=str(stated.get("cgroup_root", "")).removesuffix("/"),
+        cgroup_driver=str(stated.get("cgroup_driver", "systemd")),
+        cgroup_v1=facts.cgroup_v1,
+        restrict_oom_score_adj=bool(stated.get("restrict_oom_score_adj", False)),
+        conntrack_unwritable=bool(stated.get("conntrack_unwritable", False)),
+        modules_loadable=bool(stated.get("modules_loadable", True)),
+        nameservers=tuple(server for server in facts.nameservers if _reachable_from_pods(server)),
+        resolv_conf=facts.resolv_conf,
+        network_manager=facts.network_manager,
+        mtu=facts.mtu,
+        processors=facts.processors,
+        memory=facts.memory,
+        unreserved=facts.unreserved,
+        # Earlier releases do not state it, and they state anything only for machines on the operator's own box.
+        shared_disk=bool(stated.get("shared_disk", stated)),
+    )
+
+
+def _reachable_from_pods(server: str) -> bool:
+    """Whether pods can reach a DNS server: they have only IPv4, and each has its own loopback.
+
+    A CoreDNS that forwards to its own loopback queries itself and exits (CoreDNS, plugin/loop).
+    """
+    try:
+        return not ipaddress.IPv4Address(server).is_loopback
+    except ValueError:
+        return False
+
+
+@dataclass(slots=True)
+class Blueprint:
+    """Everything that determines the desired state of the cluster's machines.
+
+    `quirks` are added as machines are reached. Quirks, certificates and addresses that are not available yet raise
+    `Unknown`. `floating` are the machines' public addresses. With `keeps_versions`, `versions` are only for software
+    that a machine lacks.
+    """
+
+    cluster: KubernetesCluster
+    layout: Layout
+    versions: Mapping[str, str]
+    pki: Pki
+    quirks: dict[str, Quirks] = field(default_factory=dict)
+    addresses: dict[str, str] = field(default_factory=dict)
+    floating: dict[str, str] = field(default_factory=dict)
+    keeps_versions: bool = False
+
+    def versioned(self, state: DesiredState, *files: File) -> DesiredState:
+        """A state whose programs have versions, as have these files, which name an image."""
+        paths = (*(binary.path for binary in state.binaries), *(file.path for file in files))
+        return replace(state, kept=frozenset(paths)) if self.keeps_versions else state
+
+    def address(self, node: Node) -> str:
+        try:
+            return self.addresses[node.name]
+        except KeyError:
+            raise Unknown(f"the address of {node.name}") from None
+
+    def image(self, name: str) -> str:
+        """The image of one of the cluster's own programs."""
+        return system_image(name, self.versions)
+
+    def metrics_address(self, node: Node) -> str:
+        """Where daemons that only show metrics listen."""
+        return self.address(node) if self.cluster.expose_metrics else "127.0.0.1"
+
+    def with_address(self, node: Node) -> Node:
+        """The node with its current address."""
+        return replace(node, address=self.address(node))
+
+    def quirks_of(self, node: Node) -> Quirks:
+        try:
+            return self.quirks[node.name]
+        except KeyError:
+            raise Unknown(f"the type of machine {node.name}") from None
+
+    def pair(self, file: str) -> Pair:
+        try:
+            return self.pki.pair(file)
+        except FileNotFoundError:
+            raise Unknown(f"the certificate {file}") from None
+
+    def authority(self, name: str) -> bytes:
+        try:
+            return self.pki.authority(name)
+        except FileNotFoundError:
+            raise Unknown(f"the authority {name}") from None
+
+    def secret(self, name: str) -> bytes:
+        try:
+            return self.pki.secret(name)
+        except FileNotFoundError:
+            raise Unknown(f"the secret {name}") from None
+
+    @property
+    def voters(self) -> tuple[str, ...]:
+        """The names of the nodes that should vote in etcd."""
+        return cluster_voters(self.layout.nodes, self.cluster.etcd.voters)
+
+    @property
+    def balanced(self) -> bool:
+        """Whether machines without an API server of their own reach one through their balancer."""
+        return len(self.layout.control_planes) > 1
+
+    def server(self, node: Node) -> str:
+        """The API's URL for the daemons of a machine.
+
+        Control planes use their own API server: during an upgrade, a kubelet must not be newer than the API server that
+        it speaks to (kubernetes.io, "Version Skew Policy").
+        """
+        if node.role != "control-plane" and self.balanced:
+            return f"https://{LOOPBACK}:{API_PORT}"
+        return self.server_at(node if node.role == "control-plane" else self.layout.control_planes[0])
+
+    def server_at(self, control_plane: Node) -> str:
+        """The URL of one control plane's API server."""
+        return f"https://{self.address(control_plane)}:{API_PORT}"
+
+    @property
+    def etcd_endpoints(self) -> str:
+        """The etcd endpoints for the network's daemons: all control planes, which always vote.
+
+        Workers that vote are left out: each change of their number would restart the network's daemon on every machine.
+        """
+        return ",".join(f"https://{self.address(node)}:2379" for node in self.layout.control_planes)
+
+    def spared(self, node: Node) -> tuple[str, ...]:
+        """The setting with which systemd has a daemon killed after all pods if memory runs out, where it can be set.
+
+        Pods get -997 or more (kubernetes, pkg/kubelet/qos/policy.go). A machine without facts yet is an ordinary one.
+        """
+        limited = self.quirks.get(node.name, Quirks()).restrict_oom_score_adj
+        return () if limited else ("OOMScoreAdjust=-999",)
+
+    def nameservers(self, node: Node) -> tuple[str, ...]:
+        """The external DNS servers for pods on this machine: the declared ones, else the machine's."""
+        return self.cluster.nameservers or self.quirks_of(node).nameservers
+
+    @property
+    def api_service_address(self) -> str:
+        return str(ipaddress.ip_network(self.cluster.service_cidr)[1])
+
+    @property
+    def dns_service_address(self) -> str:
+        return str(ipaddress.ip_network(self.cluster.service_cidr)[10])
+
+    def kubeconfig(self, file: str, server: str, *, user: str = "") -> bytes:
+        """A kubeconfig for this client certificate, with all credentials embedded."""
+        pair = self.pair(file)
+        name = self.cluster.name
+        certificates = EmbeddedCertificates(self.authority("ca"), pair.certificate, pair.key)
+        return yaml_text(embedded_kubeconfig(name, server, user or file, certificates))
+
+
+def render(template: str, **values: object) -> bytes:
+    """Render a template from the `templates` directory; a missing value is an error."""
+    return _TEMPLATES.get_template(template).render(**values).encode()
+
+
+def unit_file(name: str, **values: object) -> File:
+    """A systemd unit file, rendered from the template of the same name."""
+    return File(f"/etc/systemd/system/{name}", render(f"{name}.j2", **values))
+
+
+def drop_in_file(unit: str, *settings: str) -> File:
+    """A drop-in that applies from the service's next start: no unit lists it in `reads`, so it causes no restart."""
+    text = "\n".join(["[Service]", *settings])
+    return File(f"/etc/systemd/system/{unit}.service.d/gondolier.conf", f"{text}\n".encode())
+
+
+def yaml_file(path: str, document: Mapping[str, Any]) -> File:
+    """A configuration file in YAML."""
+    return File(path, yaml_text(document))
+
+
+def yaml_text(document: Mapping[str, Any]) -> bytes:
+    """A document as YAML; libyaml, if available, writes the same text ten times as fast."""
+    text: str = yaml.dump(dict(document), Dumper=_DUMPER, sort_keys=False)
+    return text.encode()
+
+
+def secret_file(path: str, content: bytes) -> File:
+    """A file that only root can read and whose content no plan shows."""
+    return File(path, content, mode=0o600, secret=True)
+
+
+def pair_files(path: str, pair: Pair) -> tuple[File, File]:
+    """A certificate at `path`.crt and its key at `path`.key."""
+    return File(f"{path}.crt", pair.certificate), secret_file(f"{path}.key", pair.key)

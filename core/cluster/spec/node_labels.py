@@ -1,0 +1,115 @@
+"""The labels and taints that the document declares for a node, beside those that others set with kubectl."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Collection, Mapping, Sequence
+from typing import Any, TypeVar
+
+from core.cluster.spec.layout import Node, Role
+from core.engine.step import Change
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.node_groups import taint_object
+from core.providers.base import CloudMachine
+
+CONTROL_PLANE_TAINT = "node-role.kubernetes.io/control-plane"
+GATEWAY_TAINT = "gondolier.io/gateway"
+ROLE_LABEL = "node-role.kubernetes.io/"
+
+_ZONE, _INSTANCE_TYPE = "topology.kubernetes.io/zone", "node.kubernetes.io/instance-type"
+
+APPLIED = "gondolier.io/applied"
+"""Annotation of a node: the names of the labels and taints that Gondolier set, the only ones that it removes."""
+
+Taint = Mapping[str, str]
+Value = TypeVar("Value")
+
+ROLE_TAINTS: Mapping[Role, Sequence[Taint]] = {
+    "control-plane": [{"key": CONTROL_PLANE_TAINT, "effect": "NoSchedule"}],
+    "worker": [],
+    "gateway": [{"key": GATEWAY_TAINT, "effect": "NoSchedule"}],
+}
+
+
+def registration_arguments(cluster: KubernetesCluster, node: Node) -> str:
+    """The kubelet's arguments that give a new node its declared labels and taints from the beginning.
+
+    A kubelet may not set most labels of Kubernetes' own domains (NodeRestriction): they follow when it is registered.
+    """
+    group = cluster.group(node.role, node.pool)
+    labels = ",".join(f"{key}={value}" for key, value in group.labels.items() if not _is_of_kubernetes(key))
+    taints = ",".join(map(_taint_text, _wanted_taints(cluster, node).values()))
+    # Without this argument, the kubelet's configuration has the role's taints.
+    arguments = [f"--node-labels={labels}" if labels else "", f"--register-with-taints={taints}"]
+    return " ".join(arguments[: 1 if group.taints is None else 2]).strip()
+
+
+def label_changes(
+    cluster: KubernetesCluster, node: Node, live: Mapping[str, Any], machine: CloudMachine | None = None
+) -> tuple[list[Change], dict[str, Any]]:
+    """The changes of a Node object's labels, taints and provider id, and the merge patch that makes them."""
+    metadata, patch = live["metadata"], dict[str, Any]()
+    by_kubelet = {"labels": [], "taints": [_taint_name(taint) for taint in ROLE_TAINTS[node.role]]}
+    applied = json.loads(metadata.get("annotations", {}).get(APPLIED, json.dumps(by_kubelet)))
+    declared, wanted = (
+        _cloud_labels(machine) | cluster.group(node.role, node.pool).labels,
+        _wanted_taints(cluster, node),
+    )
+
+    found = metadata.get("labels", {})
+    labels = _merge(found, applied["labels"], {**declared, f"{ROLE_LABEL}{node.role}": ""})
+    changed = {key: labels.get(key) for key in {**found, **labels} if found.get(key) != labels.get(key)}
+    words = [f"remove label {key}" if value is None else f"label {key}={value}" for key, value in changed.items()]
+
+    before = {_taint_name(taint): taint for taint in live["spec"].get("taints") or ()}
+    # The taint of a role is not added again if somebody removed it.
+    given_up = {name for name in by_kubelet["taints"] if name in applied["taints"] and name not in before}
+    taints = _merge(before, applied["taints"], {name: wanted[name] for name in wanted if name not in given_up})
+    if taints != before:
+        # The list is replaced as a whole, so nobody may have changed it in the meantime.
+        patch = {"metadata": {"resourceVersion": metadata["resourceVersion"]}, "spec": {"taints": [*taints.values()]}}
+        words.append(f"taints: {', '.join(map(_taint_text, taints.values())) or 'none'}")
+
+    if machine and machine.provider_id and not live["spec"].get("providerID"):
+        patch.setdefault("spec", {})["providerID"] = machine.provider_id
+        words.append(f"provider id {machine.provider_id}")
+
+    now = {"labels": sorted(declared), "taints": sorted(wanted)}
+    if now != applied:
+        words = words or ["record of its declared labels and taints"]
+    if words:
+        patch.setdefault("metadata", {}).update(labels=changed, annotations={APPLIED: json.dumps(now)})
+    return [Change("update", f"node {node.name}", after=word) for word in words], patch
+
+
+def _cloud_labels(machine: CloudMachine | None) -> dict[str, str]:
+    """A cloud's names may have characters that labels must not (kubernetes.io, "Labels and Selectors")."""
+    names = {_ZONE: machine.zone, _INSTANCE_TYPE: machine.flavor} if machine else {}
+    values = {label: re.sub(r"[^-\w.]+", "-", name, flags=re.ASCII)[:63].strip("-_.") for label, name in names.items()}
+    return {label: value for label, value in values.items() if value}
+
+
+def _merge(found: Mapping[str, Value], applied: Collection[str], wanted: Mapping[str, Value]) -> dict[str, Value]:
+    """What was found, without what was applied before and is not wanted any more, and all that is wanted."""
+    return {name: value for name, value in found.items() if name not in applied} | dict(wanted)
+
+
+def _wanted_taints(cluster: KubernetesCluster, node: Node) -> dict[str, Taint]:
+    """The taints of the role and the declared ones, by name; none if the document has an empty list."""
+    declared = cluster.group(node.role, node.pool).taints
+    own = () if declared == () else ROLE_TAINTS[node.role]
+    return {_taint_name(taint): taint for taint in (*own, *map(taint_object, declared or ()))}
+
+
+def _taint_name(taint: Taint) -> str:
+    """The identity of a taint: a key can have several effects."""
+    return f"{taint['key']}:{taint['effect']}"
+
+
+def _taint_text(taint: Taint) -> str:
+    return f"{taint['key']}{'=' if taint.get('value') else ''}{taint.get('value', '')}:{taint['effect']}"
+
+
+def _is_of_kubernetes(label: str) -> bool:
+    return f".{label.rpartition('/')[0]}".endswith((".kubernetes.io", ".k8s.io"))

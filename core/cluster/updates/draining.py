@@ -1,0 +1,148 @@
+"""The drains of deployments: what they would change and lose, what blocks them, and how they are made."""
+
+from __future__ import annotations
+
+from core.cluster.context import ClusterContext, single_change
+from core.cluster.spec.layout import Node
+from core.engine.step import Change, Loss, Report
+from core.kube.client import paths
+from core.kube.client.api import Object
+from core.kube.client.selectors import parse_selector, selector_of, selects
+from core.kube.operations.drain import NodePods, check_losses, drain, pod_name, sort_pods
+from core.kube.rows import PodRow, PodSpec, Selector
+from core.kube.rows.parts import Metadata, Part
+from core.kube.rows.status_text import is_true
+from core.support.errors import Refusal
+
+_FORCING = "set `updates.drain.force: true` for the cluster in its document"
+
+_FORCED_SECONDS = 120
+"""Time for the pods that a forced drain deletes after its timeout."""
+
+_BUDGETS = "/apis/policy/v1/poddisruptionbudgets"
+
+_CORDON = ("node.kubernetes.io/unschedulable", "NoSchedule")
+"""The taint of a cordoned node."""
+
+
+class _Toleration(Part, frozen=True):
+    key: str = ""
+    effect: str = ""
+
+
+class _Spec(PodSpec, frozen=True):
+    tolerations: tuple[_Toleration, ...] = ()
+
+
+class _Pod(PodRow, frozen=True):
+    spec: _Spec = _Spec()
+
+    @property
+    def ignores_cordons(self) -> bool:
+        key, effect = _CORDON
+        return any(one.key in ("", key) and one.effect in ("", effect) for one in self.spec.tolerations)
+
+
+class _BudgetSpec(Part, frozen=True):
+    selector: Selector | None = None
+
+
+class _BudgetStatus(Part, frozen=True):
+    expected_pods: int = 0
+    desired_healthy: int = 0
+
+
+class _Budget(Part, frozen=True):
+    metadata: Metadata
+    spec: _BudgetSpec = _BudgetSpec()
+    status: _BudgetStatus = _BudgetStatus()
+
+    def never_lets_go(self, pod: PodRow) -> bool:
+        """Whether it needs all of its pods, so that waiting does not help.
+
+        It allows as many evictions as more pods are healthy than desired (kubernetes, pkg/controller/disruption). Pods
+        that are not ready may leave by other rules (pkg/registry/core/pod/storage/eviction.go).
+        """
+        selector, status = self.spec.selector, self.status
+        if selector is None or self.metadata.namespace != pod.metadata.namespace:
+            return False
+        counted = is_true(pod.status.conditions, "Ready") and pod.metadata.deletion_timestamp is None
+        needs_all = 0 < status.expected_pods <= status.desired_healthy
+        return needs_all and counted and selects(parse_selector(selector_of(selector)), pod.metadata.labels)
+
+
+class BlockedDrain(Refusal):
+    """A drain that is known to fail before it has begun."""
+
+
+def drain_seconds(context: ClusterContext) -> float:
+    """The longest time that a drain takes."""
+    options = context.blueprint.cluster.updates.drain
+    return options.timeout + (_FORCED_SECONDS if options.force else 0)
+
+
+async def drain_node(context: ClusterContext, node: Node, report: Report) -> None:
+    """Drain a node as the document says; the plan has listed the data in emptyDir volumes."""
+    api, options = await context.api(), context.blueprint.cluster.updates.drain
+    await drain(
+        api, node.name, report, deadline=options.timeout, force=options.force, empty=True, steady=True, forcing=_FORCING
+    )
+
+
+async def pods_to_move(context: ClusterContext, node: Node, live: Object) -> NodePods:
+    """The pods that a drain would move; from a cordoned node not those that would come back at once."""
+    cluster, cordoned = await context.api(), live["spec"].get("unschedulable", False)
+    pods = await cluster.list(paths.pods(), _Pod, fields=f"spec.nodeName={node.name}")
+    return sort_pods([pod for pod in pods if not (cordoned and pod.ignores_cordons)])
+
+
+async def drain_changes(context: ClusterContext, node: Node, live: Object) -> list[Change]:
+    """The pods that would leave and the data that would be lost; empty if the node is drained.
+
+    Raises:
+        BlockedDrain: pods cannot leave without `force`.
+    """
+    node_pods = await pods_to_move(context, node, live)
+    if not context.blueprint.cluster.updates.drain.force:
+        await _refuse_blocked(context, node, node_pods)
+    if live["spec"].get("unschedulable") and not (node_pods.moved or node_pods.orphans):
+        return []
+    deleted = [Change("delete", f"pod {pod_name(pod)}") for pod in node_pods.orphans]
+    emptied = [Change("delete", f"data in emptyDir volumes of pod {pod_name(pod)}") for pod in node_pods.unapproved]
+    moving = "cordon" + (f", and move {', '.join(map(pod_name, node_pods.moved))}" if node_pods.moved else "")
+    return [*single_change("update", f"node {node.name}", moving), *deleted, *emptied]
+
+
+async def drain_losses(context: ClusterContext, node: Node) -> list[Loss]:
+    """The pods without a controller, which a forced drain deletes."""
+    if not (context.blueprint.cluster.updates.drain.force and context.exists(node)):
+        return []
+    live = await (await context.api()).get(paths.node(node.name))
+    return [
+        Loss(
+            "object",
+            f"{context.name}/{pod.metadata.namespace}/pod/{pod.metadata.name}",
+            f"pod {pod_name(pod)} has no controller, and the forced drain of {node.name} deletes it",
+        )
+        for pod in ((await pods_to_move(context, node, live)).orphans if live else ())
+    ]
+
+
+async def _refuse_blocked(context: ClusterContext, node: Node, node_pods: NodePods) -> None:
+    try:
+        check_losses(node_pods, node.name, context.name, empty=True, forcing=_FORCING)
+    except Refusal as refusal:
+        raise BlockedDrain(refusal.what, where=refusal.where, fix=refusal.fix) from None
+    budgets = await (await context.api()).list(_BUDGETS, _Budget) if node_pods.moved else ()
+    held = [
+        f"{pod_name(pod)} (budget {budget.metadata.name})"
+        for budget in budgets
+        for pod in node_pods.moved
+        if budget.never_lets_go(pod)
+    ]
+    if held:
+        raise BlockedDrain(
+            f"disruption budgets that need all of their pods keep these on node {node.name}: {', '.join(held)}",
+            where=context.name,
+            fix=f"first give the workloads more replicas or loosen their budgets, or {_FORCING}",
+        )

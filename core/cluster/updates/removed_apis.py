@@ -1,0 +1,42 @@
+"""What users lose with a new minor version of Kubernetes, and what of it they still use."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from core.cluster.context import ClusterContext
+from core.kube.objects.deprecated import DeprecatedApi, describe_users, requested_apis
+from core.model.schema.versions import minor_of, version_order
+
+
+def removals(context: ClusterContext, installed: Mapping[str, str]) -> list[str]:
+    """A sentence with its source for everything that the minor versions on the way take away."""
+    before, after = map(version_order, _minors(context, installed))
+    return [
+        f"Kubernetes {minor} ends {one.what} – {one.source}"
+        for minor, found in context.artifacts.table.removals.items()
+        if before < version_order(minor) <= after
+        for one in found
+    ]
+
+
+def _minors(context: ClusterContext, installed: Mapping[str, str]) -> tuple[str, str]:
+    """Kubernetes' minor version before and after; the same if none was running yet."""
+    after = context.blueprint.versions["kubernetes"]
+    return minor_of(installed.get("kubernetes", after)), minor_of(after)
+
+
+async def used_removals(context: ClusterContext, installed: Mapping[str, str]) -> list[str]:
+    """A sentence for each API that clients still use and the new version does not serve."""
+    before, after = _minors(context, installed)
+    if before == after:
+        return []
+    cluster = await context.api()
+    found = {api for text in await cluster.fetch_from_all("/metrics") for api in requested_apis(text.decode())}
+    return [await _describe(context, api) for api in sorted(found) if api.ends_with(after)]
+
+
+async def _describe(context: ClusterContext, api: DeprecatedApi) -> str:
+    users = await describe_users(await context.api(), api)
+    text = f"{api.api_version} {api.resource} is still used, and Kubernetes {api.removed} does not serve it any more"
+    return f"{text}: {users}" if users else text

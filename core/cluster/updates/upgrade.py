@@ -1,0 +1,83 @@
+"""The first step of an upgrade: everything is downloaded, etcd is saved, and the new versions are recorded.
+
+No machine is changed before it has ended. The order after it is that of Kubernetes' version skew policy: etcd, API
+servers, controller managers and schedulers, and kubelets last, which must not be newer than any API server
+(https://kubernetes.io/releases/version-skew-policy/).
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
+from core.cluster.context import ClusterContext
+from core.cluster.daemons.downloads import needed_artifacts
+from core.cluster.etcd.restore_order import pending_restore
+from core.cluster.etcd.snapshots import take_snapshot
+from core.cluster.spec.versions import INSTALLED, recorded_versions
+from core.cluster.updates.removed_apis import removals, used_removals
+from core.engine.step import Change, Report, Step
+from core.machines.facts import gather_host
+
+PHASE = "upgrade"
+
+
+def with_upgrade(context: ClusterContext, installed: Mapping[str, str], steps: Sequence[Step]) -> list[Step]:
+    """The cluster's steps; if its machines get new versions, all changes of software come after the upgrade's step."""
+    wanted = context.blueprint.versions
+    if all(wanted.get(name, version) == version for name, version in installed.items()):
+        return list(steps)
+    upgrade = _upgrade_step(context, installed)
+    ssh = frozenset(step.id for step in steps if step.phase == "ssh")
+    return [replace(upgrade, after=ssh), *(_ordered(context, step, upgrade) for step in steps)]
+
+
+def _ordered(context: ClusterContext, step: Step, upgrade: Step) -> Step:
+    """A step in its place: software comes after the upgrade's step, and kubelets after all living API servers."""
+    if step.phase in ("runtime", "etcd"):
+        return replace(step, requires=step.requires | {upgrade.id})
+    if step.phase == "kubelet":
+        planes = [node for node in context.blueprint.layout.control_planes if context.met(node)]
+        return replace(step, behind=step.behind | {context.id("control-plane", node) for node in planes})
+    return step
+
+
+def _upgrade_step(context: ClusterContext, installed: Mapping[str, str]) -> Step:
+    values, wanted = context.store.values, dict(context.blueprint.versions)
+
+    async def probe() -> Sequence[Change]:
+        if recorded_versions(values.all(context.environment, context.name)) == wanted:
+            return []
+        return [
+            Change("update", f"{name} {installed[name]} → {version}")
+            for name, version in wanted.items()
+            if installed.get(name, version) != version
+        ]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        await download_programs(context)
+        report("downloaded the new versions")
+        # An etcd that is still to be restored has its snapshot, and gives no other.
+        if not pending_restore(context):
+            await take_snapshot(context, report)
+            for text in await used_removals(context, installed):
+                report(text, "warning")
+        values.set(context.environment, context.name, INSTALLED, wanted)
+
+    async def advice() -> Sequence[str]:
+        return [*await used_removals(context, installed), *removals(context, installed)]
+
+    step = context.step(PHASE, f"prepare new versions for {context.name}", probe, apply, deadline=1800)
+    return replace(step, advice=advice)
+
+
+async def download_programs(context: ClusterContext) -> None:
+    """Download everything for all machines, so that nothing missing stops the upgrade half-way."""
+    nodes = [node for node in context.blueprint.layout.nodes if context.exists(node) and context.met(node)]
+    facts = [await gather_host(await context.connect(node)) for node in nodes]
+    artifacts = context.artifacts
+    wanted = needed_artifacts(context.blueprint, artifacts.table)
+    await asyncio.gather(
+        *(artifacts.fetch(name, version, arch) for arch in {each.arch for each in facts} for name, version in wanted)
+    )

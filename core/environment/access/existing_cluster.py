@@ -1,0 +1,180 @@
+"""The cluster of a kubeconfig's context: somebody else created it, and others use it, too."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection
+from dataclasses import dataclass
+from pathlib import Path
+
+import msgspec
+
+from core.kube.client.api import Cluster
+from core.kube.client.contexts import KubeContext, kubeconfig_paths, read_contexts
+from core.kube.client.identity import ClusterIdentity, identify
+from core.model.base import suggestion
+from core.model.environment import Environment
+from core.model.schema.providers import Kubeconfig
+from core.providers.ownership import AlreadyOwned
+from core.store.store import Store
+from core.support.errors import Refusal, Trouble
+from core.workloads.place import Place
+
+_IDENTITY, _NAMESPACE = "cluster", "namespace"
+"""The store's keys, of the environment as a whole, for what it was deployed to."""
+
+
+class AnotherCluster(AlreadyOwned):
+    """The context leads to another cluster than at the last deployment; its name confirms that this is intended."""
+
+    def __init__(self, environment: str, context: str, server: str, before: str) -> None:
+        what = f"context {context} now leads to another cluster, at {server}: {environment} was deployed to {before}"
+        fix = (
+            "correct the kubeconfig; or, to deploy there and leave what runs in the other cluster, "
+            f"`gondolier deploy {environment} --take-over {context}`"
+        )
+        Refusal.__init__(self, what, fix=fix)
+        self.owners = {context: before}
+
+
+@dataclass(frozen=True, slots=True)
+class OpenedCluster:
+    """The API of the cluster, and what was found when it was opened."""
+
+    api: Cluster
+    identity: ClusterIdentity
+    has_namespace: bool
+
+
+class ExistingCluster:
+    """The cluster of one environment, opened when it is first used.
+
+    The first deployment determines the namespace and the cluster: a context may later get another namespace, or lead to
+    another cluster, which must not move the environment. `taken` are the names of contexts that the user confirmed.
+    """
+
+    def __init__(self, store: Store, environment: Environment, provider: Kubeconfig, taken: Collection[str]) -> None:
+        self.provider = provider
+        self._store = store
+        self._environment = environment.name
+        self._taken = taken
+        self._context: KubeContext | None = None
+        self._opened: OpenedCluster | None = None
+        self._opening = asyncio.Lock()
+
+    @property
+    def place(self) -> Place:
+        """Where the environment's objects are in the cluster."""
+        record = self._store.environments.require(self._environment)
+        return Place(self.namespace, f"{record.name}.{record.id.replace('-', '')[:12]}")
+
+    @property
+    def namespace(self) -> str:
+        """The namespace of the last deployment, else that of the document, of the context, or `default`.
+
+        That of the context is known once the cluster was opened.
+        """
+        of_context = self._context.namespace if self._context is not None else ""
+        return self._recorded_namespace or self.provider.namespace or of_context or "default"
+
+    async def api(self) -> Cluster:
+        """The cluster's API, opened once.
+
+        Raises:
+            AnotherCluster: it is not the cluster that the environment was deployed to.
+            Refusal: the document names another namespace than before.
+        """
+        return (await self.opened()).api
+
+    async def opened(self) -> OpenedCluster:
+        """The open cluster; raises the same errors as `api`."""
+        async with self._opening:
+            if self._opened is None:
+                self._opened = await self._open()
+            return self._opened
+
+    async def require_namespace(self) -> None:
+        """Refuse a deployment to a namespace that neither exists nor is to be created; raises the errors of `api`."""
+        found = await self.opened()
+        if not found.has_namespace and not self.provider.create_namespace:
+            fix = "create it, or set `provider.create_namespace: true`"
+            raise Refusal(f"namespace {self.namespace} does not exist", where=self.provider.context, fix=fix)
+
+    async def look_again(self) -> None:
+        """Close all connections; the next use finds out again what there is."""
+        async with self._opening:
+            opened, self._opened = self._opened, None
+        if opened is not None:
+            await opened.api.close()
+
+    def is_recorded(self, found: ClusterIdentity) -> bool:
+        """Whether the last deployment was to this cluster."""
+        recorded = self._recorded_identity
+        return recorded is not None and recorded.is_same(found)
+
+    def record(self, found: ClusterIdentity) -> None:
+        """Record the cluster and the namespace of a deployment."""
+        namespace = self.namespace
+        self._store.values.set(self._environment, "", _IDENTITY, msgspec.to_builtins(found))
+        self._store.values.set(self._environment, "", _NAMESPACE, namespace)
+
+    @property
+    def _recorded_identity(self) -> ClusterIdentity | None:
+        found = self._store.values.get(self._environment, "", _IDENTITY)
+        return msgspec.convert(found, ClusterIdentity) if found else None
+
+    @property
+    def _recorded_namespace(self) -> str:
+        return str(self._store.values.get(self._environment, "", _NAMESPACE, ""))
+
+    async def _open(self) -> OpenedCluster:
+        self._refuse_another_namespace()
+        context = self._context = await asyncio.to_thread(find_context, self.provider)
+        cluster = Cluster(context, context.name)
+        cluster.namespace = self.namespace
+        try:
+            identity, has_namespace = await identify(cluster, context)
+            self._refuse_another_cluster(identity)
+        except BaseException:
+            await cluster.close()
+            raise
+        return OpenedCluster(cluster, identity, has_namespace)
+
+    def _refuse_another_namespace(self) -> None:
+        before, wanted = self._recorded_namespace, self.provider.namespace
+        if before and wanted and wanted != before:
+            what = f"provider.namespace cannot be changed from {before} to {wanted} once it is deployed"
+            raise Refusal(what, where=self._environment, fix="undo the change, or use another environment name")
+
+    def _refuse_another_cluster(self, found: ClusterIdentity) -> None:
+        before = self._recorded_identity
+        if before is not None and not before.is_same(found) and self.provider.context not in self._taken:
+            raise AnotherCluster(self._environment, self.provider.context, found.server, before.server)
+
+
+def place_of_objects(store: Store, environment: Environment) -> str:
+    """Where the environment's objects are in a cluster that exists, in words; "" if it has machines instead."""
+    provider = environment.provider
+    if not isinstance(provider, Kubeconfig):
+        return ""
+    namespace = store.values.get(environment.name, "", _NAMESPACE) or provider.namespace
+    return f"{f'namespace {namespace} of ' if namespace else ''}context {provider.context}"
+
+
+def find_context(provider: Kubeconfig) -> KubeContext:
+    """The context that a document names.
+
+    Raises:
+        Trouble: it does not exist, or cannot be used.
+    """
+    paths = [Path(provider.kubeconfig).expanduser()] if provider.kubeconfig else kubeconfig_paths()
+    contexts = read_contexts(paths)
+    found, where = contexts.by_name.get(provider.context), ", ".join(map(str, paths))
+    if found is None:
+        what = "; ".join([f"there is no context {provider.context}", *contexts.errors])
+        names = ", ".join(list(contexts.by_name)[:10]) or "none"
+        fix = f"name one of its contexts: {names}{suggestion(provider.context, contexts.by_name)}"
+        raise Trouble(what, where=where, fix=fix)
+    if found.trouble:
+        raise Trouble(found.trouble, fix="correct the kubeconfig")
+    return found

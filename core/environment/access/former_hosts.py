@@ -1,0 +1,49 @@
+"""Hosts that an inventory no longer has, while a node of the environment still runs on them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
+
+from core.model.schema.login import Login
+from core.providers.base import CloudMachine
+from core.store.documents import parsed
+from core.store.machines import MachineRecord
+from core.store.store import Store
+from core.support.errors import Trouble
+
+
+def former_hosts(
+    records: Iterable[MachineRecord], machines: Mapping[str, CloudMachine], host_key: Callable[[CloudMachine], str]
+) -> dict[str, CloudMachine]:
+    """The machines that are still what their records say, but that the document has exchanged for others.
+
+    `machines` are those of the document, `host_key` gives the declared key of one. A host with another address and
+    another key is another host, even if the document gives it the same name.
+    """
+    found = {}
+    for record in records:
+        now = machines.get(record.name)
+        same = now is not None and (now.address == record.address or host_key(now) == record.host_key)
+        if record.cloud_id and not same:
+            found[record.name] = CloudMachine(
+                record.name,
+                record.cloud_id,
+                "running",
+                record.address,
+                record.user,
+                record.port,
+                record.floating,
+                jump=record.jump,
+            )
+    return found
+
+
+def former_login(store: Store, environment: str, label: str) -> Login | None:
+    """The login of a host in the newest document that declared it."""
+    for deployment in store.deployments.list(environment):
+        with suppress(Trouble, ValueError):
+            logins = parsed(deployment.document, environment).provider.logins.values()
+            if found := next((login for login in logins if login.label == label), None):
+                return found
+    return None

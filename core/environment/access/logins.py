@@ -1,0 +1,100 @@
+"""Declared logins with their secrets."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Iterable, Sequence
+from dataclasses import replace
+
+from core.machines.access import Access
+from core.machines.ssh_config import declared_place
+from core.model.environment import Environment
+from core.model.schema.login import Login
+from core.model.schema.secret import SecretReference
+from core.store.home import expand_path
+from core.store.secrets import read_secret
+from core.support.errors import Refusal
+
+Ask = Callable[[str], Awaitable[str]]
+"""Asks the user at a terminal; the answer is not shown."""
+
+_TRIES = 3
+
+_typed: dict[str, str] = {}
+"""Passphrases that the user typed, kept as long as this process runs."""
+
+
+def with_login(access: Access, declared: Login) -> Access:
+    """Access to a machine with the declared keys and passwords.
+
+    Raises:
+        Refusal: a secret is not where the document says.
+    """
+    return replace(
+        access,
+        login_key=expand_path(declared.key_file) if declared.key_file else None,
+        passphrase=_read(declared.passphrase) or _typed.get(declared.key_file or "") or None,
+        agent=declared.agent,
+        ssh_config=declared.address if declared.ssh_config else None,
+        sudo_password=_read(declared.sudo_secret),
+    )
+
+
+def entry(name: str, declared: Login, jump: Access | None = None) -> Access:
+    """Access to a machine whose address is declared."""
+    found = declared_place(declared)
+    return with_login(Access(name, found.address, found.port, found.user, declared.host_key, None, jump), declared)
+
+
+async def refuse_unusable_keys(environment: Environment) -> None:
+    """Check every login key without connecting to a machine.
+
+    Raises:
+        Refusal: with every unusable key and its machines.
+    """
+    troubles: list[str] = []
+    for logins in _by_key(environment):
+        try:
+            await _tried(logins[0])
+        except Refusal as refusal:
+            names = ", ".join(login.label for login in logins)
+            troubles.append(str(Refusal(refusal.what, where=names, fix=refusal.fix)))
+    if troubles:
+        raise Refusal("; ".join(troubles))
+
+
+async def unlock(environment: Environment, ask: Ask) -> None:
+    """Ask for the passphrases of key files that need one; other problems are reported elsewhere."""
+    for declared, *_ in _by_key(environment):
+        for _ in range(_TRIES):
+            if not declared.key_file or declared.passphrase or not await _locked(declared):
+                break
+            _typed[declared.key_file] = await ask(f"Passphrase of {declared.key_file}: ")
+
+
+async def _locked(declared: Login) -> bool:
+    from core.machines.login_keys import PassphraseNeeded
+
+    try:
+        await _tried(declared)
+    except Refusal as refusal:
+        return isinstance(refusal, PassphraseNeeded)
+    return False
+
+
+def _by_key(environment: Environment) -> Iterable[Sequence[Login]]:
+    """The declared logins, grouped by key."""
+    found: dict[object, list[Login]] = {}
+    for login in environment.provider.logins.values():
+        found.setdefault((login.key_file, login.passphrase, login.agent), []).append(login)
+    return found.values()
+
+
+async def _tried(declared: Login) -> None:
+    from core.machines.login_keys import login_keys
+
+    async with login_keys(entry("", declared)):
+        pass
+
+
+def _read(reference: SecretReference | None) -> str | None:
+    return None if reference is None else read_secret(reference)

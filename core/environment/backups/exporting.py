@@ -1,0 +1,107 @@
+"""Writes an environment with its keys to one encrypted file: an export, or with snapshots and volumes a backup."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from importlib.metadata import version
+from pathlib import Path
+from typing import IO, Any
+from zipfile import ZipFile
+
+from core.cluster.etcd.snapshots import cluster_of
+from core.engine.lock import acquire
+from core.environment.machine_ownership import EXPORTED, place_of
+from core.providers.files import assignments_file
+from core.store.documents import is_simulated
+from core.store.export_file import FORMAT, Label, new_archive
+from core.store.home import home_identity
+from core.store.keys import keys_directory
+from core.store.store import Store
+from core.support.scratch import is_scratch
+
+MANIFEST, ROWS, HOSTS, KEYS = "manifest.json", "environment.sqlite", "inventory.json", "keys/"
+"""The members: manifest, database rows, inventory assignments, and the prefix of keys."""
+
+SNAPSHOTS = "snapshots/"
+"""The prefix of etcd's snapshots, which only a backup has."""
+
+
+def export_to(store: Store, environment: str, file: Path, passphrase: str, snapshots: Sequence[Path] = ()) -> str:
+    """Write the environment as it is between two runs; returns a sentence.
+
+    Raises:
+        Refusal: there is no such environment, or a run of it is live.
+    """
+    store.environments.require(environment)
+    lock = acquire(store, environment)
+    try:
+        with writing(store, environment, file, passphrase, snapshots):
+            return describe_file(environment, file)
+    finally:
+        lock.release()
+
+
+@contextmanager
+def writing(
+    store: Store, environment: str, file: Path, passphrase: str, snapshots: Sequence[Path], *, volumes: int = 0
+) -> Iterator[ZipFile]:
+    """Write the environment, whose lock the caller holds; the block adds so many `volumes` to the archive.
+
+    Raises:
+        Trouble: the file cannot be written; nothing is left of it.
+    """
+    clusters = tuple(map(cluster_of, snapshots))
+    label = Label(environment, store.environments.require(environment).id, time.time(), clusters, volumes)
+    with new_archive(file.absolute(), label, passphrase) as archive:
+        for name, content in _members(store, environment):
+            archive.writestr(name, content)
+        for snapshot in snapshots:
+            with snapshot.open("rb") as source, large_member(archive, f"{SNAPSHOTS}{snapshot.name}") as member:
+                shutil.copyfileobj(source, member)
+        yield archive
+        if not _is_bound(store, environment):
+            # Now: as soon as the file exists, another home may import it.
+            store.values.set(environment, "", EXPORTED, True)
+
+
+def large_member(archive: ZipFile, name: str) -> IO[bytes]:
+    """A new member of any size."""
+    return archive.open(name, mode="w", force_zip64=True)
+
+
+def describe_file(environment: str, file: Path) -> str:
+    """The sentence about a new file."""
+    return f"environment {environment} is in {file} with its keys: whoever has the file and the passphrase controls it"
+
+
+def _members(store: Store, environment: str) -> Iterator[tuple[str, bytes]]:
+    yield MANIFEST, json.dumps(_manifest(store, environment), indent=2).encode()
+    yield ROWS, store.export_environment(environment)
+    if (hosts := assignments_file(store.home, environment)).exists():
+        yield HOSTS, hosts.read_bytes()
+    keys = keys_directory(store.home, environment)
+    for path in sorted(keys.rglob("*")):
+        if path.is_file() and not is_scratch(path.relative_to(keys)):
+            yield f"{KEYS}{path.relative_to(keys).as_posix()}", path.read_bytes()
+
+
+def _manifest(store: Store, environment: str) -> dict[str, Any]:
+    return {
+        "format": FORMAT,
+        "gondolier": version("gondolier"),
+        "environment": environment,
+        "home": home_identity(store.home),
+        "place": place_of(store.home),
+        "time": time.time(),
+        "bound": _is_bound(store, environment),
+    }
+
+
+def _is_bound(store: Store, environment: str) -> bool:
+    """Whether the environment's machines are files and processes of this home."""
+    on_this_box = (store.home / "nspawn" / environment).is_dir() or is_simulated(store, environment)
+    return on_this_box and bool(store.machines.list(environment))

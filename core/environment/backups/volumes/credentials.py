@@ -1,0 +1,25 @@
+"""The generated credentials that go back with a backup's volumes."""
+
+from __future__ import annotations
+
+from itertools import product
+
+from core.environment.backups.volumes.order import VolumeOrder
+from core.environment.context import EnvironmentContext
+from core.environment.variables import surroundings
+from core.model.ports.connections import application_hosts, scope_id
+from core.model.schema.value import GeneratedValue
+from core.workloads.place import OWN
+
+
+def restore_credentials(context: EnvironmentContext, order: VolumeOrder) -> None:
+    """Let applications get the credentials that open the restored data; an environment deployed anew has others."""
+    vault, saved = surroundings(context).vault, {context.keys / name: key for name, key in order.backup.keys.items()}
+    restored = {(volume.component, volume.name.removeprefix(f"{OWN.namespace}/")) for volume in order.members}
+    for holder in application_hosts(context.environment).values():
+        place = scope_id(holder)
+        for application in holder.applications:
+            claims = [claim for claim in application.writable_claims if (place, claim) in restored]
+            variables = [name for name, value in application.env.items() if isinstance(value, GeneratedValue)]
+            for claim, variable in product(claims, variables):
+                vault.restore_for_claim(place, claim, variable, user=(holder.name, application.name), saved=saved)

@@ -1,0 +1,116 @@
+"""What a deployment of an environment downloads, and whether its bundle has all of that."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from core.cluster.context import ClusterContext
+from core.cluster.daemons import downloads as cluster_needs
+from core.cluster.daemons.network import network_images
+from core.environment import docker_host
+from core.environment.context import EnvironmentContext
+from core.machines.artifacts.table import ARCHITECTURES
+from core.machines.bundle.archive import Bundle, Engine, image_member, package_member, program_member
+from core.machines.bundle.repository import check_system
+from core.model.checks.addons import wanted_addons
+from core.model.schema.image_names import full_name
+from core.model.schema.registry import Registry
+from core.support.errors import Refusal
+
+_SHOWN = 5
+
+
+@dataclass(frozen=True, slots=True)
+class Needs:
+    """Artifacts with their versions, packages, and images with the registry settings of a component that needs each."""
+
+    artifacts: set[tuple[str, str]] = field(default_factory=set)
+    packages: set[str] = field(default_factory=set)
+    images: dict[tuple[Engine, str], Registry] = field(default_factory=dict)
+
+
+def needs_of(context: EnvironmentContext, further: tuple[str, ...]) -> Needs:
+    """The needs of all components; `further` are images for every cluster.
+
+    Raises:
+        Refusal: a Docker host's image is named by its digest.
+    """
+    found = Needs()
+    for cluster in context.clusters.values():
+        blueprint = cluster.blueprint
+        found.artifacts.update(cluster_needs.needed_artifacts(blueprint, context.artifacts.table))
+        found.packages.update(cluster_needs.PACKAGES)
+        for image in (*pod_images(context, cluster, further), *network_images(blueprint)):
+            found.images["containerd", image] = blueprint.cluster.registry
+    for host in context.environment.hosts():
+        found.packages.update(docker_host.PACKAGES, docker_host.AGENT_PACKAGES)
+        for image in (application.image for application in host.applications):
+            if "@" in image:
+                raise Refusal(f"Docker cannot load {image} from a file", where=host.name, fix="name it by a tag alone")
+            found.images["docker", full_name(image)] = host.registry
+    return found
+
+
+def pod_images(context: EnvironmentContext, cluster: ClusterContext, further: tuple[str, ...]) -> list[str]:
+    """The full names of all images that pods of a cluster have.
+
+    Raises:
+        Refusal: a kubelet would ask a registry for one of them.
+    """
+    declared = context.environment
+    containers = [{"image": one.image} for pod in declared.pods(cluster.name) for one in pod.applications]
+    containers += [one for part in declared.manifests(cluster.name) for one in containers_in(part.manifests)]
+    own = cluster_needs.pod_images(cluster.blueprint, wanted_addons(declared, cluster.name))
+    return list(dict.fromkeys((*own, *map(_loadable_image, containers), *further)))
+
+
+def _loadable_image(container: Mapping[str, Any]) -> str:
+    """Source: kubernetes.io, "Images", "Default image pull policy"."""
+    image = full_name(container["image"])
+    if container.get("imagePullPolicy", "Always" if image.endswith(":latest") else "") == "Always":
+        fix = "give it another tag than `latest`, and no `imagePullPolicy: Always`"
+        raise Refusal(f"Kubernetes would pull {container['image']} at every start, even with a bundle", fix=fix)
+    return image
+
+
+def containers_in(value: Any, key: str = "") -> Iterator[dict[str, Any]]:
+    """All containers with an image in Kubernetes objects, wherever their kind has them."""
+    if isinstance(value, dict):
+        if key in ("containers", "initContainers") and isinstance(value.get("image"), str):
+            yield value
+        for name, inner in value.items():
+            yield from containers_in(inner, name)
+    elif isinstance(value, list | tuple):
+        for inner in value:
+            yield from containers_in(inner, key)
+
+
+async def refuse_unfit_bundle(context: EnvironmentContext) -> None:
+    """Raises `Refusal` if the document's bundle is damaged, lacks something, or is for other machines."""
+    bundle = context.artifacts.bundle
+    if bundle is None:
+        return
+    if missing := _missing(context, bundle):
+        more = f" and {len(missing) - _SHOWN} more" if len(missing) > _SHOWN else ""
+        fix = f"make a new one with `gondolier bundle {context.name} FILE`"
+        if context.as_installed is not None:
+            fix = "put the bundle with which these versions were deployed at this path"
+        raise Refusal(f"the bundle lacks {', '.join(missing[:_SHOWN])}{more}", where=str(bundle.path), fix=fix)
+    for name, facts in context.facts.items():
+        check_system(bundle, name, f"{facts.os_id} {facts.os_version}")
+        if (arch := ARCHITECTURES.get(facts.arch, facts.arch)) != bundle.index.arch:
+            what = f"it has {arch}, and the bundle is for {bundle.index.arch}"
+            raise Refusal(what, where=name, fix=f"make the bundle with --arch {arch}")
+    await asyncio.to_thread(bundle.verify, context.artifacts.cache)
+
+
+def _missing(context: EnvironmentContext, bundle: Bundle) -> list[str]:
+    index, table = bundle.index, context.artifacts.table
+    needs = needs_of(context, index.further)
+    members = {image_member(*one): f"the image {one[1]}" for one in needs.images}
+    members |= {program_member(table.release(*one, index.arch).path): " ".join(one) for one in sorted(needs.artifacts)}
+    members |= {package_member(name): f"the package {name}" for name in sorted(needs.packages) if index.system}
+    return [words for member, words in members.items() if member not in index.members]

@@ -1,0 +1,102 @@
+"""Downloads what an environment needs, and writes it to a bundle."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from core.cluster.spec.trusted_authorities import authority_host, read_authorities
+from core.engine.step import Report
+from core.environment.bundles.downloads import Needs, needs_of
+from core.environment.context import EnvironmentContext, open_artifacts
+from core.machines.artifacts.checks import file_digest
+from core.machines.bundle.archive import Index, image_member, program_member, write_bundle
+from core.machines.bundle.images import ImageSource, copy_image
+from core.machines.bundle.packages import download_packages, local_system
+from core.model.schema.image_names import full_name, in_mirror, registry_name
+from core.model.schema.registry import MirrorLogin, Registry
+from core.model.schema.secret import Credentials
+from core.store.keys import private_draft
+from core.store.secrets import read_secret
+from core.store.settings import read_settings
+from core.support.errors import Refusal
+from core.support.scratch import scratch_directory
+
+
+@dataclass(frozen=True, slots=True)
+class BundleOrder:
+    """The machines' architecture, `further` images for all nodes, and whether to include packages."""
+
+    arch: str
+    further: tuple[str, ...] = ()
+    packages: bool = True
+
+
+async def make_bundle(context: EnvironmentContext, file: Path, order: BundleOrder, report: Report) -> str:
+    """Write the bundle, completely or not at all, and describe it. No machine or cloud is asked.
+
+    Raises:
+        Refusal: the environment has no real machines, or something cannot be verified.
+        Trouble: something cannot be downloaded.
+    """
+    context.recall()
+    if context.cloud.simulated or not (context.clusters or context.hosts):
+        raise Refusal("it has no real machines, so it needs no bundle", where=context.name)
+    index = Index(order.arch, local_system() if order.packages else "", tuple(map(full_name, order.further)))
+    needs = needs_of(context, index.further)
+    # Beside the bundle, where there has to be room anyway.
+    with scratch_directory(file.absolute().parent) as folder:
+        files = await _images(needs, order.arch, folder, report) | await _programs(context, needs, order.arch, report)
+        if order.packages:
+            report(f"downloading packages of {index.system}: {', '.join(sorted(needs.packages))}")
+            files |= await download_packages(sorted(needs.packages), order.arch, folder / "apt")
+        with private_draft(file) as stream:
+            await asyncio.to_thread(write_bundle, stream, index, files)
+    digest = await asyncio.to_thread(file_digest, file)
+    packages = (
+        f"{sum(name.endswith('.deb') for name in files)} packages of {index.system}" if index.system else "no packages"
+    )
+    counts = f"{len(needs.artifacts)} programs, {len(needs.images)} images and {packages} for {order.arch}"
+    return f"{file}: {counts}, {file.stat().st_size / 1e6:.0f} MB\nSHA-256 {digest}"
+
+
+async def _programs(context: EnvironmentContext, needs: Needs, arch: str, report: Report) -> dict[str, Path]:
+    """From mirrors and publishers, even if the document already names the bundle."""
+    if needs.artifacts:
+        report(f"downloading {', '.join(' '.join(one) for one in sorted(needs.artifacts))}")
+    artifacts = open_artifacts(read_settings(), context.artifacts.table)
+    try:
+        files = await asyncio.gather(*(artifacts.fetch(*one, arch) for one in sorted(needs.artifacts)))
+    finally:
+        await artifacts.close()
+    return {program_member(file.relative_to(artifacts.cache).as_posix()): file for file in files}
+
+
+async def _images(needs: Needs, arch: str, folder: Path, report: Report) -> dict[str, Path]:
+    files = {}
+    for number, ((engine, image), registry) in enumerate(needs.images.items()):
+        report(f"downloading {image}")
+        file = files[image_member(engine, image)] = folder / f"{number}.tar"
+        await copy_image(image, list(image_sources(image, registry)), engine, arch, file)
+    return files
+
+
+def image_sources(image: str, registry: Registry) -> Iterator[ImageSource]:
+    """The places at which machines would look for an image: the mirror, then its own registry."""
+    if registry.mirror:
+        name = in_mirror(image, registry.mirror)
+        plain = registry.mirror.startswith("http://")
+        yield ImageSource(name, plain, _authorities(name, registry), _login(registry.mirror_login))
+    credentials = registry.credentials
+    is_known = credentials is not None and registry_name(credentials.server) == image.partition("/")[0]
+    yield ImageSource(image, False, _authorities(image, registry), _login(credentials if is_known else None))
+
+
+def _authorities(image: str, registry: Registry) -> bytes:
+    return read_authorities(registry.ca) if registry.ca and authority_host(registry) == image.partition("/")[0] else b""
+
+
+def _login(login: MirrorLogin | Credentials | None) -> str:
+    return f"{login.username}:{read_secret(login.password)}" if login else ""

@@ -1,0 +1,36 @@
+"""Checks of a valid document against the catalogue, the settings and misleading addresses."""
+
+from __future__ import annotations
+
+from core import catalogue
+from core.catalogue import library
+from core.model.base import dotted_path
+from core.model.catalogue.expansion import expand
+from core.model.checks.addresses import misleading_addresses
+from core.model.checks.host_paths import host_path_contradictions
+from core.model.contradiction import Contradiction
+from core.model.environment import Environment
+from core.model.schema.declaration import Declaration
+from core.store.settings import read_settings
+from core.support.errors import Refusal
+
+
+def find_mistakes(declaration: Declaration) -> list[Contradiction]:
+    """The mistakes of a new document; raises `Refusal` if the settings cannot be read."""
+    found = catalogue.find_mistakes(declaration) or _host_paths(expand(declaration, library().entries))
+    return [*misleading_addresses(declaration), *found]
+
+
+def refuse_host_paths(environment: Environment) -> None:
+    """Check the settings again before a deployment: they may have changed.
+
+    Raises:
+        Refusal: with every path that is not allowed.
+    """
+    if found := _host_paths(environment):
+        said = "; ".join(f"{dotted_path(one.path)}: {one.found}" for one in found)
+        raise Refusal(f"host paths that are not allowed: {said}", where=environment.name, fix=found[0].allowed)
+
+
+def _host_paths(declaration: Declaration) -> list[Contradiction]:
+    return list(host_path_contradictions(declaration, read_settings().host_paths))

@@ -1,0 +1,50 @@
+"""Secrets and certificates that a document refers to, read before anything is created."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+
+from pydantic import BaseModel
+
+from core.cluster.spec.trusted_authorities import read_authorities
+from core.model.environment import Environment
+from core.model.schema.api_server import Oidc
+from core.model.schema.registry import Registry
+from core.model.schema.secret import SecretReference
+from core.store.secrets import read_secret
+from core.support.errors import Refusal
+
+
+def refuse_unreadable(environment: Environment) -> None:
+    """Read every referenced file and variable, which a run would need later.
+
+    Raises:
+        Refusal: with every file and variable that cannot be used.
+    """
+    troubles: dict[str, None] = {}
+    for read in _readers(environment):
+        try:
+            read()
+        except Refusal as refusal:
+            troubles[str(refusal)] = None
+    if troubles:
+        raise Refusal("; ".join(troubles), where=environment.name)
+
+
+def _readers(part: object) -> Iterator[Callable[[], object]]:
+    """A reader for each secret and each certificate that a part of a document refers to."""
+    if isinstance(part, SecretReference):
+        yield lambda: read_secret(part)
+    elif isinstance(part, BaseModel):
+        if isinstance(part, Registry) and (file := part.ca):
+            yield lambda: read_authorities(file)
+        if isinstance(part, Oidc) and (authority := part.ca):
+            yield lambda: read_authorities(authority, "the issuer")
+        for name in type(part).model_fields:
+            yield from _readers(getattr(part, name))
+    elif isinstance(part, dict):
+        for value in part.values():
+            yield from _readers(value)
+    elif isinstance(part, list | tuple):
+        for value in part:
+            yield from _readers(value)

@@ -1,0 +1,85 @@
+"""Refuses document changes that a deployed environment cannot follow."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from core.cluster.fixed_options import forbidden_changes
+from core.cluster.spec.versions import DOWNGRADE, way_back
+from core.model.environment import Environment
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.naming import declared_machines
+from core.model.schema.providers import Provider
+from core.store.documents import parsed
+from core.store.store import Store
+from core.support.errors import Refusal, Trouble
+
+
+def refuse_changes(store: Store, environment: Environment) -> None:
+    """Compare the declaration with what was deployed, from the database alone.
+
+    Raises:
+        Refusal: with every reason.
+    """
+    moved = list(_moves(store, environment))
+    if moved:
+        fix = (
+            "undo the change, or use another environment name; or destroy this environment and apply the document again"
+        )
+        raise Refusal("; ".join(moved), where=environment.name, fix=fix)
+    if exchanged := list(_changed_kinds(store, environment)):
+        fix = "choose another name, or first deploy the document without it"
+        raise Refusal("; ".join(exchanged), where=environment.name, fix=fix)
+    found = [reason for cluster in environment.clusters() for reason in _reasons(store, environment.name, cluster)]
+    found += _taken_names(store, environment)
+    if found:
+        downgrade = all(DOWNGRADE in reason for reason in found)
+        fix = way_back(environment.name) if downgrade else "undo the change, or create another cluster"
+        raise Refusal("; ".join(found), where=environment.name, fix=fix)
+
+
+def _moves(store: Store, environment: Environment) -> Iterator[str]:
+    """Changes of fixed provider fields."""
+    before, after = _deployed(store, environment.name), environment.provider
+    if before is None:
+        return
+    names = ("kind",) if before.kind != after.kind else after.FIXED
+    for name in names:
+        old, new = getattr(before, name), getattr(after, name)
+        if old != new:
+            yield f"provider.{name} cannot be changed from {old or 'none'} to {new or 'none'} once it is deployed"
+
+
+def _deployed(store: Store, environment: str) -> Provider | None:
+    """The provider of the newest deployment, whether it succeeded or not."""
+    record = store.environments.get(environment)
+    if record is None or record.document is None:
+        return None
+    try:
+        return parsed(record.document, environment).provider
+    except Trouble:
+        # A document of another version cannot be compared, and must not block a new deployment.
+        return None
+
+
+def _reasons(store: Store, environment: str, cluster: KubernetesCluster) -> Iterator[str]:
+    for reason in forbidden_changes(cluster, store.values.all(environment, cluster.name)):
+        yield f"{cluster.name}: {reason}"
+
+
+def _changed_kinds(store: Store, environment: Environment) -> Iterator[str]:
+    """Components whose machines would be removed without being a loss, because their name stays in the document."""
+    for host in environment.hosts():
+        if any(record.role != "docker-host" for record in store.machines.list(environment.name, host.name)):
+            yield f"{host.name} is a cluster, and cannot become a Docker host"
+    for cluster in environment.clusters():
+        if any(record.role == "docker-host" for record in store.machines.list(environment.name, cluster.name)):
+            yield f"{cluster.name} is a Docker host, and cannot become a cluster"
+
+
+def _taken_names(store: Store, environment: Environment) -> Iterator[str]:
+    owners = {record.name: record.component for record in store.machines.list(environment.name)}
+    for component, names in declared_machines(environment).items():
+        for owner in sorted({owners[name] for name in names if name in owners} - {component}):
+            taken = ", ".join(name for name in names if owners.get(name) == owner)
+            yield f"{component}: {taken} belongs to {owner} as long as that one's machines are not removed"

@@ -1,0 +1,77 @@
+"""Actions on the containers of a Docker host: restart, recreate, logs, usage."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
+from contextlib import aclosing
+
+from core.api.status import UsageStatus
+from core.engine.step import Report
+from core.environment.context import EnvironmentContext
+from core.environment.docker_hosts.steps import host_site
+from core.kube.logs.lines import LogItem
+from core.model.schema.container import Application
+from core.support.errors import Refusal, Trouble
+from core.workloads.docker.actions import container_usage, recreate_containers, restart_containers
+from core.workloads.docker.context import HostSite
+from core.workloads.docker.logs import host_log
+
+Work = Callable[[HostSite, Sequence[Application], Report], Awaitable[None]]
+
+HOST_ACTIONS: dict[str, Work] = {
+    "restart-containers": restart_containers,
+    "recreate-containers": recreate_containers,
+}
+
+
+async def act_on_host(context: EnvironmentContext, host: str, application: str, action: str, report: Report) -> None:
+    """Run an action on one application of a host, or on all."""
+    site = await _site(context, host)
+    await HOST_ACTIONS[action](site, _chosen(site, application), report)
+
+
+async def log_of_host(
+    context: EnvironmentContext,
+    host: str,
+    application: str,
+    following: bool,
+    *,
+    since: int | None = None,
+    tail: int | None = None,
+) -> AsyncGenerator[Sequence[LogItem], None]:
+    """The log of one application of a host, or of all; see `host_log`."""
+    site = await _site(context, host)
+    names = [one.name for one in _chosen(site, application)]
+    async with aclosing(host_log(site, names, following, since=since, tail=tail)) as batches:
+        async for batch in batches:
+            yield batch
+
+
+async def usage_of_host(context: EnvironmentContext, host: str, application: str) -> list[UsageStatus]:
+    """The resource usage of one application of a host, or of all."""
+    site = await _site(context, host)
+    return await container_usage(site, _chosen(site, application))
+
+
+async def _site(context: EnvironmentContext, host: str) -> HostSite:
+    await context.observe()
+    site = host_site(context, context.hosts[host])
+    if not site.exists():
+        there = context.hosts[host].node.name in context.machines
+        if there:
+            raise Trouble(f"machine {site.host.machine} does not answer", where=host, fix="see `status`")
+        raise Refusal("the host's machine does not exist", where=host, fix="deploy the environment first")
+    return site
+
+
+def _chosen(site: HostSite, application: str) -> list[Application]:
+    """The application of this name, or all of the host.
+
+    Raises:
+        Refusal: there is none of this name.
+    """
+    found = [one for one in site.host.applications if application in ("", one.name)]
+    if application and not found:
+        known = ", ".join(one.name for one in site.host.applications) or "it has none"
+        raise Refusal(f"there is no application {application}", where=site.host.name, fix=f"its applications: {known}")
+    return found

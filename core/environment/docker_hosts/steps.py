@@ -1,0 +1,154 @@
+"""The steps and status of an environment's Docker hosts."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import partial
+
+from core.api.status import ComponentStatus, ConditionStatus, InstanceStatus, NodeStatus, Truth
+from core.engine.step import Step
+from core.environment.context import EnvironmentContext
+from core.environment.docker_host import HostContext, cgroup_parent, machine_steps, smaller_mtu
+from core.environment.docker_hosts.volumes import lost_volumes_condition, with_host_volumes
+from core.environment.endpoints import record_endpoints
+from core.environment.network_steps import ports_steps, published_ports
+from core.environment.variables import surroundings
+from core.model.ports.endpoint import GatewayAddress
+from core.model.schema.host import DockerStandaloneHost
+from core.providers.machines import Node
+from core.support.errors import Trouble
+from core.workloads.docker.context import HostSite
+from core.workloads.docker.engine import Container, open_engine
+from core.workloads.docker.labels import APPLICATION, Owner
+from core.workloads.docker.steps import host_steps
+
+
+def all_host_steps(context: EnvironmentContext) -> list[Step]:
+    """The steps of every declared Docker host; the engines of hosts that serve are restarted one after another."""
+    steps: list[Step] = []
+    ahead = frozenset[str]()
+    for host in context.hosts.values():
+        machine = machine_steps(host, partial(context.machine_spec, host.host))
+        inside = host_steps(host_site(context, host), frozenset({machine[-1].id}))
+        own = with_host_volumes(context, host, [*machine, *inside, *_open_ports(context, host.host, inside)])
+        if _serves(host):
+            restarting = frozenset(step.id for step in own if step.phase in _RESTARTING)
+            own = [replace(step, behind=ahead) if step.id in restarting else step for step in own]
+            ahead = restarting
+        steps += own
+    return steps
+
+
+_RESTARTING = ("engine", "network")
+"""The phases that may restart a host's engine, the second one with its containers."""
+
+
+def _serves(host: HostContext) -> bool:
+    """Whether a host was deployed before, and answers."""
+    return host.quirks is not None and host.store.machines.get(host.environment, host.node.name) is not None
+
+
+def _open_ports(context: EnvironmentContext, host: DockerStandaloneHost, inside: Sequence[Step]) -> list[Step]:
+    known = [step.id for step in inside if step.phase in ("removed", "endpoints")]
+    return ports_steps(context, host.name, lambda: published_ports(context, [host.name]), known)
+
+
+def host_site(context: EnvironmentContext, host: HostContext) -> HostSite:
+    """The place of a host's applications."""
+    return HostSite(
+        sources=surroundings(context),
+        host=host.host,
+        connect=lambda: host.connect(host.node),
+        exists=lambda: host.exists(host.node) and host.quirks is not None,
+        machine=lambda: _addresses(host),
+        record=lambda component, found: record_endpoints(context, component, found),
+        cgroup_parent=lambda: cgroup_parent(host.known_quirks),
+        mtu=lambda: smaller_mtu(host.known_quirks),
+        ports=context.cloud.gateway_ports,
+        bundle=context.artifacts.bundle,
+    )
+
+
+def _addresses(host: HostContext) -> GatewayAddress:
+    machine = host.machines[host.node.name]
+    return GatewayAddress(machine.address or "", machine.floating)
+
+
+async def look_at_host(context: HostContext) -> ComponentStatus:
+    """The current status of a host, its machine and its containers."""
+    host, node = context.host, context.node
+    if not context.exists(node):
+        missing = ConditionStatus("Ready", "False", "NotDeployed", "the host's machine does not exist")
+        return host_status(host, (missing,))
+    try:
+        async with open_engine(await context.connect(node)) as found:
+            containers = await found.containers(Owner(context.environment, host.name))
+            restarts = await asyncio.gather(*(found.restarts(one.name) for one in containers))
+    except Trouble as trouble:
+        unknown = ConditionStatus("EngineReady", "Unknown", "CannotLook", str(trouble))
+        status = host_status(host, (_summary((unknown,)), unknown), (_node(context, node, str(trouble)),))
+        return replace(status, seen=0.0)
+    answering = ConditionStatus("EngineReady", "True", "Answers", "the Docker engine answers")
+    running = _applications(host, containers)
+    instances = tuple(_instance(node, one, count) for one, count in zip(containers, restarts, strict=True))
+    conditions = (answering, running, *lost_volumes_condition(context))
+    return host_status(host, (_summary(conditions), *conditions), (_node(context, node),), instances)
+
+
+def host_status(
+    host: DockerStandaloneHost,
+    conditions: tuple[ConditionStatus, ...],
+    nodes: tuple[NodeStatus, ...] = (),
+    instances: tuple[InstanceStatus, ...] = (),
+) -> ComponentStatus:
+    """The status of a host for front ends."""
+    return ComponentStatus(
+        name=host.name,
+        kind=host.kind,
+        conditions=conditions,
+        replicas=len(host.applications),
+        ready_replicas=sum(one.ready for one in instances),
+        nodes=nodes,
+        instances=instances,
+    )
+
+
+def _applications(host: DockerStandaloneHost, containers: Sequence[Container]) -> ConditionStatus:
+    states = {one.labels.get(APPLICATION): _words(one) for one in containers}
+    missing = {name: states.get(name, "no container") for name in (one.name for one in host.applications)}
+    failing = [f"{name}: {state}" for name, state in missing.items() if state != "running"]
+    count = len(host.applications)
+    if failing:
+        return ConditionStatus("ApplicationsReady", "False", "NotRunning", "; ".join(failing))
+    return ConditionStatus("ApplicationsReady", "True", "AllRunning", f"{count} of {count} applications run")
+
+
+def _words(container: Container) -> str:
+    return container.health if container.running and container.health == "unhealthy" else container.state
+
+
+def _summary(conditions: tuple[ConditionStatus, ...]) -> ConditionStatus:
+    failing = [one for one in conditions if one.status != "True"]
+    if not failing:
+        return ConditionStatus("Ready", "True", "AllConditionsHold", f"all {len(conditions)} conditions hold")
+    status: Truth = "False" if any(one.status == "False" for one in failing) else "Unknown"
+    return ConditionStatus("Ready", status, "ConditionsMissing", f"{failing[0].type}: {failing[0].message}")
+
+
+def _node(context: HostContext, node: Node, note: str = "") -> NodeStatus:
+    address = context.machines[node.name].address or ""
+    return NodeStatus(node.name, "docker-host", not note, address, note)
+
+
+def _instance(node: Node, container: Container, restarts: int) -> InstanceStatus:
+    return InstanceStatus(
+        name=container.name,
+        status=_words(container),
+        ready=_words(container) == "running",
+        node=node.name,
+        restarts=restarts,
+        age_seconds=container.age_seconds,
+        containers=(container.name,),
+    )

@@ -1,0 +1,286 @@
+"""The steps that bring a Docker host's volumes to its new machine, or announce their loss.
+
+The former machine's containers are removed first, and those of the new one start only afterwards. Copies are stamped,
+so a run that follows a killed one knows which is the later, even if the document has gone back to the former machine.
+"""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from core.api.status import ConditionStatus
+from core.cluster.volumes.condition import REMINDED, TYPE
+from core.engine.step import Change, Loss, Report, Step
+from core.environment.backups.volumes.order import restores_volumes
+from core.environment.context import EnvironmentContext
+from core.environment.docker_host import HostContext
+from core.environment.docker_hosts import former_machines as former
+from core.environment.docker_hosts.volume_handover import inherited_by
+from core.machines import trees
+from core.machines.connection import Connection
+from core.machines.trees import Tree
+from core.model.schema.container import ClaimVolume
+from core.model.schema.host import DockerStandaloneHost
+from core.store.machines import MachineRecord
+from core.support.errors import Refusal, Trouble, Unreachable
+from core.workloads.docker.engine import Container, open_engine
+from core.workloads.docker.labels import Owner
+from core.workloads.docker.volumes import volume_directories
+
+_LOST = "lost-volumes"
+"""Key in the store: the names of the volumes that were lost last, their machine, and the time."""
+
+_DOCKERS = "/var/lib/docker/volumes"
+_ANONYMOUS = re.compile(r"[0-9a-f]{64}")
+
+
+def move_id(host: DockerStandaloneHost) -> str:
+    """The id of the step after which the host's former machines have nothing that it needs."""
+    return f"{host.name}/{host.machine}/move-data"
+
+
+def with_host_volumes(context: EnvironmentContext, host: HostContext, steps: Sequence[Step]) -> list[Step]:
+    """A host's steps, with those for its volumes if its machine changes."""
+    record = context.store.machines.get(context.name, host.node.name)
+    is_gone = record is not None and bool(record.cloud_id) and host.node.name not in context.machines
+    if not (is_gone or former.former_machines(context, host) or former.has_exchanged(context, host)):
+        return list(steps)
+    note, moving = (
+        _note_step(context, host, vanished=is_gone and not context.cloud.keeps_machines),
+        _Move(context, host),
+    )
+    title, engine = f"move volumes to {host.node.name}", frozenset({host.id("engine", host.node)})
+    move = host.step(
+        "move-data", title, moving.probe, moving.apply, node=host.node, requires=engine, deadline=trees.LONGEST
+    )
+    move = replace(move, after=frozenset(step.id for step in steps if step.phase == "image"), losses=moving.losses)
+    needs = {"create": {note.id}, "container": {move.id}}
+    return [note, move, *(replace(step, requires=step.requires.union(needs.get(step.phase, ()))) for step in steps)]
+
+
+def lost_volumes_condition(host: HostContext) -> list[ConditionStatus]:
+    """For some days after a loss, a condition that names the volumes."""
+    lost = host.store.values.get(host.environment, host.component, _LOST)
+    if lost is None or time.time() > lost["time"] + REMINDED:
+        return []
+    texts = (f"volume {name} lost its data with {lost['machine']} and started empty" for name in lost["names"])
+    return [ConditionStatus(TYPE, "True", "StartedEmpty", "; ".join(texts))]
+
+
+def _note_step(context: EnvironmentContext, host: HostContext, *, vanished: bool) -> Step:
+    """Before a new machine gets the name, record what is known of the one that had it."""
+    missing = _claimed(host) if vanished and not restores_volumes(context.store, context.name) else []
+
+    async def probe() -> Sequence[Change]:
+        exchanged = [Change("update", f"record of machine {each.name}") for each in former.exchanged_now(context, host)]
+        return [*exchanged, *(Change("update", f"volume {name}", after="starts empty") for name in missing)]
+
+    async def losses() -> Sequence[Loss]:
+        return [_loss(host, name, f"{host.node.name} does not exist any more") for name in missing]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        if former.exchanged_now(context, host):
+            former.remember_exchanged(context, host)
+        _record_loss(host, missing, host.node.name, report)
+        missing.clear()
+
+    step = host.step("lost-data", f"look for the volumes of {host.node.name}", probe, apply, node=host.node)
+    return step if context.as_installed else replace(step, losses=losses)
+
+
+def _claimed(host: HostContext) -> list[str]:
+    volumes = (volume for application in host.host.applications for volume in application.volumes.values())
+    return sorted({volume.claim for volume in volumes if isinstance(volume, ClaimVolume)})
+
+
+def _loss(host: HostContext, name: str, why: str) -> Loss:
+    return Loss("volume", f"{host.component}/{name}", f"volume {name} loses its data: {why}")
+
+
+def _record_loss(host: HostContext, names: Sequence[str], machine: str, report: Report) -> None:
+    if names:
+        lost = {"names": list(names), "machine": machine, "time": int(time.time())}
+        host.store.values.set(host.environment, host.component, _LOST, lost)
+    for name in names:
+        report(f"volume {host.component}/{name} starts empty", "warning")
+
+
+@dataclass(frozen=True, slots=True)
+class _Volume:
+    """A Docker volume that has content, or once had."""
+
+    name: str
+    connection: Connection
+    directory: str
+    tree: Tree
+
+
+@dataclass(frozen=True, slots=True)
+class _Former:
+    """What is on a former machine; `absent` says why that cannot be seen. `others` are volumes of somebody else."""
+
+    record: MachineRecord
+    absent: str = ""
+    containers: Sequence[Container] = ()
+    volumes: Sequence[_Volume] = ()
+    others: Sequence[str] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class _Move:
+    """Probe, losses and apply. `told` are the volumes whose loss was reported."""
+
+    context: EnvironmentContext
+    host: HostContext
+    told: set[str] = field(default_factory=set)
+
+    async def probe(self) -> Sequence[Change]:
+        formers, present = await self._formers(), await self._present()
+        changes = [
+            Change("delete", f"container {each.name} on {old.record.name}")
+            for old in formers
+            for each in old.containers
+        ]
+        for volume in _later(formers, present):
+            changes.append(
+                Change("update", f"volume {volume.name}", f"on {volume.connection.name}", f"on {self.host.node.name}")
+            )
+        changes += [Change("delete", f"data of volume {name}") for name in self._lost(formers, present)]
+        remembered = former.has_exchanged(self.context, self.host)
+        return changes or ([Change("delete", "record of the former machine")] if remembered else [])
+
+    async def losses(self) -> Sequence[Loss]:
+        lost = self._lost(await self._formers(), await self._present())
+        return [_loss(self.host, name, why) for name, (_, why) in lost.items()]
+
+    async def apply(self, changes: Sequence[Change], report: Report) -> None:
+        for old in await self._formers():
+            await self._remove_containers(old, report)
+        formers, present = await self._formers(), await self._present()
+        lost = self._lost(formers, present)
+        if {f"data of volume {name}" for name in lost} - {change.subject for change in changes}:
+            raise Unreachable("a former machine has stopped answering", where=self.host.component)
+        for volume in _later(formers, present):
+            await self._copy(volume, present.get(volume.name), report)
+        ours = [name for name in lost if name in _claimed(self.host)]
+        _record_loss(self.host, ours, ", ".join(sorted({lost[name][0] for name in ours})), report)
+        for sentence in self._fallbacks(formers, present):
+            report(sentence, "warning")
+        self.told.update(lost)
+        former.forget_exchanged(self.context, self.host)
+
+    @property
+    def _owner(self) -> Owner:
+        return Owner(self.context.name, self.host.component)
+
+    def _lost(self, formers: Sequence[_Former], present: Mapping[str, _Volume]) -> dict[str, tuple[str, str]]:
+        """The machine and the reason for each volume that does not arrive."""
+        safe = {*present, *(volume.name for old in formers for volume in old.volumes)}
+        lost: dict[str, tuple[str, str]] = {}
+        for old in formers:
+            machine = old.record.name
+            missing = [name for name in _claimed(self.host) if old.absent and name not in safe]
+            lost |= dict.fromkeys(missing, (machine, f"it cannot be copied from {machine}, which {old.absent}"))
+            lost |= dict.fromkeys(old.others, (machine, f"it is not the host's own, and is deleted with {machine}"))
+        return {name: cause for name, cause in lost.items() if name not in self.told}
+
+    def _fallbacks(self, formers: Sequence[_Former], present: Mapping[str, _Volume]) -> list[str]:
+        """A sentence for each volume that goes on with the copy on the host's machine, since a former one is dead."""
+        return [
+            f"volume {self.host.component}/{name} goes on with the copy on {self.host.node.name}: "
+            f"whatever was written since on the former machine is lost, because it {old.absent}"
+            for old in formers
+            for name in _claimed(self.host)
+            if old.absent and name in present
+        ]
+
+    async def _formers(self) -> list[_Former]:
+        return [
+            await self._look(record) for record in former.former_machines(self.context, self.host) if record.cloud_id
+        ]
+
+    async def _look(self, record: MachineRecord) -> _Former:
+        """Raises `Unreachable` if a machine that runs, and would be deleted, does not answer."""
+        keeps, machine = self.context.cloud.keeps_machines, self.context.machines.get(record.name)
+        if not keeps and (machine is None or machine.status != "running"):
+            return _Former(record, "is not running" if machine else "does not exist any more")
+        try:
+            connection = await former.connect_former(self.context, record)
+            if not await trees.find_trees(connection, [_DOCKERS]):
+                return _Former(record)
+        except Trouble as trouble:
+            if keeps:
+                return _Former(record, "does not answer")
+            what = f"its volumes cannot be moved: {trouble.what}"
+            raise Unreachable(
+                what, where=record.name, fix="try again when it answers, or stop it to give them up"
+            ) from trouble
+        return await self._contents(record, connection)
+
+    async def _contents(self, record: MachineRecord, connection: Connection) -> _Former:
+        owner = Owner(self.context.name, record.component)
+        async with open_engine(connection) as engine:
+            containers, names = await engine.containers(owner), await engine.volume_names()
+            directories = await volume_directories(engine, owner, self.host.host.applications)
+        others = [name for name in names if name not in directories and not _ANONYMOUS.fullmatch(name)]
+        if inherited := inherited_by(self.context, self.host.component).get(record.component):
+            # The rest is lost with the former host, whose removal says so.
+            directories, others = {name: path for name, path in directories.items() if name in inherited}, []
+        volumes = await _with_content(connection, directories)
+        return _Former(record, "", containers, volumes, () if self.context.cloud.keeps_machines else others)
+
+    async def _present(self) -> dict[str, _Volume]:
+        """The volumes of the host's own machine; none before it has an engine."""
+        if not self.host.exists(self.host.node) or former.exchanged_now(self.context, self.host):
+            return {}
+        connection = await self.host.connect(self.host.node)
+        if not await trees.find_trees(connection, [_DOCKERS]):
+            return {}
+        async with open_engine(connection) as engine:
+            directories = {volume["Name"]: volume["Mountpoint"] for volume in await engine.volumes()}
+        return {volume.name: volume for volume in await _with_content(connection, directories)}
+
+    async def _remove_containers(self, old: _Former, report: Report) -> None:
+        for container in old.containers:
+            async with open_engine(await former.connect_former(self.context, old.record)) as engine:
+                await engine.remove(container.id, container.name)
+            report(f"container {container.name} removed from {old.record.name}")
+
+    async def _copy(self, volume: _Volume, older: _Volume | None, report: Report) -> None:
+        target = await self.host.connect(self.host.node)
+        async with open_engine(target) as engine:
+            await engine.create_volume(volume.name, self._owner)
+            directory = (await engine.volume(volume.name) or {})["Mountpoint"]
+        report(f"volume {volume.name}: copying its data from {volume.connection.name} to {target.name}")
+        stamp = trees.new_stamp(volume.tree, *([older.tree] if older else []))
+        if aside := await trees.copy_tree(volume.connection, volume.directory, target, directory, stamp):
+            report(f"{target.name} had older files for volume {volume.name}: they are kept in {aside}", "warning")
+        report(f"volume {volume.name}: its data is on {target.name} now, and was verified")
+
+
+async def _with_content(connection: Connection, directories: Mapping[str, str]) -> list[_Volume]:
+    existing = await trees.find_trees(connection, [path for path in directories.values() if path])
+    volumes = (
+        _Volume(name, connection, path, existing[path]) for name, path in directories.items() if path in existing
+    )
+    return [volume for volume in volumes if volume.tree.stamp or not volume.tree.empty]
+
+
+def _later(formers: Iterable[_Former], present: Mapping[str, _Volume]) -> list[_Volume]:
+    """For each name, the latest volume of the former machines, if it is later than the present one.
+
+    Raises:
+        Refusal: both have content, and neither is a copy of the other.
+    """
+    by_time = sorted((volume for old in formers for volume in old.volumes), key=lambda volume: volume.tree.stamped)
+    later = []
+    for name, volume in {volume.name: volume for volume in by_time}.items():
+        if name not in present or volume.tree.stamped > present[name].tree.stamped:
+            later.append(volume)
+        elif volume.tree.stamped == present[name].tree.stamped:
+            what = f"volume {name} has data here and on {volume.connection.name}"
+            raise Refusal(what, where=present[name].connection.name, fix="remove the one that is not needed")
+    return later

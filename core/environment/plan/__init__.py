@@ -1,0 +1,4 @@
+"""The graph of an environment's steps: its clusters, Docker hosts and pods, and the removal of what left the document.
+
+Start at `graph`.
+"""

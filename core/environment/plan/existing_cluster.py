@@ -1,0 +1,95 @@
+"""The steps of an environment on a cluster that exists: its namespace, its pods and raw objects, and their removal."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from core.engine.step import Change, Report, Step
+from core.environment.access.existing_cluster import ExistingCluster
+from core.environment.context import EnvironmentContext
+from core.environment.pods import existing_site
+from core.kube.client.api import Object
+from core.workloads.manifests.foreign_objects import reasons_to_keep
+from core.workloads.manifests.live import find_live, remove
+from core.workloads.manifests.objects import Name
+from core.workloads.manifests.steps import manifest_steps
+from core.workloads.place import OWN
+from core.workloads.pods.claims import ClaimRemoval
+from core.workloads.pods.ownership import apply_owned, labels_of
+from core.workloads.pods.steps import pod_steps
+
+
+def existing_cluster_steps(context: EnvironmentContext, existing: ExistingCluster) -> list[Step]:
+    """All steps of the environment's components."""
+    site, first = existing_site(context, existing), _place_step(context, existing)
+    raw = manifest_steps(site, frozenset({first.id}))
+    # Pods may need raw objects, such as service accounts.
+    return [first, *raw, *pod_steps(site, frozenset({raw[-1].id}))]
+
+
+def removal_steps(context: EnvironmentContext, existing: ExistingCluster) -> list[Step]:
+    """The removal of everything that the environment has in the cluster, and of nothing else."""
+    site = existing_site(context, existing)
+    nothing = site.declaration.model_copy(update={"components": ()})
+    site = replace(site, sources=replace(site.sources, declaration=nothing))
+    pods = pod_steps(site)
+    raw = manifest_steps(site, frozenset({pods[-1].id}))
+    claims = ClaimRemoval(site)
+    name, before = context.name, frozenset({raw[-1].id})
+    title = "remove volume claims"
+    last = Step(
+        f"{name}/claims/removed", name, name, "remove", title, claims.probe, claims.apply, before, losses=claims.losses
+    )
+    return [*pods, *raw, last, _namespace_removal(context, existing, frozenset({last.id}))]
+
+
+def _place_step(context: EnvironmentContext, existing: ExistingCluster) -> Step:
+    """The namespace exists, and this home knows the cluster again."""
+    name, provider = context.name, existing.provider
+
+    async def probe() -> Sequence[Change]:
+        found = await existing.opened()
+        changes: list[Change] = []
+        if not found.has_namespace:
+            changes.append(Change("create", f"namespace {existing.namespace}"))
+        if not existing.is_recorded(found.identity):
+            where = f"namespace {existing.namespace} of context {provider.context} ({found.identity.server})"
+            changes.append(Change("create", f"environment {name}", after=where))
+        return changes
+
+    async def apply(_: Sequence[Change], report: Report) -> None:
+        found = await existing.opened()
+        if not found.has_namespace:
+            labels = existing.place.labels(name)
+            body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": existing.namespace, "labels": labels}}
+            await apply_owned(found.api, body, existing.place.owns)
+            report(f"namespace {existing.namespace} created")
+        existing.record(found.identity)
+        await existing.look_again()
+
+    return Step(f"{name}/place", name, name, "place", f"namespace {existing.namespace}", probe, apply)
+
+
+def _namespace_removal(context: EnvironmentContext, existing: ExistingCluster, requires: frozenset[str]) -> Step:
+    """Remove the namespace if the environment created it, and others have nothing in it."""
+    name, place = context.name, existing.place
+    namespace = Name("v1", "Namespace", OWN.namespace, place.namespace)
+
+    def is_ours(_: Name, live: Object) -> bool:
+        return place.owns(labels_of(live))
+
+    async def removable() -> list[Name]:
+        cluster = await existing.api()
+        live = await find_live(cluster, [namespace] if existing.provider.create_namespace else [])
+        ours = {name: thing for name, thing in live.items() if is_ours(name, thing)}
+        return list(ours.keys() - await reasons_to_keep(cluster, ours, is_ours))
+
+    async def probe() -> Sequence[Change]:
+        return [Change("delete", f"namespace {each.name}") for each in await removable()]
+
+    async def apply(_: Sequence[Change], report: Report) -> None:
+        await remove(await existing.api(), is_ours, await removable(), report)
+
+    title = f"remove namespace {place.namespace}"
+    return Step(f"{name}/namespace/removed", name, name, "remove", title, probe, apply, requires)

@@ -1,0 +1,365 @@
+"""The graph of an environment: clusters and Docker hosts in parallel, pods after their cluster."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+
+from core.cluster.context import ETCD_STARTED, ClusterContext
+from core.cluster.daemons.etcd import list_members
+from core.cluster.etcd.quorum_recovery import lost_voters
+from core.cluster.etcd.restore_order import pending_restore
+from core.cluster.installed_versions import keep_versions, running_versions, settle_versions
+from core.cluster.nodes.bundled_images import with_bundled_images
+from core.cluster.plan.addons import addon_steps, installed_addons
+from core.cluster.plan.etcd import etcd_moves
+from core.cluster.plan.graph import cluster_steps
+from core.cluster.plan.restore import with_restore
+from core.cluster.spec.membership import Member, all_voters_started, first_unsafe_move
+from core.cluster.spec.versions import lagging, recorded_versions
+from core.cluster.updates.draining import BlockedDrain
+from core.cluster.updates.rolling import observed_line
+from core.cluster.updates.upgrade import with_upgrade
+from core.engine.plan import PlannedStep, plan
+from core.engine.step import Graph, Step
+from core.environment.access.logins import refuse_unusable_keys
+from core.environment.as_installed import is_there, restrained
+from core.environment.backups.volumes.order import VolumeOrder, refuse_unfinished_volumes
+from core.environment.backups.volumes.steps import with_volumes
+from core.environment.bundles.downloads import pod_images, refuse_unfit_bundle
+from core.environment.checks.document import refuse_host_paths
+from core.environment.checks.named_files import refuse_unreadable
+from core.environment.checks.permitted_changes import refuse_changes
+from core.environment.context import EnvironmentContext
+from core.environment.docker_hosts.steps import all_host_steps
+from core.environment.machine_ownership import refuse_displaced_nodes, refuse_newer_authorities, refuse_others
+from core.environment.network_steps import ports_steps, published_ports, with_network_step
+from core.environment.plan.existing_cluster import existing_cluster_steps
+from core.environment.plan.published import published_steps
+from core.environment.plan.removal import abandoned_steps
+from core.environment.plan.replacements import has_unwanted, refuse_replacements, replaced_places, replacement_graph
+from core.environment.plan.volumes import refuse_stranded_volumes, with_volume_steps
+from core.environment.pods import pod_site
+from core.model.checks.addons import ingress_ports
+from core.model.schema.naming import declared_machines
+from core.providers.base import Obstacle
+from core.providers.ownership import AlreadyOwned
+from core.support.errors import Refusal, Trouble
+from core.workloads.manifests.steps import manifest_steps
+from core.workloads.pods.claims import claim_manifests
+from core.workloads.pods.context import Site
+from core.workloads.pods.steps import pod_steps
+
+_LOOKS, _LOOK_PAUSE = 3, 2.0
+"""How often etcd is checked before a membership change is refused, and the seconds between two checks."""
+
+_CONCERNED = {
+    "APIService": ("metrics",),
+    "StorageClass": ("storage", "cinder"),
+    "CSIDriver": ("cinder",),
+    "IngressClass": ("ingress",),
+    "VolumeSnapshot": ("snapshots",),
+    "VolumeSnapshotClass": ("snapshots",),
+}
+"""The kinds of a document's objects that need an add-on, or for which it may have to make way."""
+
+
+async def deployment_graph(context: EnvironmentContext, volumes: VolumeOrder | None = None) -> Graph:
+    """All steps of a deployment, which may put a backup's `volumes` back.
+
+    Raises:
+        Refusal: something stands in the way before anything is created.
+    """
+    await context.observe()
+    await check(context)
+    steps = [step for cluster in context.clusters.values() for step in await _cluster_steps(context, cluster)]
+    if context.as_installed is None:
+        return Graph.of(with_volumes(context, [*await _with_the_rest(context, steps), *abandoned_steps(context)]))
+    if context.as_installed.rebuild:
+        return Graph.of(
+            with_volumes(context, restrained(context.name, await _with_the_rest(context, steps), ()), volumes)
+        )
+    for cluster in context.clusters.values():
+        steps += await addon_steps(cluster, context.environment)
+    return Graph.of(restrained(context.name, with_volume_steps(context, steps), absent_nodes(context)))
+
+
+def absent_nodes(context: EnvironmentContext) -> list[str]:
+    """The declared nodes whose machines a deployment would have to create."""
+    nodes = (node for cluster in context.clusters.values() for node in cluster.blueprint.layout.nodes)
+    return [node.name for node in nodes if not is_there(context.machines.get(node.name))]
+
+
+async def _cluster_steps(context: EnvironmentContext, cluster: ClusterContext) -> list[Step]:
+    spec = partial(context.machine_spec, cluster.blueprint.cluster)
+    members, line = await asyncio.gather(observed_members(cluster, context.assumed_gone), observed_line(cluster))
+    installed: Mapping[str, str] = {}
+    if cluster.as_installed:
+        await keep_versions(cluster)
+    else:
+        installed = await settle_versions(cluster, members or ())
+    own = cluster_steps(cluster, spec, members, line)
+    if bundle := context.artifacts.bundle:
+        own = with_bundled_images(cluster, bundle, pod_images(context, cluster, bundle.index.further), line, own)
+    return with_restore(cluster, with_upgrade(cluster, installed, own))
+
+
+async def _with_the_rest(context: EnvironmentContext, of_clusters: Sequence[Step]) -> list[Step]:
+    """The steps of the clusters, with those of the provider's network, Docker hosts, add-ons, manifests and pods."""
+    existing = existing_cluster_steps(context, context.existing) if context.existing else []
+    steps = with_network_step(context, [*existing, *of_clusters, *all_host_steps(context)])
+    for cluster in context.clusters.values():
+        site = pod_site(context, cluster)
+        raw = manifest_steps(site, _before_pods(cluster))
+        # Pods may need raw objects, such as storage classes and service accounts.
+        pods = _after_new_workers(cluster, judged_late(cluster, pod_steps(site, frozenset({raw[-1].id}))))
+        steps += await _with_addons(cluster, site, raw, _after_forced_drains(cluster, site, pods))
+        steps += published_steps(context, cluster)
+        steps += _open_ports(context, cluster)
+    return with_volume_steps(context, steps)
+
+
+async def planned_steps(
+    context: EnvironmentContext, plan: Callable[[Graph], Awaitable[list[PlannedStep]]] = plan
+) -> list[PlannedStep]:
+    """What a run would change: first the removal of machines that are replaced, then the deployment without them.
+
+    Raises:
+        Refusal: something stands in the way.
+    """
+    if context.cloud.keeps_machines:
+        await context.find_machines()
+    if not (context.former or has_unwanted(context)):
+        return await plan(await deployment_graph(context))
+    await context.observe()
+    await check(context)
+    places = replaced_places(context)
+    removal = await plan(await replacement_graph(context, places))
+    context.assumed_gone = frozenset(node.name for _, nodes in places for node in nodes)
+    known = {planned.step.id for planned in removal}
+    return removal + [
+        planned for planned in await plan(await deployment_graph(context)) if planned.step.id not in known
+    ]
+
+
+def _open_ports(context: EnvironmentContext, cluster: ClusterContext) -> list[Step]:
+    """Open the ports that gateways publish, and close those that they no longer do."""
+    pods = [pod.name for pod in context.environment.pods(cluster.name)]
+    requires = [f"{cluster.name}/pods/removed", *(f"{pod}/endpoints" for pod in pods)]
+    further = [(one.port, str(one.protocol)) for one in cluster.blueprint.cluster.gateways.open_ports]
+    further += [(port, "TCP") for port in ingress_ports(context.environment, cluster.name)]
+    return ports_steps(context, cluster.name, lambda: published_ports(context, pods, further), requires)
+
+
+def _before_pods(cluster: ClusterContext) -> frozenset[str]:
+    """The steps that pods wait for: the API, the pull secret, the gateways, and
+    the drains that will move them.
+    """
+    layout = cluster.blueprint.layout
+    gateways = {cluster.id("gateway", node) for node in layout.of("gateway")}
+    drained = {cluster.id("drain", node) for node in layout.leaving}
+    registry = {cluster.id("registry")} if cluster.blueprint.cluster.registry.credentials else set()
+    return frozenset({cluster.id("access"), *gateways, *drained, *registry})
+
+
+async def _with_addons(cluster: ClusterContext, site: Site, raw: Sequence[Step], pods: Sequence[Step]) -> list[Step]:
+    """The steps of add-ons, manifests and pods; only those that use an add-on, or may take its place, wait for it."""
+    # An add-on may take the place of raw objects, too: the first of their steps removes them.
+    addons = [replace(step, after=step.after | {raw[0].id}) for step in await addon_steps(cluster, site.declaration)]
+    needs = {
+        f"{part.name}/manifests": {name for thing in part.manifests for name in _CONCERNED.get(thing["kind"], ())}
+        for part in site.manifests
+    }
+    needs |= {f"{pod.name}/claims": {"storage", "cinder"} for pod in site.pods if any(claim_manifests(pod))}
+    needs |= {f"{pod.name}/publish": {"ingress"} for pod in site.pods if pod.has_hosts}
+    known = {step.id for step in addons}
+    return addons + [
+        replace(step, requires=step.requires | known & {*map(cluster.id, needs.get(step.id, ()))})
+        for step in (*raw, *pods)
+    ]
+
+
+def judged_late(cluster: ClusterContext, steps: Sequence[Step]) -> list[Step]:
+    """Check pods after the steps of the machines that existed before.
+
+    Of the pods on a machine that was lost, Kubernetes goes on saying what held there, until the kubelet of the one in
+    its place has spoken, or for 40 s (kube-controller-manager, `--node-monitor-grace-period`).
+    """
+    known = cluster.store.machines
+    nodes = [node for node in cluster.blueprint.layout.nodes if known.get(cluster.environment, node.name)]
+    after = frozenset(cluster.id("ready", node) for node in nodes)
+    return [replace(step, after=after) if step.phase == "ready" else step for step in steps]
+
+
+def _after_new_workers(cluster: ClusterContext, steps: Sequence[Step]) -> list[Step]:
+    """Create pods when new workers have joined: else all replicas would go to the first one that is ready, for good."""
+    workers = cluster.blueprint.layout.of("worker")
+    after = frozenset(cluster.id("ready", node) for node in workers if node.name not in cluster.machines)
+    return [replace(step, after=after) if step.phase == "workload" else step for step in steps]
+
+
+def _after_forced_drains(cluster: ClusterContext, site: Site, steps: Sequence[Step]) -> list[Step]:
+    """Create the document's pods without a controller when no drain can delete them any more."""
+    forced = cluster.blueprint.cluster.updates.drain.force
+    bare = {f"{pod.name}/workload" for pod in site.pods if forced and pod.effective_workload == "Pod"}
+    after = frozenset(cluster.id("ready", node) for node in cluster.blueprint.layout.nodes)
+    return [replace(step, after=after) if step.id in bare else step for step in steps]
+
+
+async def refuse_early(context: EnvironmentContext) -> None:
+    """Refuse what can be refused before a run is recorded.
+
+    Raises:
+        Refusal: the change is not possible, resources are missing, a machine belongs to somebody else, or etcd needs a
+            machine that is to be removed.
+    """
+    refuse_changes(context.store, context.environment)
+    refuse_host_paths(context.environment)
+    refuse_unreadable(context.environment)
+    refuse_unfinished_volumes(context)
+    await refuse_unusable_keys(context.environment)
+    if context.existing is not None:
+        await context.existing.require_namespace()
+    await context.find_machines()
+    declared = {name for names in declared_machines(context.environment).values() for name in names}
+    differs = declared ^ context.machines.keys() or has_unwanted(context)
+    if context.cloud.keeps_machines or differs or context.artifacts.bundle:
+        await context.observe()
+        await check(context)
+        await refuse_replacements(context)
+    if context.machines.keys() - declared:
+        await asyncio.gather(*(observed_members(cluster) for cluster in context.clusters.values()))
+    if context.as_installed is None:
+        await _refuse_blocked_drains(context)
+        await refuse_stranded_volumes(context)
+
+
+async def _refuse_blocked_drains(context: EnvironmentContext) -> None:
+    """Refuse an upgrade, a scale-down or a replacement whose plan shows that it would stop at a drain."""
+    if not context.clusters:
+        context.recall()
+    draining = [name for name, cluster in context.clusters.items() if await _may_drain(cluster)]
+    if draining and not context.facts:
+        await context.observe()
+    steps = [step for name in draining for step in await _cluster_steps(context, context.clusters[name])]
+    steps += (await replacement_graph(context, replaced_places(context))).steps
+    probes = (step.probe() for step in steps if step.phase in ("turn", "drain"))
+    # Whatever else a probe raises may pass, or is reported by the run.
+    results = await asyncio.gather(*probes, return_exceptions=True)
+    if blocked := [result for result in results if isinstance(result, BlockedDrain)]:
+        fixes = dict.fromkeys(drain.fix for drain in blocked)
+        raise Refusal("; ".join(drain.what for drain in blocked), where=blocked[0].where, fix="; ".join(fixes))
+
+
+async def _may_drain(cluster: ClusterContext) -> bool:
+    """Whether machines leave or get new versions; only a run that failed can have left nodes with older ones."""
+    store, wanted = cluster.store, cluster.blueprint.versions
+    recorded = recorded_versions(store.values.all(cluster.environment, cluster.name))
+    if not recorded:
+        return False
+    if cluster.blueprint.layout.leaving or any(wanted[name] != version for name, version in recorded.items()):
+        return True
+    failed = store.environments.require(cluster.environment).status not in ("ready", "pending")
+    return failed and bool(lagging(await running_versions(cluster), wanted["kubernetes"]))
+
+
+async def check(context: EnvironmentContext) -> None:
+    """Raises `Refusal` with all obstacles, before anything is created."""
+    refuse_changes(context.store, context.environment)
+    refuse_host_paths(context.environment)
+    refuse_unreadable(context.environment)
+    refuse_unfinished_volumes(context)
+    await refuse_unusable_keys(context.environment)
+    if context.existing is not None:
+        await context.existing.require_namespace()
+    await refuse_unfit_bundle(context)
+    for cluster in context.clusters.values():
+        await installed_addons(cluster, context.environment)
+    # A cloud has room for a replaced machine's successor; an inventory needs another host.
+    replaced = {node.name for _, nodes in replaced_places(context) for node in nodes if context.cloud.keeps_machines}
+    missing = [spec for spec in context.machine_specs() if spec.name not in context.machines.keys() - replaced]
+    obstacles, others = list[Obstacle](), dict[str, str]()
+    creates = context.as_installed is None or context.as_installed.rebuild
+    try:
+        obstacles = await context.cloud.preflight(missing) if missing and creates else []
+    except AlreadyOwned as taken:
+        others = taken.owners
+    refuse_others(context, others)
+    refuse_newer_authorities(context)
+    refuse_displaced_nodes(context)
+    if obstacles:
+        sentences = "; ".join(f"{obstacle.what} ({obstacle.fix})" for obstacle in obstacles)
+        raise Refusal(sentences, where=context.cloud.kind)
+
+
+async def observed_members(cluster: ClusterContext, assumed_gone: Collection[str] = ()) -> Sequence[Member] | None:
+    """etcd's members; None if it was never started. If it was and does not answer, no machine may leave.
+
+    Machines that a plan only assumes to be gone are replaced one after another: they take no quorum.
+
+    Raises:
+        Refusal: a machine is to be removed, and etcd needs its member or does not answer.
+    """
+    if restore := pending_restore(cluster):
+        return [Member("", restore.node, "", leader=True)]
+    was_up = bool(cluster.store.values.get(cluster.environment, cluster.name, ETCD_STARTED))
+    try:
+        found = await _list_patiently(cluster) if was_up else await _list(cluster)
+    except (Trouble, OSError, TimeoutError) as trouble:
+        if not was_up:
+            return None
+        if lost := [name for name in lost_voters(cluster) if name not in {*cluster.machines, *assumed_gone}]:
+            fix = f"`gondolier recover {cluster.environment}/{cluster.name}`, or `gondolier restore FILE` with a backup"
+            what = f"etcd has lost its quorum: the machines of {', '.join(lost)} do not exist any more"
+            raise Refusal(what, where=cluster.name, fix=fix) from trouble
+        _refuse_departures(cluster, str(trouble) or "no answer")
+        return ()
+    if not (was_up or all_voters_started(found)):
+        return None
+    if cluster.blueprint.layout.leaving:
+        await _quorum_stays(cluster, found)
+    return found
+
+
+async def _list_patiently(cluster: ClusterContext) -> Sequence[Member]:
+    """Ask twice: members that answer are changed one after another, silent ones all at once."""
+    with suppress(Trouble, OSError, TimeoutError):
+        return await _list(cluster)
+    await asyncio.sleep(_LOOK_PAUSE)
+    return await _list(cluster)
+
+
+async def _list(cluster: ClusterContext) -> Sequence[Member]:
+    async with asyncio.timeout(30):
+        return await cluster.ask_voter(list_members)
+
+
+async def _quorum_stays(cluster: ClusterContext, found: Sequence[Member]) -> None:
+    """Refuse a change before machines are drained for it; a member that fails briefly gets time to recover."""
+    for _ in range(_LOOKS):
+        reason = first_unsafe_move(found, etcd_moves(cluster, found))
+        if reason is None:
+            return
+        await asyncio.sleep(_LOOK_PAUSE)
+        with suppress(Trouble, OSError):
+            found = await cluster.ask_voter(list_members)
+    leaving = ", ".join(node.name for node in cluster.blueprint.layout.leaving)
+    raise Refusal(
+        f"{leaving} cannot leave: {reason}",
+        where=cluster.name,
+        fix="deploy the current document, which starts stopped etcd members, then try again",
+    )
+
+
+def _refuse_departures(cluster: ClusterContext, trouble: str) -> None:
+    """A machine must not leave while it is unknown whether etcd needs it."""
+    if leaving := ", ".join(node.name for node in cluster.blueprint.layout.leaving):
+        raise Refusal(
+            f"{leaving} cannot leave while etcd does not answer: {trouble}",
+            where=cluster.name,
+            fix="start etcd again on enough voters for a quorum, then deploy again; if they are gone for good, "
+            f"`gondolier recover {cluster.environment}/{cluster.name}`",
+        )

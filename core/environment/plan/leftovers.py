@@ -1,0 +1,55 @@
+"""What remains on this computer of removed clusters: keys, stored values, endpoints."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from core.engine.step import Change, Report, Step
+from core.environment.component_losses import last_document
+from core.environment.context import EnvironmentContext
+from core.environment.trash.discarding import trash_cluster, whereabouts
+from core.model.ports.connections import application_hosts
+from core.model.schema.naming import declared_machines
+from core.store.trash import DAYS
+
+
+def gone_clusters(context: EnvironmentContext) -> list[str]:
+    """Clusters and Docker hosts that left the document and still have keys or records here."""
+    recorded = {record.component for record in context.store.machines.list(context.name)}
+    with_keys = {path.parent.name for path in context.keys.glob("clusters/*/ca.key")}
+    return sorted((recorded | with_keys) - declared_machines(context.environment).keys())
+
+
+def forget_step(context: EnvironmentContext, cluster: str, requires: frozenset[str]) -> Step:
+    """Move the keys, snapshots and values of a cluster whose machines are released to the trash."""
+    keys = context.cluster_keys(cluster)
+
+    async def probe() -> Sequence[Change]:
+        kept = keys.exists() or context.store.values.all(context.name, cluster)
+        return (
+            [Change("delete", f"keys of cluster {cluster}", after=f"kept in the trash for {DAYS} days")] if kept else []
+        )
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        entry = trash_cluster(context.store, context.name, cluster, last_document(context, cluster))
+        report(f"cluster {cluster} was removed; {whereabouts(entry)}" if entry else f"{cluster} was removed")
+
+    return Step(f"{cluster}/forget", cluster, cluster, "forget", f"forget {cluster}", probe, apply, requires)
+
+
+def endpoints_step(context: EnvironmentContext) -> Step:
+    """Delete the recorded endpoints of pods that left the document."""
+    declared = application_hosts(context.environment).keys()
+
+    def left() -> list[str]:
+        return sorted({entry.component for entry in context.store.endpoints.list(context.name)} - declared)
+
+    async def probe() -> Sequence[Change]:
+        return [Change("delete", f"endpoints of {component}") for component in left()]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        for component in left():
+            context.store.endpoints.replace(context.name, component, [])
+
+    name = context.name
+    return Step(f"{name}/forget-endpoints", name, name, "forget", "forget endpoints of pods that left", probe, apply)

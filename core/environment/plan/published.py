@@ -1,0 +1,114 @@
+"""The last step of a published pod: wait until every gateway serves it."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Collection, Sequence
+from functools import partial
+from typing import Any
+
+from core.cluster.context import ClusterContext
+from core.cluster.daemons.gateway import STATUS
+from core.cluster.spec.layout import Node
+from core.cluster.waiting import WaitReasons
+from core.engine.step import Change, Report, Step
+from core.environment.context import EnvironmentContext
+from core.machines.steps import Unknown
+from core.model.schema.pod import KubernetesPod
+from core.model.schema.scope import Scope
+from core.support.backoff import Backoff
+from core.support.errors import Trouble
+from core.support.shared_requests import SharedRequest
+from core.workloads.place import OWN
+from core.workloads.pods.manifest import service_name
+
+SERVED = "served"
+
+
+Statuses = dict[str, SharedRequest[bytes | None]]
+"""The latest status of the gateway agents, by gateway; read once for all pods that ask together."""
+
+
+def published_steps(context: EnvironmentContext, cluster: ClusterContext) -> list[Step]:
+    """A step for each pod of the cluster that runs."""
+    statuses: Statuses = {
+        node.name: SharedRequest(partial(_status, cluster, node)) for node in cluster.blueprint.layout.of("gateway")
+    }
+    pods = (pod for pod in context.environment.pods(cluster.name) if pod.applications)
+    return [_published_step(context, statuses, pod) for pod in pods]
+
+
+def _published_step(context: EnvironmentContext, statuses: Statuses, pod: KubernetesPod) -> Step:
+    """A pod's ports are open on every gateway; what was recorded as its endpoints says which."""
+
+    services = _services(pod)
+
+    async def probe() -> Sequence[Change]:
+        wanted = _ports(context, pod)
+        asked = statuses.items() if wanted else ()
+        found = await asyncio.gather(*(_missing(name, status, wanted, services) for name, status in asked))
+        return [change for changes in found for change in changes]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        reasons, pauses = WaitReasons(report), Backoff()
+        while pending := await probe():
+            reasons.report_new(pending)
+            await pauses.wait()
+
+    title = f"gateways serve {pod.name}"
+    requires = frozenset({f"{pod.name}/endpoints"})
+    return Step(f"{pod.name}/published", pod.name, pod.name, "published", title, probe, apply, requires, deadline=120)
+
+
+def _ports(context: EnvironmentContext, pod: KubernetesPod) -> set[tuple[int, str]]:
+    """The gateway ports recorded for the pod's applications, with their protocols."""
+    return {
+        (record.port, record.protocol)
+        for record in context.store.endpoints.list(context.name)
+        if record.component == pod.name and record.scope == str(Scope.CLOUD)
+    }
+
+
+async def _status(cluster: ClusterContext, node: Node) -> bytes | None:
+    return await (await cluster.connect(node)).read(STATUS)
+
+
+def _services(pod: KubernetesPod) -> set[str]:
+    """The possible names of the Services of the pod's applications."""
+    return {
+        f"{OWN.namespace}/{service_name(pod.name, application.name, unique=unique)}"
+        for application in pod.applications
+        for unique in (True, False)
+    }
+
+
+async def _missing(
+    gateway: str, status: SharedRequest[bytes | None], wanted: set[tuple[int, str]], services: set[str]
+) -> list[Change]:
+    try:
+        raw = await status.answer()
+    except (Trouble, Unknown) as trouble:
+        return [Change("wait", f"gateway {gateway}", after=str(trouble))]
+    return unserved(gateway, raw, wanted, services)
+
+
+def unserved(
+    gateway: str, status: bytes | None, wanted: set[tuple[int, str]], services: Collection[str]
+) -> list[Change]:
+    """The ports that a gateway does not serve for these Services, by what its agent last said (None: nothing yet).
+
+    Another Service may ask for the same port: what the gateway says of that one is not about ours.
+    """
+    rows = json.loads(status)["services"] if status else []
+    ours = [row for row in rows if f"{row['namespace']}/{row['name']}" in services]
+    states = {(row["port"], row["protocol"]): _state(row) for row in ours}
+    return [
+        Change("wait", f"port {port}/{protocol} on {gateway}", after=states.get((port, protocol), "not seen"))
+        for port, protocol in sorted(wanted)
+        if states.get((port, protocol)) != SERVED
+    ]
+
+
+def _state(row: dict[str, Any]) -> str:
+    return SERVED if row["state"] == SERVED else str(row.get("message") or row["state"])

@@ -1,0 +1,109 @@
+"""Steps that remove machines: of components that left the document, or of a whole environment."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from core.cluster.nodes.cleanup import retire
+from core.engine.step import Change, Graph, Report, Step
+from core.environment.component_losses import removal_gate
+from core.environment.context import EnvironmentContext
+from core.environment.docker_hosts.volume_handover import inherited_by
+from core.environment.docker_hosts.volumes import move_id
+from core.environment.machine_ownership import current_owner
+from core.environment.network_steps import cleanup_steps
+from core.environment.plan.existing_cluster import removal_steps
+from core.environment.plan.leftovers import endpoints_step, forget_step, gone_clusters
+from core.environment.trash.discarding import forget_values, trash_environment
+from core.environment.trash.last_snapshot import last_snapshot_steps
+from core.providers.ownership import AlreadyOwned
+from core.store.keys import delete_host_key
+
+
+def abandoned_steps(context: EnvironmentContext) -> list[Step]:
+    """Steps for clusters that left the document: release their machines, then move their keys to the trash."""
+    steps = [endpoints_step(context), *_renamed(context)]
+    for cluster in gone_clusters(context):
+        records = context.store.machines.list(context.name, cluster)
+        heirs = [host for host in context.environment.hosts() if cluster in inherited_by(context, host.name)]
+        gate = replace(removal_gate(context, cluster), requires=frozenset(map(move_id, heirs)))
+        before = [gate, *last_snapshot_steps(context, cluster, frozenset({gate.id}))]
+        released = [_after(before, _release(context, cluster, record.name)) for record in records]
+        released += cleanup_steps(context, cluster, [step.id for step in released])
+        steps += [*before, *released, forget_step(context, cluster, frozenset(step.id for step in released))]
+    return steps
+
+
+def _after(before: Sequence[Step], step: Step) -> Step:
+    return replace(step, requires=step.requires | {earlier.id for earlier in before})
+
+
+def _renamed(context: EnvironmentContext) -> list[Step]:
+    """Steps that release the machines which Docker hosts had under another name, once their volumes have moved."""
+    return [
+        replace(_release(context, host.name, record.name), requires=frozenset({move_id(host)}))
+        for host in context.environment.hosts()
+        for record in context.store.machines.list(context.name, host.name)
+        if record.name != host.machine
+    ]
+
+
+async def destroy_graph(context: EnvironmentContext) -> Graph:
+    """Steps that release every machine or remove all objects in a cluster that exists, then the provider's rest."""
+    await context.find_machines()
+    owners = {record.name: record.component for record in context.store.machines.list(context.name)}
+    names = sorted(owners.keys() | context.machines.keys())
+    # Any machine may be the way to the others, as a jump host.
+    saved = [step for part in sorted({*owners.values()}) for step in last_snapshot_steps(context, part, frozenset())]
+    machines = [_after(saved, _release(context, owners.get(name, context.name), name)) for name in names]
+    objects: list[Step] = []
+    if context.existing is not None:
+        await context.existing.opened()
+        objects = removal_steps(context, context.existing)
+    return Graph.of(
+        [*saved, *machines, *objects, _clear(context, frozenset(step.id for step in (*machines, *objects)))]
+    )
+
+
+def _release(context: EnvironmentContext, component: str, name: str) -> Step:
+    async def probe() -> Sequence[Change]:
+        known = context.store.machines.get(context.name, name)
+        if known is None and name not in await context.cloud.machines():
+            return []
+        return [Change("delete", f"machine {name}")]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        if whose := await current_owner(context, component, name):
+            if not context.cloud.keeps_machines:
+                raise AlreadyOwned({name: whose}, fix="only its owner can remove it")
+            report(f"{name} is not touched: it belongs to {whose}", "warning")
+        elif context.cloud.keeps_machines and name in context.machines:
+            await retire(context.connections, context.name, name, report)
+        await context.connections.drop(name)
+        await context.cloud.delete(name, report)
+        delete_host_key(context.store.home, context.name, name)
+        context.store.machines.delete(context.name, name)
+        report(f"machine {name} released")
+
+    return Step(f"{component}/{name}/delete", component, name, "delete", f"delete {name}", probe, apply, deadline=300)
+
+
+def _clear(context: EnvironmentContext, requires: frozenset[str]) -> Step:
+    cleared = False
+
+    async def probe() -> Sequence[Change]:
+        # Only the provider knows what it has beside machines; its removal verifies that nothing is left.
+        return [] if cleared else [Change("delete", f"remaining resources of {context.name}")]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        nonlocal cleared
+        await context.cloud.remove_all(report)
+        clusters = [*gone_clusters(context), *(declared.name for declared in context.environment.clusters())]
+        if context.keys.exists():
+            trash_environment(context.store, context.name, "destroyed")
+        for cluster in clusters:
+            forget_values(context.store, context.name, cluster)
+        cleared = True
+
+    return Step(f"{context.name}/clear", context.name, context.name, "clear", "remove the rest", probe, apply, requires)

@@ -1,0 +1,88 @@
+"""Machines that are replaced: by an action, or because the inventory has another one instead."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import replace
+
+from core.cluster.context import ETCD_STARTED, ClusterContext
+from core.cluster.daemons.etcd import list_members
+from core.cluster.nodes.replacement import replacement_moves, replacement_steps
+from core.cluster.spec.layout import Node
+from core.cluster.spec.membership import Member, first_unsafe_move
+from core.engine.step import Graph
+from core.environment.context import EnvironmentContext
+from core.store.replacements import is_unwanted, unwanted
+from core.support.errors import Refusal, Trouble
+
+Place = tuple[ClusterContext, tuple[Node, ...]]
+"""Nodes of a cluster whose machines go together."""
+
+
+def replaced_places(context: EnvironmentContext) -> list[Place]:
+    """The nodes whose machines have to go although they stay declared: all that are dead, then each that lives.
+
+    The environment must have been observed.
+    """
+    places: list[Place] = []
+    for cluster in context.clusters.values():
+        nodes = [node for node in cluster.blueprint.layout.nodes if _must_go(context, cluster, node)]
+        dead = tuple(node for node in nodes if node.name not in context.facts)
+        places += [(cluster, dead)] if dead else []
+        places += [(cluster, (node,)) for node in nodes if node not in dead]
+    return places
+
+
+def has_unwanted(context: EnvironmentContext) -> bool:
+    """Whether a user wants a machine to be replaced."""
+    stored = (unwanted(context.store, context.name, cluster.name) for cluster in context.environment.clusters())
+    return context.replacing is not None or any(stored)
+
+
+def _must_go(context: EnvironmentContext, cluster: ClusterContext, node: Node) -> bool:
+    record = context.store.machines.get(context.name, node.name)
+    if record is None or node.name not in context.machines:
+        return False
+    if context.as_installed:
+        return context.as_installed.rebuild and node.name in context.former and node.name not in context.facts
+    return node.name in context.former or record == context.replacing or is_unwanted(context.store, record)
+
+
+async def replacement_graph(context: EnvironmentContext, places: Sequence[Place]) -> Graph:
+    """The steps that free these places.
+
+    Raises:
+        Refusal: etcd needs one of the machines, or does not answer.
+    """
+    steps = []
+    for cluster, nodes in places:
+        members = await _members(cluster, nodes)
+        for node in nodes:
+            if node.name not in context.facts:
+                # It does not answer: nothing can be done on it.
+                context.machines[node.name] = replace(context.machines[node.name], status="error")
+        steps += replacement_steps(cluster, nodes, members)
+    return Graph.of(steps)
+
+
+async def refuse_replacements(context: EnvironmentContext) -> None:
+    """Raises `Refusal` if etcd needs a machine that is to be replaced, or does not answer."""
+    for cluster, nodes in replaced_places(context):
+        await _members(cluster, nodes)
+
+
+async def _members(cluster: ClusterContext, nodes: Sequence[Node]) -> Sequence[Member] | None:
+    """etcd's members, None if it was never up."""
+    names = ", ".join(node.name for node in nodes)
+    if not cluster.store.values.get(cluster.environment, cluster.name, ETCD_STARTED):
+        return None
+    try:
+        async with asyncio.timeout(30):
+            found = await list_members(await cluster.voter(besides=nodes[0].name))
+    except (Trouble, OSError, TimeoutError) as trouble:
+        what = f"{names} cannot be replaced while etcd does not answer: {trouble or 'no answer'}"
+        raise Refusal(what, where=cluster.name, fix="start etcd again on enough voters for a quorum") from trouble
+    if reason := first_unsafe_move(found, replacement_moves(nodes, found)):
+        raise Refusal(f"{names} cannot be replaced: {reason}", where=cluster.name, fix="repair the other voters first")
+    return found

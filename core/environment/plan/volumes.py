@@ -1,0 +1,75 @@
+"""What the local volumes of an environment's clusters mean for its deployments and scalings."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import replace
+
+from core.cluster.context import ETCD_STARTED, ClusterContext
+from core.cluster.etcd.restore_order import pending_restore
+from core.cluster.volumes.leaving import Leaving
+from core.cluster.volumes.local import local_volumes
+from core.cluster.volumes.steps import LOSE, Around, with_cluster_volumes
+from core.engine.step import Step
+from core.environment.context import EnvironmentContext
+from core.environment.plan.replacements import replaced_places
+from core.environment.pods import pod_site
+from core.model.schema.container import ClaimVolume
+from core.model.schema.pod import KubernetesPod
+from core.support.errors import Refusal, Trouble
+
+_PATIENCE = 15.0
+
+
+def with_volume_steps(context: EnvironmentContext, steps: Sequence[Step]) -> list[Step]:
+    """The steps of a deployment, with those that keep the volumes of each cluster with their data."""
+    known = {step.id for step in steps}
+    for cluster in filter(_has_run, context.clusters.values()):
+        manifests = known & {f"{part.name}/manifests" for part in pod_site(context, cluster).manifests}
+        waiting = [f"{pod.name}/ready" for pod in context.environment.pods(cluster.name) if _has_claims(pod)]
+        around = Around(manifests, waiting, context.assumed_gone, restoring=pending_restore(cluster) is not None)
+        steps = with_cluster_volumes(cluster, around, steps)
+    if context.as_installed and context.as_installed.rebuild:
+        # What a restore finds missing was lost before it; the step still has to name the claims, and mark them.
+        return [replace(step, losses=None) if step.phase == LOSE else step for step in steps]
+    return list(steps)
+
+
+def _has_run(cluster: ClusterContext) -> bool:
+    return bool(cluster.store.values.get(cluster.environment, cluster.name, ETCD_STARTED) or pending_restore(cluster))
+
+
+def _has_claims(pod: KubernetesPod) -> bool:
+    volumes = (volume for application in pod.applications for volume in application.volumes.values())
+    return any(isinstance(volume, ClaimVolume) for volume in volumes)
+
+
+async def refuse_stranded_volumes(context: EnvironmentContext) -> None:
+    """Raise `Refusal` if the data of a machine that leaves fits on no other; the environment must have been observed.
+
+    The space of machines that are yet to be created is not known: then the move itself checks before it begins.
+    """
+    leaving = [(cluster, node) for cluster in context.clusters.values() for node in cluster.blueprint.layout.leaving]
+    leaving += [(cluster, node) for cluster, nodes in replaced_places(context) for node in nodes]
+    for cluster, node in leaving:
+        if _has_run(cluster) and all(cluster.exists(staying) for staying in cluster.blueprint.layout.nodes):
+            try:
+                await Leaving(cluster, node).check_space()
+            except Refusal:
+                raise
+            except Trouble:
+                # The run may repair it, and asks again.
+                continue
+
+
+async def nodes_with_data(context: EnvironmentContext, cluster: str) -> set[str]:
+    """The nodes of a cluster that have local volumes; none if its API does not answer."""
+    with suppress(Trouble, OSError):
+        async with asyncio.timeout(_PATIENCE):
+            await context.find_machines()
+            context.recall()
+            if context.clusters[cluster].api_exists:
+                return {volume.node for volume in await local_volumes(await context.api(cluster)())}
+    return set()

@@ -1,0 +1,179 @@
+"""The status of an environment: from the database alone, or current."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Sequence
+from dataclasses import replace
+
+from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus, InstanceStatus, PoolStatus
+from core.catalogue import with_known_replicas
+from core.cluster.context import ClusterContext
+from core.cluster.health.conditions import api_unavailable, observe_cluster
+from core.environment.context import EnvironmentContext
+from core.environment.docker_hosts.steps import host_status, look_at_host
+from core.environment.status.manifests import cluster_unavailable, look_at_manifest, manifest_status
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.rows import PodRow
+from core.kube.rows.status_text import age_seconds, pod_ready, pod_summary, seconds_since
+from core.machines.steps import Unknown
+from core.model.environment import Environment
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.declaration import Component
+from core.model.schema.manifest import KubernetesManifest
+from core.model.schema.pod import KubernetesPod
+from core.store.environments import EnvironmentRecord
+from core.support.errors import Trouble
+from core.workloads.place import Place
+
+PATIENCE = 15.0
+
+
+def declared_status(record: EnvironmentRecord, environment: Environment | None) -> EnvironmentStatus:
+    """The status from the database: components as declared, without live facts."""
+    unknown = ConditionStatus("Ready", "Unknown", "NotLooked", "not looked at yet")
+    components = tuple(_declared(component, unknown) for component in environment.components) if environment else ()
+    if environment is not None:
+        components = _in_namespace(components, environment.provider.namespace_of_pods)
+    return EnvironmentStatus(
+        environment=record.name,
+        status=record.status,
+        provider=environment.provider.kind if environment else "",
+        simulated=environment is not None and environment.provider.SIMULATED,
+        components=components,
+        deployed=record.document is not None,
+        draft=record.draft,
+        taken=time.time(),
+        paused=record.paused,
+        protected=record.protected,
+    )
+
+
+def _declared(component: Component, unknown: ConditionStatus) -> ComponentStatus:
+    if isinstance(component, KubernetesCluster):
+        return _cluster_status(component, (unknown,))
+    if isinstance(component, KubernetesPod):
+        return _pod_status(with_known_replicas(component), (unknown,), ())
+    if isinstance(component, KubernetesManifest):
+        return manifest_status(component, unknown)
+    return host_status(component, (unknown,))
+
+
+async def live_status(context: EnvironmentContext, record: EnvironmentRecord) -> EnvironmentStatus:
+    """The current status of every component; what does not answer becomes a condition."""
+    found = declared_status(record, context.environment)
+    try:
+        async with asyncio.timeout(PATIENCE * 2):
+            await context.observe()
+    except (Trouble, OSError, TimeoutError) as trouble:
+        unknown = ConditionStatus("Ready", "Unknown", "CannotLook", "its provider does not tell of its machines")
+        unseen = tuple(replace(_declared(one, unknown), seen=0.0) for one in context.environment.components)
+        return replace(found, components=unseen, trouble=str(trouble) or "the provider does not answer")
+    parts = await asyncio.gather(*(_component(context, component) for component in context.environment.components))
+    namespace = context.place.namespace
+    return replace(found, components=_in_namespace(parts, namespace), taken=time.time())
+
+
+def _in_namespace(components: Sequence[ComponentStatus], namespace: str) -> tuple[ComponentStatus, ...]:
+    """The components, those that have objects in a cluster with their namespace."""
+    hosted = (KubernetesPod.__name__, KubernetesManifest.__name__)
+    return tuple(replace(part, namespace=namespace) if part.kind in hosted else part for part in components)
+
+
+async def _component(context: EnvironmentContext, component: Component) -> ComponentStatus:
+    if isinstance(component, KubernetesCluster):
+        return await _look_at_cluster(context.clusters[component.name])
+    if isinstance(component, KubernetesPod):
+        return await _look_at_pod(context, component)
+    if isinstance(component, KubernetesManifest):
+        return await look_at_manifest(context, component)
+    return await look_at_host(context.hosts[component.name])
+
+
+async def _look_at_cluster(context: ClusterContext) -> ComponentStatus:
+    cluster = context.blueprint.cluster
+    away = api_unavailable(context, "the cluster's control plane does not exist")
+    if away is not None and away.status == "False":
+        return _cluster_status(cluster, (away,))
+    found = await observe_cluster(context)
+    status = _cluster_status(cluster, found.conditions, context.installed_version("kubernetes"))
+    seen = None if found.seen else 0.0
+    return replace(status, nodes=found.nodes, etcd=found.etcd, seen=seen, certificates_end=found.certificates_end)
+
+
+def _cluster_status(
+    cluster: KubernetesCluster, conditions: Sequence[ConditionStatus], version: str = ""
+) -> ComponentStatus:
+    return ComponentStatus(
+        name=cluster.name,
+        kind=cluster.kind,
+        conditions=tuple(conditions),
+        version=version or cluster.version,
+        network=cluster.network,
+        workers=cluster.workers.count,
+        workers_max=cluster.workers.max,
+        gateways=cluster.gateways.count,
+        gateways_max=cluster.gateways.max,
+        pools=tuple(PoolStatus(pool.name, pool.count, pool.max) for pool in cluster.pools),
+    )
+
+
+async def _look_at_pod(context: EnvironmentContext, pod: KubernetesPod) -> ComponentStatus:
+    if away := cluster_unavailable(context, pod.cluster):
+        return replace(_pod_status(pod, (away,), ()), seen=None if away.status == "False" else 0.0)
+    try:
+        async with asyncio.timeout(PATIENCE):
+            rows = await _replicas(await context.api(pod.cluster)(), context.place, pod)
+    except (Trouble, OSError, TimeoutError, Unknown) as trouble:
+        unknown = ConditionStatus("Ready", "Unknown", "CannotLook", str(trouble) or "the API does not answer")
+        return replace(_pod_status(pod, (unknown,), ()), seen=0.0)
+    instances = tuple(_instance(row) for row in rows)
+    return _pod_status(pod, (_pod_condition(pod, instances),), instances)
+
+
+async def _replicas(cluster: Cluster, place: Place, pod: KubernetesPod) -> Sequence[PodRow]:
+    return await cluster.list(paths.pods(place.namespace), PodRow, labels=place.selector(pod.name))
+
+
+def _pod_condition(pod: KubernetesPod, instances: Sequence[InstanceStatus]) -> ConditionStatus:
+    wanted = max(1, pod.replicas_near(len(instances))) if pod.applications else 0
+    ready = sum(instance.ready for instance in instances)
+    if ready == wanted and len(instances) == wanted:
+        return ConditionStatus("Ready", "True", "ReplicasReady", f"{ready} of {wanted} replicas are ready")
+    words = ", ".join(f"{instance.name}: {instance.status}" for instance in instances if not instance.ready)
+    if not words:
+        # Somebody scaled the workload directly.
+        return ConditionStatus("Ready", "False", "ReplicasDiffer", f"replicas: {ready} running, {wanted} declared")
+    return ConditionStatus("Ready", "False", "ReplicasNotReady", f"{ready} of {wanted} replicas are ready; {words}")
+
+
+def _instance(row: PodRow) -> InstanceStatus:
+    words = pod_summary(row)
+    return InstanceStatus(
+        name=row.metadata.name,
+        status=words.status,
+        ready=pod_ready(row),
+        node=row.spec.node_name,
+        restarts=words.restarts,
+        age_seconds=age_seconds(row.metadata),
+        restarted_seconds=None if words.restarted is None else seconds_since(words.restarted),
+        containers=tuple(container.name for container in row.spec.containers),
+        uid=row.metadata.uid,
+    )
+
+
+def _pod_status(
+    pod: KubernetesPod, conditions: Sequence[ConditionStatus], instances: Sequence[InstanceStatus]
+) -> ComponentStatus:
+    return ComponentStatus(
+        name=pod.name,
+        kind=pod.kind,
+        conditions=tuple(conditions),
+        cluster=pod.cluster,
+        workload=pod.effective_workload,
+        replicas=pod.replicas_near(len(instances)),
+        ready_replicas=sum(instance.ready for instance in instances),
+        instances=tuple(instances),
+    )

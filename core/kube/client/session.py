@@ -1,0 +1,259 @@
+"""The HTTP session with an API server: opened with the first request, and again when the login brings a certificate."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import json
+from collections.abc import AsyncIterator, Iterator, Mapping
+from contextlib import asynccontextmanager, contextmanager
+from dataclasses import dataclass, replace
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING, Any
+from weakref import WeakSet
+
+from core.kube.client.contexts import Entry, KubeContext
+from core.kube.client.kubeconfig import Kubeconfig, open_client
+from core.kube.client.login import Credential, Login, login_of
+from core.kube.client.servers import Servers, attentive_socket
+from core.support.errors import Refusal
+
+if TYPE_CHECKING:
+    from aiohttp import ClientResponse, ClientSession
+    from kubernetes_asyncio.client import ApiClient
+    from multidict import CIMultiDict
+
+_CHECK_SECONDS = 3.0
+"""How long a server may take to say that it is ready; it asks etcd for up to two seconds."""
+
+_CHANGING = ("exec", "tokenFile")
+"""The fields of a user that `Login` handles."""
+
+
+@dataclass(frozen=True, slots=True)
+class Connection:
+    """What a request needs: the pool, the server's address, headers and the pool's options.
+
+    `server` is the name of the API server where there may be several.
+    """
+
+    pool: ClientSession
+    host: str
+    headers: CIMultiDict[str]
+    options: Mapping[str, Any]
+    credential: Credential
+    server: str = ""
+
+
+class Session:
+    """The session with the API server of a kubeconfig or of one of the user's contexts.
+
+    With `servers`, requests go to one of these; they have the same authority and users.
+    """
+
+    def __init__(
+        self,
+        kubeconfig: Kubeconfig | KubeContext,
+        name: str,
+        context: str | None = None,
+        servers: Servers | None = None,
+    ) -> None:
+        self.kubeconfig = kubeconfig
+        self.servers = servers
+        self.context = context
+        self.answers: WeakSet[ClientResponse] = WeakSet()
+        """The answers that may still be read."""
+        self._retired = ""
+        self._name = name
+        self._login: Login | None = login_of(kubeconfig) if isinstance(kubeconfig, KubeContext) else None
+        self._client: ApiClient | None = None
+        self._certificate = ""
+        self._opening = asyncio.Lock()
+
+    @property
+    def message(self) -> str:
+        """What the login asks the user to do now, "" if nothing."""
+        return self._login.message if self._login is not None else ""
+
+    @property
+    def plain_kubeconfig(self) -> Kubeconfig:
+        """The kubeconfig without what a login brings."""
+        known = self.kubeconfig
+        return _kubeconfig(known, Credential()) if isinstance(known, KubeContext) else known
+
+    @asynccontextmanager
+    async def kubeconfig_file(self) -> AsyncIterator[tuple[Path, str]]:
+        """A kubeconfig for another program, which logs in by itself, and its context, "" for the current one.
+
+        A file with embedded keys exists only inside the block. Of several API servers it names one that is ready, at
+        the address at which this program reaches it.
+        """
+        if isinstance(self.kubeconfig, Path):
+            yield self.kubeconfig, self.context or ""
+            return
+        known = self.kubeconfig
+        config = _one_context(known, known.user) if isinstance(known, KubeContext) else known
+        if self.servers is not None:
+            config = with_server(config, await self.url())
+        with private_kubeconfig(config) as path:
+            yield path, self.context or ""
+
+    async def connection(self) -> Connection:
+        """The connection for the next request, with valid credentials.
+
+        Raises:
+            Trouble: the kubeconfig cannot be used, or the login failed.
+        """
+        if self._retired:
+            raise Refusal(self._retired, where=self._name)
+        credential = await self._login.credential() if self._login is not None else Credential()
+        client: Any = await self._open(credential)
+        rest = client.rest_client
+        options = {"proxy": rest.proxy, "proxy_headers": rest.proxy_headers, "server_hostname": rest.server_hostname}
+        known = {name: value for name, value in options.items() if value}
+        headers = await self._headers(client, credential)
+        server, host = await self._choose(client)
+        return Connection(rest.pool_manager, host, headers, known, credential, server)
+
+    async def connections(self) -> list[Connection]:
+        """Connections to all API servers to which there is a way."""
+        one = await self.connection()
+        others = await self.servers.urls() if self.servers is not None else {one.server: one.host}
+        return [replace(one, host=url, server=name) for name, url in others.items()]
+
+    async def server(self) -> str:
+        """The name of the API server to which requests go, "" if there is only that of the kubeconfig."""
+        return (await self.connection()).server
+
+    async def url(self) -> str:
+        """The address at which this program reaches that server."""
+        return (await self.connection()).host
+
+    @property
+    def attempts(self) -> int:
+        """How often a request is worth sending: once to each API server."""
+        return self.servers.attempts if self.servers is not None else 1
+
+    def leave(self, connection: Connection) -> None:
+        """After a server failed: choose again for the next request."""
+        if self.servers is not None:
+            self.servers.leave(connection.server)
+
+    async def _choose(self, client: Any) -> tuple[str, str]:
+        """The name and URL of the API server to ask."""
+        if self.servers is None:
+            return "", client.configuration.host
+        from aiohttp import ClientTimeout
+
+        async def check(url: str) -> None:
+            pool, limit = client.rest_client.pool_manager, ClientTimeout(total=_CHECK_SECONDS)
+            async with pool.get(f"{url}/readyz", timeout=limit, raise_for_status=True):
+                pass
+
+        return await self.servers.choose(check)
+
+    def renew(self, connection: Connection) -> bool:
+        """After the server rejected the credentials: whether a new login may bring others."""
+        if self._login is None:
+            return False
+        self._login.reject(connection.credential)
+        return True
+
+    async def close(self) -> None:
+        """Close all connections; the next request opens a new one."""
+        client, self._client = self._client, None
+        if client is not None:
+            await client.close()
+
+    async def retire(self, reason: str) -> None:
+        """Close all connections for good; every further request is refused with this reason."""
+        self._retired = reason
+        await self._interrupt()
+
+    async def _interrupt(self) -> None:
+        # Closing the pool alone would leave the readers of watches and logs waiting for ever.
+        for answer in list(self.answers):
+            answer.close()
+        await self.close()
+
+    async def _open(self, credential: Credential) -> ApiClient:
+        async with self._opening:
+            if self._client is not None and self._certificate != credential.certificate:
+                await self._interrupt()
+            if self._client is None:
+                self._certificate = credential.certificate
+                if isinstance(self.kubeconfig, KubeContext):
+                    config = _kubeconfig(self.kubeconfig, credential)
+                    self._client = await open_client(config, self._name, file=self.kubeconfig.file)
+                else:
+                    self._client = await open_client(self.kubeconfig, self._name, self.context)
+                if self.attempts > 1:
+                    pool: Any = self._client.rest_client.pool_manager
+                    # An existing connector has no public setting for this.
+                    pool.connector._socket_factory = attentive_socket
+            return self._client
+
+    async def _headers(self, client: Any, credential: Credential) -> CIMultiDict[str]:
+        from multidict import CIMultiDict
+
+        headers = dict(client.default_headers)
+        await client.update_params_for_auth(headers, [], ["BearerToken"])
+        if credential.token:
+            headers["Authorization"] = f"Bearer {credential.token}"
+        user = self.kubeconfig.user if isinstance(self.kubeconfig, KubeContext) else {}
+        return CIMultiDict([*headers.items(), *_impersonation(user)])
+
+
+@contextmanager
+def private_kubeconfig(config: Mapping[str, Any]) -> Iterator[Path]:
+    """A file with this kubeconfig until the end of the block; only the user can read it."""
+    with TemporaryDirectory(prefix="gondolier-") as directory:
+        path = Path(directory, "kubeconfig")
+        path.touch(mode=0o600)
+        # JSON is YAML.
+        path.write_text(json.dumps(config), encoding="utf-8")
+        yield path
+
+
+def with_server(config: Mapping[str, Any], url: str) -> dict[str, Any]:
+    """The kubeconfig with this address for all of its clusters."""
+    clusters = [entry | {"cluster": entry["cluster"] | {"server": url}} for entry in config["clusters"]]
+    return {**config, "clusters": clusters}
+
+
+def _kubeconfig(context: KubeContext, credential: Credential) -> dict[str, Any]:
+    """The context alone as a kubeconfig, with the certificate of the login."""
+    user = {name: value for name, value in context.user.items() if name not in _CHANGING}
+    if credential.certificate:
+        pair = (("client-certificate-data", credential.certificate), ("client-key-data", credential.key))
+        user |= {name: base64.b64encode(text.encode()).decode() for name, text in pair}
+    return _one_context(context, user)
+
+
+def _one_context(context: KubeContext, user: Entry) -> dict[str, Any]:
+    """The context alone as a kubeconfig, with this user."""
+    name = context.name
+    namespace = {"namespace": context.namespace} if context.namespace else {}
+    return {
+        "apiVersion": "v1",
+        "kind": "Config",
+        "current-context": name,
+        "clusters": [{"name": name, "cluster": dict(context.cluster)}],
+        "users": [{"name": name, "user": dict(user)}],
+        "contexts": [{"name": name, "context": {"cluster": name, "user": name, **namespace}}],
+    }
+
+
+def _impersonation(user: Entry) -> Iterator[tuple[str, str]]:
+    """The headers for `as` and its companions (k8s.io/client-go, transport/round_trippers.go, `impersonating…`)."""
+    if not user.get("as"):
+        return
+    from urllib.parse import quote
+
+    yield "Impersonate-User", str(user["as"])
+    if user.get("as-uid"):
+        yield "Impersonate-Uid", str(user["as-uid"])
+    yield from (("Impersonate-Group", str(group)) for group in user.get("as-groups") or ())
+    for name, values in (user.get("as-user-extra") or {}).items():
+        yield from ((f"Impersonate-Extra-{quote(name, safe='')}", str(value)) for value in values)

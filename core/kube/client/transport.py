@@ -1,0 +1,213 @@
+"""Requests to a cluster's API servers: sent again where that is safe, and their failures turned into our errors."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from collections.abc import AsyncIterator, Mapping, Sequence
+from contextlib import asynccontextmanager
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from core.kube.client.decoding import JSON
+from core.kube.client.errors import StreamTimeout, api_error
+from core.kube.client.library import ensure_library
+from core.kube.client.session import Connection, Session
+from core.kube.client.tls_errors import certificate_error, expired_certificate
+from core.support.errors import Trouble, Unreachable
+
+if TYPE_CHECKING:
+    from aiohttp import ClientResponse, ClientTimeout, ClientWebSocketResponse
+
+Query = Sequence[tuple[str, str]]
+
+_CONNECT_SECONDS = 5.0
+_UNREADY = (500, 503)
+
+HEARTBEAT = 40.0
+"""Seconds between pings on an idle connection; few firewalls and load balancers drop one within a minute.
+
+A lost connection is detected after 61 s, as in kubectl (k8s.io/client-go, tools/remotecommand/websocket.go).
+"""
+
+_AT_ONCE = 8
+"""The maximum number of concurrent requests: each needs a connection, whose TLS handshake is expensive."""
+
+
+class Transport:
+    """HTTP over a session; a request takes at most `timeout` seconds, and `name` identifies the cluster in errors."""
+
+    def __init__(self, session: Session, name: str, timeout: float) -> None:
+        self._session = session
+        self._name = name
+        self._timeout = timeout
+        self._slots = asyncio.Semaphore(_AT_ONCE)
+
+    async def send(
+        self,
+        method: str,
+        path: str,
+        query: Query = (),
+        *,
+        body: object = None,
+        content: str = JSON,
+        accept: str = JSON,
+        absent_ok: bool = False,
+    ) -> bytes | None:
+        """The body of a successful answer; None for a 404 if `absent_ok`."""
+        answer = self._answer(method, path, query, body=body, content=content, accept=accept, absent_ok=absent_ok)
+        try:
+            async with self._slots, answer as response:
+                return None if response.status == 404 else await response.read()
+        except TimeoutError as error:
+            raise self._unreachable(error) from None
+
+    async def fetch_from_all(self, path: str) -> Sequence[bytes]:
+        """The answers of all API servers that give one: each has metrics of its own."""
+        await ensure_library()
+        import aiohttp
+
+        async def ask(connection: Connection) -> bytes:
+            limit = aiohttp.ClientTimeout(total=self._timeout, sock_connect=_CONNECT_SECONDS)
+            async with await self._request_once(connection, "GET", path, {"Accept": "*/*"}, timeout=limit) as response:
+                return await response.read() if response.status == 200 else b""
+
+        answers = await asyncio.gather(*map(ask, await self._session.connections()), return_exceptions=True)
+        return [answer for answer in answers if isinstance(answer, bytes)]
+
+    @asynccontextmanager
+    async def stream(
+        self, path: str, query: Query, *, silence: float | None, accept: str
+    ) -> AsyncIterator[ClientResponse]:
+        """A streamed answer; `silence` is the maximum time without data, in seconds."""
+        await ensure_library()
+        import aiohttp
+
+        timeout = aiohttp.ClientTimeout(total=None, sock_connect=_CONNECT_SECONDS, sock_read=silence)
+        async with self._answer("GET", path, query, timeout=timeout, accept=accept) as response:
+            yield response
+
+    @asynccontextmanager
+    async def socket(
+        self, path: str, query: Query, protocols: Sequence[str], *, heartbeat: float | None
+    ) -> AsyncIterator[ClientWebSocketResponse]:
+        """A WebSocket to a subresource (exec, attach, port-forward) with one of the given subprotocols.
+
+        After `heartbeat` idle seconds a ping is sent; the socket is closed if the answer takes longer than half of that
+        time.
+        """
+        await ensure_library()
+        import aiohttp
+
+        connection = await self._session.connection()
+        try:
+            async with connection.pool.ws_connect(
+                f"{connection.host}{path}",
+                params=list(query),
+                headers=connection.headers,
+                protocols=protocols,
+                heartbeat=heartbeat,
+                **connection.options,
+            ) as socket:
+                yield socket
+        except aiohttp.WSServerHandshakeError as error:
+            raise self._error_answer(error.status, b"", {}, "GET", path) from None
+        except (aiohttp.ClientError, OSError, TimeoutError) as error:
+            self._session.leave(connection)
+            raise self._connection_error(error) from None
+
+    @asynccontextmanager
+    async def _answer(
+        self,
+        method: str,
+        path: str,
+        query: Query,
+        *,
+        body: object = None,
+        content: str = JSON,
+        accept: str = JSON,
+        absent_ok: bool = False,
+        timeout: ClientTimeout | None = None,
+    ) -> AsyncIterator[ClientResponse]:
+        """A successful answer, or a 404 if `absent_ok`; connection errors are raised as Unreachable."""
+        await ensure_library()
+        import aiohttp
+
+        data = None if body is None else msgspec.json.encode(body)
+        limit = timeout or aiohttp.ClientTimeout(total=self._timeout, sock_connect=_CONNECT_SECONDS)
+        own = {"Content-Type": content, "Accept": accept}
+        try:
+            async with await self._request(method, path, own, params=list(query), data=data, timeout=limit) as response:
+                if response.status >= 400 and not (absent_ok and response.status == 404):
+                    raise self._error_answer(response.status, await response.read(), response.headers, method, path)
+                self._session.answers.add(response)
+                yield response
+        except aiohttp.SocketTimeoutError:
+            raise StreamTimeout(f"{path}: no data was received for too long", where=self._name) from None
+        except (aiohttp.ClientError, OSError, TimeoutError) as error:
+            raise self._connection_error(error) from None
+
+    async def _request(self, method: str, path: str, own: Mapping[str, str], **options: Any) -> ClientResponse:
+        """Send a request; where there are several API servers, again to another one if the first fails.
+
+        What changes something is sent again only if it has not reached a server.
+        """
+        from aiohttp import ClientConnectorError, ClientError, ConnectionTimeoutError
+
+        for left in reversed(range(self._session.attempts)):
+            connection = await self._session.connection()
+            try:
+                response = await self._request_once(connection, method, path, own, **options)
+            except (ClientError, OSError) as error:
+                self._session.leave(connection)
+                unsent = isinstance(error, (ClientConnectorError, ConnectionTimeoutError))
+                if not left or not (unsent or (method == "GET" and not isinstance(error, TimeoutError))):
+                    raise
+            else:
+                if not left or method != "GET" or response.status not in _UNREADY or not await self._moves(connection):
+                    return response
+                response.release()
+        raise AssertionError("the last attempt returns or raises")
+
+    async def _moves(self, connection: Connection) -> bool:
+        """After an answer that an API server without etcd gives, too: whether another server is ready instead."""
+        self._session.leave(connection)
+        return await self._session.server() != connection.server
+
+    async def _request_once(
+        self, connection: Connection, method: str, path: str, own: Mapping[str, str], **options: Any
+    ) -> ClientResponse:
+        """Send a request; if the credentials are rejected, again with those of a new login."""
+        for last in (False, True):
+            connection.headers.update(own)
+            response = await connection.pool.request(
+                method, f"{connection.host}{path}", headers=connection.headers, **options, **connection.options
+            )
+            if response.status != 401 or last or not self._session.renew(connection):
+                break
+            response.release()
+            connection = await self._session.connection()
+        return response
+
+    def _error_answer(self, status: int, body: bytes, headers: Mapping[str, str], method: str, path: str) -> Trouble:
+        expired = expired_certificate(self._session, self._name) if status == 401 else None
+        return expired or api_error(status, body, headers, method=method, path=path, where=self._name)
+
+    def _connection_error(self, error: BaseException) -> Trouble:
+        distrusted = getattr(error, "certificate_error", None)
+        if distrusted is None:
+            return self._unreachable(error)
+        return certificate_error(distrusted, self._session, self._name)
+
+    def _unreachable(self, error: BaseException) -> Unreachable:
+        return Unreachable(f"the API server does not answer: {_describe_error(error)}", where=self._name)
+
+
+def _describe_error(error: BaseException) -> str:
+    """The error message of the operating system with the address, without the text that the HTTP library adds."""
+    cause = getattr(error, "os_error", None)
+    number = cause.errno if isinstance(cause, OSError) else None
+    if number is None or number <= 0:
+        return str(error) or type(error).__name__
+    return f"{getattr(error, 'host', '')}:{getattr(error, 'port', '')}: {os.strerror(number)}"

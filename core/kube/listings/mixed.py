@@ -1,0 +1,97 @@
+"""A live table of named objects of several kinds; those that the cluster lacks are rows, too."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Any
+
+from core.api.objects import ClusterRef, Kind
+from core.api.tables import Column, Health, LiveRow, SortKey, TableQuery, TableShape
+from core.kube.client.decoding import TableRows
+from core.kube.listings.tables import Listing, Opened, Source
+from core.kube.rows import AnyRow, Metadata
+from core.kube.tables.columns import AGE, NAME, NAMESPACE
+from core.kube.tables.kinds import typed_kind
+from core.kube.tables.server import server_shape
+
+Named = Mapping[Kind, Collection[tuple[str, str]]]
+"""The namespaces and names of objects by kind; the namespace is "" for objects of the whole cluster."""
+
+MISSING = "missing"
+
+_STATES = ("STATUS", "READY", "PHASE")
+
+
+class MixedListing(Listing):
+    """Reads each kind with one watch for each namespace."""
+
+    def __init__(self, query: TableQuery, kind: Kind, wanted: Named, opened: Opened) -> None:
+        self._wanted = wanted
+        self._shapes = {one.id: typed.shape if (typed := typed_kind(one)) else server_shape(one, ()) for one in wanted}
+        super().__init__(query, kind, opened)
+        state = Column("STATUS", self._state, self._state_key)
+        self.shape = TableShape(kind, (NAME, _KIND, NAMESPACE, state, AGE), self._health)
+        for ref in query.clusters:
+            for one in wanted:
+                if not one.verbs:
+                    self._show_missing(ref, one, "")
+
+    def _open_sources(self) -> list[Source]:
+        places = [
+            (kind, name)
+            for kind, names in self._wanted.items()
+            if kind.verbs
+            for name in sorted({namespace for namespace, _ in names})
+        ]
+        return [self._source(kind, ref, name) for ref in self.query.clusters for kind, name in places]
+
+    def _reshape(self, form: TableRows) -> None:
+        """The columns are the same for all kinds."""
+
+    def _synced(self, source: Source) -> None:
+        super()._synced(source)
+        if isinstance(source.form, TableRows):
+            self._shapes[source.kind.id] = server_shape(source.kind, source.form.columns)
+        self._show_missing(source.state.cluster, source.kind, source.state.namespace)
+
+    def _keep(self, source: Source, key: str, row: Any) -> None:
+        name = (row.metadata.namespace, row.metadata.name)
+        if name in self._wanted[source.kind]:
+            super()._remove(_missing_key(source.state.cluster, source.kind, name))
+            super()._keep(source, key, row)
+
+    def _remove(self, key: str) -> None:
+        live = self.rows.get(key)
+        super()._remove(key)
+        if live is not None:
+            self._show_missing(live.cluster, live.kind, live.namespace)
+
+    def _show_missing(self, ref: ClusterRef, kind: Kind, namespace: str) -> None:
+        """Add rows for the wanted objects of a kind that the cluster does not have."""
+        there = {(live.namespace, live.name) for live in self.rows.values() if (live.cluster, live.kind) == (ref, kind)}
+        for name in self._wanted[kind]:
+            if name not in there and namespace in ("", name[0]):
+                key = _missing_key(ref, kind, name)
+                row = AnyRow(Metadata(name=name[1], namespace=name[0]))
+                self.rows[key] = self._pending[key] = LiveRow(key, ref, kind, row)
+
+    def _state(self, live: LiveRow, now: float) -> str:
+        """The text of the first column of its own table that says how it is."""
+        if isinstance(live.row, AnyRow):
+            return MISSING
+        columns = {column.title: column for column in self._shapes[live.kind.id].columns}
+        found = next((columns[title] for title in _STATES if title in columns), None)
+        return found.text(live, now) if found is not None else ""
+
+    def _state_key(self, live: LiveRow) -> SortKey:
+        return (self._state(live, 0),)
+
+    def _health(self, live: LiveRow) -> Health:
+        return "bad" if isinstance(live.row, AnyRow) else self._shapes[live.kind.id].health(live)
+
+
+def _missing_key(ref: ClusterRef, kind: Kind, name: tuple[str, str]) -> str:
+    return f"{ref}/{MISSING}/{kind.id}/{'/'.join(name)}"
+
+
+_KIND = Column("KIND", lambda live, now: live.kind.title, lambda live: (live.kind.title,))

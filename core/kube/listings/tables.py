@@ -1,0 +1,282 @@
+"""Live tables: lists and watches of several clusters and namespaces, merged into one set of rows."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Sequence
+from contextlib import aclosing, asynccontextmanager
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from core.api.objects import ClusterRef, Kind
+from core.api.tables import LiveRow, SourceState, TableChanged, TableQuery, TableShape
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.decoding import RowFormat, TableRows, TypedRows
+from core.kube.client.watch import Added, Deleted, Delta, Lost, Modified, poll_rows, watch_rows
+from core.kube.rights.readable import only_namespace
+from core.kube.rows import identity
+from core.kube.tables.kinds import typed_kind
+from core.kube.tables.server import merged_columns, server_shape
+from core.support.errors import Refusal, Trouble
+
+Opened = Callable[[ClusterRef], Awaitable[Cluster]]
+"""Returns the API of a cluster; a different object than before if its connection settings have changed."""
+
+Witness = Callable[[ClusterRef, Kind, Any, Any], None]
+"""Gets each object that changes as it was and as it is, None if it was deleted; must be quick."""
+
+KindOf = Callable[[ClusterRef], Awaitable[Kind]]
+"""Returns the kind as a cluster serves it, perhaps in another version than others; `Refusal` if it does not."""
+
+FLUSH_SECONDS = 0.1
+_RETRY_SECONDS = 5.0
+_KIND_SECONDS = 60.0
+"""The pause until a cluster is asked again whether it serves a kind."""
+
+
+@dataclass(slots=True)
+class Source:
+    """The rows of one kind from one cluster and namespace (or all): where they are read, and their keys."""
+
+    kind: Kind
+    state: SourceState
+    form: RowFormat[Any]
+    path: str
+    origin: str = ""
+    keys: set[str] = field(default_factory=set)
+    unseen: set[str] = field(default_factory=set)
+
+
+class Listing:
+    """A live table, updated by one task for each source; `changes` returns the collected changes.
+
+    `kind_of` looks up a custom kind in each cluster; without it, all serve the same version.
+    """
+
+    def __init__(
+        self,
+        query: TableQuery,
+        kind: Kind,
+        opened: Opened,
+        witness: Witness | None = None,
+        *,
+        kind_of: KindOf | None = None,
+    ) -> None:
+        self.query = query
+        self.kind = kind
+        self.rows: dict[str, LiveRow] = {}
+        self._opened = opened
+        self._witness = witness
+        self._kind_of = kind_of
+        typed = typed_kind(kind)
+        self.shape: TableShape = typed.shape if typed else server_shape(kind, ())
+        self._sources = self._open_sources()
+        self._pending: dict[str, LiveRow | None] = {}
+        self._reshaped = False
+        self._sources_changed = True
+        self._changed = asyncio.Event()
+        self._retry_now = asyncio.Event()
+
+    @property
+    def sources(self) -> Sequence[SourceState]:
+        """The state of each source."""
+        return [source.state for source in self._sources]
+
+    def retry(self) -> None:
+        """Retry disconnected sources now."""
+        self._retry_now.set()
+
+    async def changes(self) -> AsyncGenerator[TableChanged, None]:
+        """Endless changes, at most ten a second."""
+        self._pending |= self.rows
+        self._sources_changed = True
+        while True:
+            yield self._batch()
+            await asyncio.sleep(FLUSH_SECONDS)
+            await self._changed.wait()
+
+    @asynccontextmanager
+    async def running(self) -> AsyncIterator[Listing]:
+        """Keep the rows current inside the block."""
+        tasks = [asyncio.create_task(self._feed(source)) for source in self._sources]
+        try:
+            yield self
+        finally:
+            for task in tasks:
+                task.cancel()
+            await asyncio.gather(*tasks, return_exceptions=True)
+
+    def _namespaces(self) -> Sequence[str]:
+        return self.query.namespaces if self.kind.namespaced and self.query.namespaces else ("",)
+
+    def _open_sources(self) -> list[Source]:
+        """What is read for the rows."""
+        return [self._source(self.kind, ref, name) for ref in self.query.clusters for name in self._namespaces()]
+
+    def _source(self, kind: Kind, ref: ClusterRef, namespace: str) -> Source:
+        typed = typed_kind(kind)
+        form: RowFormat[Any] = TypedRows(typed.row) if typed else TableRows()
+        return Source(kind, SourceState(ref, namespace), form, _path(kind, namespace))
+
+    def _batch(self) -> TableChanged:
+        pending, self._pending = self._pending, {}
+        rows = tuple(row for row in pending.values() if row is not None)
+        gone = tuple(key for key, row in pending.items() if row is None)
+        batch = TableChanged(rows, gone, self._reshaped, self._sources_changed)
+        self._reshaped = self._sources_changed = False
+        self._changed.clear()
+        return batch
+
+    async def _feed(self, source: Source) -> None:
+        while True:
+            try:
+                cluster = await self._opened(source.state.cluster)
+                self._adopt_origin(source, cluster)
+                served = await self._adopt_kind(source)
+            except Trouble as error:
+                self._lose(source, str(error), _RETRY_SECONDS)
+                await self._pause(_RETRY_SECONDS)
+                continue
+            if not served:
+                await self._pause(_KIND_SECONDS)
+                continue
+            source.unseen = set(source.keys)
+            async with aclosing(self._deltas(cluster, source)) as deltas:
+                async for delta in deltas:
+                    if isinstance(delta, Lost) and delta.forbidden and await self._narrow(source, cluster):
+                        break
+                    self._apply(source, delta)
+                    if isinstance(delta, Lost) and await self._has_new_connection(source, cluster):
+                        break
+
+    def _adopt_origin(self, source: Source, cluster: Cluster) -> None:
+        """Start anew if a context leads to another cluster now; the rows of the former one were not deleted there."""
+        if source.origin not in ("", cluster.origin):
+            for key in source.keys:
+                self._remove(key)
+            source.keys, source.state = set(), SourceState(source.state.cluster, source.state.namespace)
+            self._sources_changed = True
+            self._changed.set()
+        source.origin = cluster.origin
+
+    async def _adopt_kind(self, source: Source) -> bool:
+        """Read the kind in the version that the cluster serves; returns False if it does not serve the kind."""
+        if self._kind_of is None:
+            return True
+        try:
+            source.kind = await self._kind_of(source.state.cluster)
+        except Refusal as refusal:
+            for key in set(source.keys):
+                self._drop(source, key)
+            source.state = SourceState(source.state.cluster, source.state.namespace, synced=True, trouble=str(refusal))
+            self._sources_changed = True
+            self._changed.set()
+            return False
+        source.path = _path(source.kind, source.state.namespace)
+        return True
+
+    def _deltas(self, cluster: Cluster, source: Source) -> AsyncGenerator[Delta[Any], None]:
+        tell = watch_rows if "watch" in source.kind.verbs else poll_rows
+        labels, fields = self.query.labels, self.query.fields
+        return tell(cluster, source.path, source.form, labels=labels, fields=fields, retry_now=self._retry_now)
+
+    async def _narrow(self, source: Source, cluster: Cluster) -> bool:
+        """Read only the user's own namespace from now on, if the user may not read all of them."""
+        if source.state.namespace or source.state.synced:
+            return False
+        try:
+            namespace = await only_namespace(cluster, source.kind)
+        except Trouble:
+            return False
+        if namespace:
+            source.state = replace(source.state, namespace=namespace)
+            source.path = _path(source.kind, namespace)
+        return bool(namespace)
+
+    async def _has_new_connection(self, source: Source, cluster: Cluster) -> bool:
+        """Whether the connection settings have changed since the cluster was lost; False if unknown."""
+        try:
+            return await self._opened(source.state.cluster) is not cluster
+        except Trouble:
+            return False
+
+    def _apply(self, source: Source, delta: Delta[Any]) -> None:
+        if isinstance(delta, Added | Modified):
+            self._put(source, delta.row)
+        elif isinstance(delta, Deleted):
+            self._drop(source, self._key(source, delta.row))
+        elif isinstance(delta, Lost):
+            self._lose(source, delta.reason, delta.retry)
+        else:
+            self._synced(source)
+        self._changed.set()
+
+    def _put(self, source: Source, row: Any) -> None:
+        key = self._key(source, row)
+        source.keys.add(key)
+        source.unseen.discard(key)
+        if self._witness is not None and (known := self.rows.get(key)) is not None:
+            self._witness(source.state.cluster, source.kind, known.row, row)
+        self._keep(source, key, row)
+
+    def _drop(self, source: Source, key: str) -> None:
+        source.keys.discard(key)
+        # With a selector, the object may only have ceased to match.
+        whole = not (self.query.labels or self.query.fields)
+        if self._witness is not None and whole and (known := self.rows.get(key)) is not None:
+            self._witness(source.state.cluster, source.kind, known.row, None)
+        self._remove(key)
+
+    def _keep(self, source: Source, key: str, row: Any) -> None:
+        """Show a new or changed object."""
+        known = self.rows.get(key)
+        if known is None or known.row.metadata.resource_version != row.metadata.resource_version:
+            self.rows[key] = self._pending[key] = LiveRow(
+                key, source.state.cluster, source.kind, row, origin=source.origin
+            )
+
+    def _remove(self, key: str) -> None:
+        """Remove an object that no longer exists."""
+        if self.rows.pop(key, None) is not None:
+            self._pending[key] = None
+
+    def _synced(self, source: Source) -> None:
+        """Remove the rows that the new list did not contain."""
+        for key in source.unseen:
+            self._drop(source, key)
+        source.unseen = set()
+        if isinstance(source.form, TableRows):
+            self._reshape(source.form)
+        source.state = SourceState(source.state.cluster, source.state.namespace, synced=True)
+        self._sources_changed = True
+
+    def _reshape(self, form: TableRows) -> None:
+        """Show the columns of all clusters, which may serve different versions."""
+        forms = [form, *(source.form for source in self._sources if isinstance(source.form, TableRows))]
+        shape = server_shape(self.kind, merged_columns([one.columns for one in forms]))
+        if [column.title for column in shape.columns] != [column.title for column in self.shape.columns]:
+            self.shape, self._reshaped = shape, True
+
+    def _lose(self, source: Source, reason: str, pause: float) -> None:
+        now = time.time()
+        since = source.state.since or now
+        source.state = replace(source.state, since=since, trouble=reason, retry=now + pause)
+        self._sources_changed = True
+        self._changed.set()
+
+    async def _pause(self, seconds: float) -> None:
+        self._retry_now.clear()
+        try:
+            async with asyncio.timeout(seconds):
+                await self._retry_now.wait()
+        except TimeoutError:
+            return
+
+    def _key(self, source: Source, row: Any) -> str:
+        return f"{source.state.cluster}/{identity(row)}"
+
+
+def _path(kind: Kind, namespace: str) -> str:
+    return paths.collection(kind.version, kind.resource, namespace or None)

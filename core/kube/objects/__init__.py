@@ -1,0 +1,4 @@
+"""Reads and edits objects of any kind: discovery, YAML, relations, events and resource usage.
+
+Changes that follow the rules of one kind are in `core.kube.operations`.
+"""

@@ -1,0 +1,174 @@
+"""Reads objects as YAML and replaces them after editing, with detection of conflicting changes."""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Mapping
+from contextlib import suppress
+from typing import Any
+
+import yaml
+
+from core.api.objects import ClusterRef, Target
+from core.api.operations import EditConflict, Replaced
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
+from core.kube.client.errors import Conflict, Forbidden
+from core.kube.objects.merge import align_server_fields, merge_edits
+from core.model.parsing.plain import represent_text
+from core.model.parsing.scalars import object_scalar
+from core.model.parsing.syntax import Mistake, Unreadable
+from core.model.parsing.syntax import read as read_tree
+from core.support.errors import NotFound, Refusal
+from core.support.redact.objects import has_marks, hide_secret_data, restore_hidden
+
+APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
+
+
+def path_of(target: Target, part: str = "") -> str:
+    """The API path of the object, or of a subresource."""
+    kind = target.kind
+    return paths.item(kind.version, kind.resource, target.namespace or None, target.name, part)
+
+
+async def read(cluster: Cluster, target: Target) -> Object:
+    """Read the object.
+
+    Raises:
+        NotFound: it no longer exists. Conflict: another object has its name.
+    """
+    found = await cluster.get(path_of(target))
+    if found is None:
+        raise NotFound(f"{target} no longer exists", where=cluster.name)
+    check_uid(cluster, target, found["metadata"].get("uid", ""))
+    return found
+
+
+def check_uid(cluster: Cluster, target: Target, uid: str) -> None:
+    """Raise `Conflict` if the object that has the target's name now is not the one that was shown."""
+    if target.uid not in ("", uid):
+        raise Conflict(f"{target} was replaced by a new object", where=cluster.name, fix="check it, then try again")
+
+
+async def require_namespace(cluster: Cluster, ref: ClusterRef, name: str) -> None:
+    """Check that a namespace exists; users with rights in one namespace only may not read it, and pass.
+
+    Raises:
+        NotFound: it does not.
+    """
+    with suppress(Forbidden):
+        if await cluster.get(paths.item("v1", "namespaces", None, name)) is None:
+            raise NotFound(f"namespace {name} does not exist", where=str(ref))
+
+
+async def read_yaml(cluster: Cluster, target: Target, *, managed_fields: bool = False, reveal: bool = False) -> str:
+    """The object as YAML; without `reveal`, a Secret's values and copies in annotations are hidden."""
+    found = await read(cluster, target)
+    if not managed_fields:
+        found["metadata"].pop("managedFields", None)
+    return to_yaml(found if reveal else hide_secret_data(found))
+
+
+async def replace_yaml(cluster: Cluster, target: Target, base: str, edited: str) -> Replaced | EditConflict:
+    """Replace an object with its edited YAML; what is still hidden in the text keeps its value.
+
+    Raises:
+        Refusal: nothing was changed, the text describes another object, or the server rejects it.
+        Trouble: the object no longer exists.
+    """
+    mine, before = _manifest(edited), _manifest(base)
+    if mine == before:
+        raise Refusal("nothing was changed", where=str(target))
+    _check_identity(before, mine)
+    # The original resourceVersion lets the server detect changes since the object was read.
+    mine["metadata"]["resourceVersion"] = before["metadata"].get("resourceVersion")
+    whole = await _with_hidden_parts(cluster, target, mine)
+    try:
+        return Replaced(to_yaml(_shown(await cluster.replace(path_of(target), whole))))
+    except Conflict as conflict:
+        theirs = _shown(await read(cluster, target))
+        return _conflict(before, mine, theirs, conflict.what)
+
+
+async def _with_hidden_parts(cluster: Cluster, target: Target, mine: Object) -> Object:
+    """An edited object with the real values where it still has the marks that stand for them."""
+    if not has_marks(mine):
+        return mine
+    return restore_hidden(mine, await read(cluster, target))
+
+
+def _shown(manifest: Object) -> Object:
+    manifest["metadata"].pop("managedFields", None)
+    return hide_secret_data(manifest)
+
+
+def declared_replicas(text: str) -> object:
+    """The field `spec.replicas` of an object's YAML; None if there is none, or the text cannot be read."""
+    try:
+        return _at(_manifest(text), ("spec", "replicas"))
+    except Refusal:
+        return None
+
+
+def to_yaml(manifest: Mapping[str, Any]) -> str:
+    """An object as YAML, with block style for multi-line strings."""
+    text: str = yaml.dump(dict(manifest), Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=4096)
+    return text
+
+
+class _Dumper(yaml.SafeDumper):
+    """Plain YAML, without anchors."""
+
+    def ignore_aliases(self, data: Any) -> bool:
+        return True
+
+
+def _block(dumper: _Dumper, text: str) -> yaml.ScalarNode:
+    return represent_text(dumper, text, "|" if "\n" in text else None)
+
+
+_Dumper.add_representer(str, _block)
+
+
+def _manifest(text: str) -> Object:
+    try:
+        tree = read_tree(text, object_scalar)
+    except Unreadable as error:
+        raise Refusal(_sentence(error.mistake)) from None
+    if tree.mistakes:
+        raise Refusal("; ".join(map(_sentence, tree.mistakes)))
+    found = tree.data
+    if not isinstance(found, dict) or not isinstance(found.get("metadata"), dict):
+        raise Refusal("this is not a valid Kubernetes object: it needs `apiVersion`, `kind` and `metadata`")
+    return found
+
+
+def _sentence(mistake: Mistake) -> str:
+    return f"line {mistake.line}: found {mistake.found}; allowed: {mistake.allowed}"
+
+
+def _check_identity(before: Object, mine: Object) -> None:
+    for path in (("apiVersion",), ("kind",), ("metadata", "name"), ("metadata", "namespace"), ("metadata", "uid")):
+        old, new = _at(before, path), _at(mine, path)
+        if old != new:
+            raise Refusal(f"{'.'.join(path)} was {old} and is {new}: this field cannot be changed")
+
+
+def _at(manifest: Any, path: tuple[str, ...]) -> Any:
+    for key in path:
+        manifest = manifest.get(key) if isinstance(manifest, dict) else None
+    return manifest
+
+
+def _conflict(base: Object, mine: Object, theirs: Object, message: str) -> EditConflict:
+    both = merge_edits(base, mine, theirs)
+    if both is not None:
+        both["metadata"]["resourceVersion"] = theirs["metadata"]["resourceVersion"]
+    combined = None if both is None else to_yaml(both)
+    before, after = align_server_fields(base, mine, theirs)
+    return EditConflict(to_yaml(before), to_yaml(after), to_yaml(theirs), combined, message)
+
+
+def secret_values(found: Object) -> dict[str, bytes]:
+    """The values of a Secret, which the API holds as base64."""
+    return {key: base64.b64decode(value) for key, value in sorted((found.get("data") or {}).items())}

@@ -1,0 +1,44 @@
+"""Merges concurrent edits of an object, ignoring the fields that the server sets."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from core.model.parsing.merge import merge
+
+_SERVERS = ("resourceVersion", "generation", "managedFields", "creationTimestamp")
+"""The metadata fields that the server sets; like the status, they are never edits of a user."""
+
+
+def merge_edits(base: dict[str, Any], mine: dict[str, Any], theirs: dict[str, Any]) -> dict[str, Any] | None:
+    """`theirs` with the changes of `mine`, None if both changed the same field differently."""
+    found = merge(_with_server_fields(base, theirs), _with_server_fields(mine, theirs), theirs)
+    data: dict[str, Any] = found.data
+    return None if found.collisions else data
+
+
+def align_server_fields(
+    base: dict[str, Any], mine: dict[str, Any], theirs: dict[str, Any]
+) -> tuple[dict[str, Any], dict[str, Any]]:
+    """`base` and `mine` with the server's fields from `theirs`, so that only edits of users differ.
+
+    An edited status is kept, because some kinds use the status for ordinary data.
+    """
+    names = ("status",) if mine.get("status") == base.get("status") else ()
+    return _with_server_fields(base, theirs, names), _with_server_fields(mine, theirs, names)
+
+
+def _with_server_fields(
+    side: dict[str, Any], theirs: dict[str, Any], names: Sequence[str] = ("status",)
+) -> dict[str, Any]:
+    """One side with the current values of the fields that the server sets."""
+    metadata = _copy_fields(side.get("metadata", {}), theirs.get("metadata", {}), _SERVERS)
+    return _copy_fields(side | {"metadata": metadata}, theirs, names)
+
+
+def _copy_fields(manifest: dict[str, Any], other: dict[str, Any], names: Sequence[str]) -> dict[str, Any]:
+    """An object with these fields copied from another one, in their original order."""
+    kept = {key: other.get(key) if key in names else value for key, value in manifest.items()}
+    kept |= {key: other[key] for key in names if key in other}
+    return {key: value for key, value in kept.items() if key not in names or key in other}

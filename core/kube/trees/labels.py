@@ -1,0 +1,117 @@
+"""What the lines of a tree say about their objects and containers."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any
+
+from core.api.tables import Health, LiveRow, TableShape
+from core.kube.rows import Container, ContainerStatus, PodRow
+from core.kube.rows.status_text import pod_summary
+from core.kube.tables.network import hosts, port_text
+
+_COLUMNS = ("STATUS", "READY", "PHASE")
+"""The first of these columns in the table of a kind says how an object is."""
+
+EXISTS, MISSING, UNCHECKED = "exists", "missing", "unchecked"
+
+
+@dataclass(frozen=True, slots=True)
+class Said:
+    """The state of a line in a word and as a health, a remark, and when it began."""
+
+    status: str
+    health: Health
+    note: str = ""
+    began: float | None = None
+
+
+def said_of(live: LiveRow, shape: TableShape) -> Said:
+    """What the line of an object says; `shape` is the table of its kind."""
+    metadata, kind = live.row.metadata, live.kind.built_in
+    words = _STATUS[kind](live.row) if kind in _STATUS else _status(live, shape)
+    note = _NOTES[kind](live.row) if kind in _NOTES else ""
+    leaving = metadata.deletion_timestamp is not None
+    return Said(
+        "Terminating" if leaving else words,
+        "busy" if leaving else shape.health(live),
+        note,
+        _seconds(metadata.creation_timestamp),
+    )
+
+
+def containers_of(pod: PodRow) -> Iterator[tuple[str, str, Said]]:
+    """The kind, the name and the state of each container, in the order in which they start."""
+    spec, status = pod.spec, pod.status
+    known = (*status.init_container_statuses, *status.container_statuses, *status.ephemeral_container_statuses)
+    states = {found.name: found for found in known}
+    for container in spec.init_containers:
+        always = container.restart_policy == "Always"
+        yield "sidecar" if always else "init container", container.name, _said(container, states, always)
+    for container in spec.containers:
+        yield "container", container.name, _said(container, states, True)
+    for container in spec.ephemeral_containers:
+        yield "debug container", container.name, _said(container, states, False)
+
+
+def _said(container: Container, states: Mapping[str, ContainerStatus], lasts: bool) -> Said:
+    """The state of a container; one that `lasts` should be ready, and not end."""
+    status = states.get(container.name)
+    if status is None:
+        return Said("waiting", "busy", container.image)
+    image = container.image
+    count = status.restart_count
+    note = f"{image}, {count} restart{'s' if count > 1 else ''}" if count else image
+    if (running := status.state.running) is not None:
+        ready = status.ready or not lasts
+        return Said(
+            "running" if ready else "not ready", "good" if ready else "warn", note, _seconds(running.started_at)
+        )
+    if (ended := status.state.terminated) is not None:
+        word = ended.reason or f"exit code {ended.exit_code}"
+        return Said(word, "bad" if ended.exit_code else "done", note, _seconds(ended.started_at))
+    reason = status.state.waiting.reason if status.state.waiting is not None else ""
+    starts = reason in ("", "ContainerCreating", "PodInitializing")
+    return Said(reason or "waiting", "busy" if starts else "bad", note)
+
+
+def _status(live: LiveRow, shape: TableShape) -> str:
+    columns = {column.title: column for column in shape.columns}
+    title = next((title for title in _COLUMNS if title in columns), None)
+    text = columns[title].text(live, 0) if title is not None else ""
+    return f"{text} ready" if title == "READY" and text[:1].isdigit() else text or EXISTS
+
+
+def _pod_status(pod: PodRow) -> str:
+    found = pod_summary(pod)
+    partly = found.status == "Running" and found.ready < found.total
+    return f"{found.ready}/{found.total} ready" if partly else found.status
+
+
+def _replicas(row: Any) -> str:
+    return f"{row.status.ready_replicas}/{row.spec.replicas} ready"
+
+
+_STATUS: Mapping[str, Callable[[Any], str]] = {
+    "Pod": _pod_status,
+    "ReplicaSet": _replicas,
+    "ReplicationController": _replicas,
+    "DaemonSet": lambda row: f"{row.status.number_ready}/{row.status.desired_number_scheduled} ready",
+    "CronJob": lambda row: "suspended" if row.spec.suspend else "scheduled",
+    "Service": lambda row: str(row.spec.type),
+    "Ingress": lambda row: "has address" if row.status.load_balancer.ingress else "no address",
+}
+"""The states of kinds whose tables have no column for it, or say less."""
+
+_NOTES: Mapping[str, Callable[[Any], str]] = {
+    "Pod": lambda row: f"on {row.spec.node_name}" if row.spec.node_name else "",
+    "CronJob": lambda row: str(row.spec.schedule),
+    "Service": lambda row: ", ".join(port_text(port) for port in row.spec.ports),
+    "Ingress": hosts,
+}
+
+
+def _seconds(moment: datetime | None) -> float | None:
+    return moment.timestamp() if moment is not None else None

@@ -1,0 +1,57 @@
+"""Checks catalogue entries for mistakes that would otherwise only appear when an entry is used."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator
+from typing import Any
+
+from core.model.base import Path, suggestion
+from core.model.catalogue.entry import Entry, Parameter
+from core.model.catalogue.expansion import accepts, describe_allowed
+from core.model.catalogue.template import placeholders
+from core.model.contradiction import Contradiction
+
+
+def entry_contradictions(entry: Entry) -> Iterator[Contradiction]:
+    """Find all contradictions in an entry; paths start at the entry."""
+    yield from _unknown_placeholders(entry.application, ("application",), {*entry.parameters, "name", "component"})
+    siblings = {*entry.parameters, *(pod.name for pod in entry.pods)}
+    for index, pod in enumerate(entry.pods):
+        yield from _unknown_placeholders(pod.parameters, ("pods", index, "parameters"), siblings)
+    for index, report in enumerate(entry.reports):
+        if not _is_report(report.text):
+            yield Contradiction(
+                ("reports", index, "text"), f'"{report.text}"', "a text whose only braces are `{address}`"
+            )
+    for name, parameter in entry.parameters.items():
+        yield from _parameter(parameter, ("parameters", name))
+
+
+def _unknown_placeholders(template: Any, here: Path, names: Collection[str]) -> Iterator[Contradiction]:
+    """Find placeholders without a parameter."""
+    known = [f"${{{name}}}" for name in sorted(names)]
+    for path, name in placeholders(template, here):
+        if name not in names:
+            found = f"${{{name}}}"
+            yield Contradiction(
+                path, f"the placeholder `{found}`", f"one of {', '.join(known)}{suggestion(found, known)}"
+            )
+
+
+def _is_report(text: str) -> bool:
+    try:
+        text.format(address="")
+    except (LookupError, ValueError, AttributeError):
+        return False
+    return True
+
+
+def _parameter(parameter: Parameter, here: Path) -> Iterator[Contradiction]:
+    try:
+        re.compile(parameter.pattern or "")
+    except re.error as error:
+        yield Contradiction((*here, "pattern"), f"an invalid pattern ({error})", "a Python regular expression")
+    default = parameter.default if parameter.kind in ("flag", "number") else None
+    if default is not None and not accepts(parameter, default):
+        yield Contradiction((*here, "default"), f'"{default}"', describe_allowed(parameter))

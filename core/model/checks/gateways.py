@@ -1,0 +1,38 @@
+"""Checks the address that a cluster's gateways share."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from ipaddress import IPv4Address, IPv4Network
+
+from core.model.contradiction import Contradiction, repeated
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.declaration import Declaration
+from core.model.schema.providers import ProviderModel
+
+_SPARE = range(2, 11)
+"""The host numbers of an assigned subnet between its bridge and its first machine."""
+
+
+def shared_address_contradictions(declaration: Declaration) -> Iterator[Contradiction]:
+    """Addresses that no gateway could take, or that something else has."""
+    shared = [
+        (("components", index, "gateways", "address"), part.gateways.address)
+        for index, part in enumerate(declaration.components)
+        if isinstance(part, KubernetesCluster) and part.gateways.address
+    ]
+    yield from repeated(shared, "address of gateways")
+    for path, address in shared:
+        if allowed := _allowed_instead(IPv4Address(address), declaration.provider):
+            yield Contradiction(path, str(address), allowed, (("provider",),))
+
+
+def _allowed_instead(address: IPv4Address, provider: ProviderModel) -> str:
+    if not provider.MOVES_ADDRESSES:
+        return "no address: only machines of the providers nspawn and inventory can share one"
+    if provider.assigned_subnet:
+        spare = [IPv4Network(provider.assigned_subnet).network_address + number for number in _SPARE]
+        return "" if address in spare else f"an address from {spare[0]} to {spare[-1]}, which no machine gets"
+    taken = any(address in network for _, network in provider.machine_networks())
+    special = address.is_loopback or address.is_multicast or address.is_unspecified
+    return "an address in the gateways' network that no machine has" if taken or special else ""

@@ -1,0 +1,54 @@
+"""Restricts the directories of machines that containers can mount to an allowed list."""
+
+from __future__ import annotations
+
+import posixpath
+from collections.abc import Iterator, Sequence
+from typing import Any
+
+from core.model.base import Path
+from core.model.contradiction import Contradiction
+from core.model.schema.container import HostPathVolume
+from core.model.schema.declaration import Declaration
+from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.manifest import KubernetesManifest
+from core.model.schema.pod import KubernetesPod
+
+
+def host_path_contradictions(declaration: Declaration, allowed: Sequence[str]) -> Iterator[Contradiction]:
+    """Find all mounted directories of machines that are not inside an allowed one."""
+    for path, wanted in _mounted_paths(declaration):
+        if not is_permitted(wanted, allowed):
+            listed = ", ".join(allowed) or "none"
+            yield Contradiction(
+                path, f'"{wanted}"', f"a path inside one of `host_paths` in the settings file: {listed}"
+            )
+
+
+def is_permitted(wanted: str, allowed: Sequence[str]) -> bool:
+    """Whether a path is an allowed one or below one, after normalisation."""
+    path = posixpath.normpath(f"/{wanted}").lstrip("/")
+    roots = (posixpath.normpath(f"/{root}").lstrip("/") for root in allowed)
+    return any(not root or path == root or path.startswith(f"{root}/") for root in roots)
+
+
+def _mounted_paths(declaration: Declaration) -> Iterator[tuple[Path, str]]:
+    for index, part in enumerate(declaration.components):
+        here: Path = ("components", index)
+        if isinstance(part, KubernetesPod | DockerStandaloneHost):
+            for place, application in enumerate(part.applications):
+                for mount, volume in application.volumes.items():
+                    if isinstance(volume, HostPathVolume):
+                        yield (*here, "applications", place, "volumes", mount, "path"), volume.path
+        elif isinstance(part, KubernetesManifest):
+            yield from _manifest_paths(part.manifests, (*here, "manifests"))
+
+
+def _manifest_paths(data: Any, here: Path) -> Iterator[tuple[Path, str]]:
+    """Find the `hostPath.path` of all volumes in raw objects, at any depth."""
+    items = data.items() if isinstance(data, dict) else enumerate(data) if isinstance(data, list | tuple) else ()
+    for key, value in items:
+        if key == "hostPath" and isinstance(value, dict) and isinstance(value.get("path"), str):
+            yield (*here, key, "path"), value["path"]
+        else:
+            yield from _manifest_paths(value, (*here, key))

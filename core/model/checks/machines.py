@@ -1,0 +1,27 @@
+"""Checks that the machines of all components have unique names."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from core.model.base import Path
+from core.model.contradiction import Contradiction
+from core.model.schema.declared_machines import declared_machines, pattern_paths
+
+if TYPE_CHECKING:
+    from core.model.schema.declaration import Declaration
+
+
+def machine_name_contradictions(declaration: Declaration) -> Iterator[Contradiction]:
+    """Machine names must be unique, as machines share one network; clusters count with their maximum size."""
+    first: dict[str, tuple[Path, str]] = {}
+    for path, owner, names in declared_machines(declaration):
+        taken = next((name for name in names if name in first), None)
+        if taken is not None:
+            where, other = first[taken]
+            found = f"machine name {taken}, which {other} already uses"
+            allowed = "unique machine names: change the pattern or hostname of one of them"
+            yield Contradiction(path, found, allowed, pattern_paths(path, where))
+        for name in names:
+            first.setdefault(name, (path, owner))

@@ -1,0 +1,34 @@
+"""Checks the host names under which ports are published."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from core.model.base import Path
+from core.model.contradiction import Contradiction, repeated
+from core.model.ports.connections import ApplicationHost
+from core.model.schema.container_port import ApplicationPort
+from core.model.schema.declaration import Declaration
+from core.model.schema.scope import Protocol, Scope
+
+
+def port_host_contradictions(declaration: Declaration) -> Iterator[Contradiction]:
+    """Host names that nothing would serve, or that two ports would share."""
+    hosted = list(_hosted_ports(declaration))
+    for path, port in hosted:
+        if declaration.provider.SIMULATED or declaration.components[int(path[1])].kind != "KubernetesPod":
+            allowed = "no host name: Docker hosts and simulated clusters have no ingress controller"
+            yield Contradiction((*path, "host"), f'"{port.host}"', allowed, (("provider", "kind"),))
+        elif port.scope is not Scope.PUBLIC or port.protocol is not Protocol.TCP:
+            found = f"port {port.port}/{port.protocol} of scope {port.scope}"
+            about = ((*path, "scope"), (*path, "protocol"))
+            yield Contradiction((*path, "host"), found, "a host name for a TCP port of scope public", about)
+    yield from repeated((((*path, "host"), str(port.host)) for path, port in hosted), "host name of a port")
+
+
+def _hosted_ports(declaration: Declaration) -> Iterator[tuple[Path, ApplicationPort]]:
+    for index, part in enumerate(declaration.components):
+        for place, application in enumerate(part.applications if isinstance(part, ApplicationHost) else ()):
+            for number, port in enumerate(application.ports):
+                if port.host:
+                    yield ("components", index, "applications", place, "ports", number), port

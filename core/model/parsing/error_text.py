@@ -1,0 +1,152 @@
+"""Converts validation errors to messages with what was found and what is allowed."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from core.model.base import SENTENCE, Path, invisible_character, suggestion
+from core.model.parsing.look_alikes import describe_character, look_alike
+from core.model.parsing.schema_lookup import known_kinds, look_up
+from core.model.parsing.syntax import Place, Tree
+from core.support.redact import may_be_secret
+
+if TYPE_CHECKING:
+    from pydantic import BaseModel, ValidationError
+    from pydantic_core import ErrorDetails
+
+_SECRETS = frozenset({"credentials", "passphrase", "sudo_password"})
+"""Fields that refer to a secret; an invalid value may be the secret itself."""
+
+_HIDDEN = _SECRETS | {"env"}
+"""Fields that may contain a secret, intentionally or by mistake."""
+
+_LONGEST = 60
+_CONSEQUENCES = ("default_factory_not_called",)
+"""Errors caused by another invalid field, which is reported separately."""
+
+_PATTERN = "string_pattern_mismatch"
+"""The error for a text that does not match a pattern; all patterns only allow ASCII letters."""
+
+_KIND_ERRORS = ("union_tag_invalid", "union_tag_not_found")
+
+
+@dataclass(frozen=True, slots=True)
+class Explained:
+    """An error at a path of the document."""
+
+    path: Path
+    found: str
+    allowed: str
+
+
+def causes(error: ValidationError) -> list[ErrorDetails]:
+    """The errors that are not caused by other errors."""
+    details = error.errors(include_url=False, include_input=False)
+    return [item for item in details if item["type"] not in _CONSEQUENCES]
+
+
+def explain(error: ErrorDetails, tree: Tree, model: type[BaseModel]) -> Explained:
+    """Explain an error, with its path in the document (pydantic's contains additional tags for unions).
+
+    A character that only looks like YAML syntax is reported instead, because it is the cause.
+    """
+    found = _explain(error, tree, model)
+    place = tree.places.get(found.path)
+    written = f"{found.path[-1] if found.path else ''}{place.raw if place else ''}"
+    odd = None if written.isascii() else look_alike(tree.source(tree.line(found.path)), within=written)
+    return Explained(found.path, *odd) if odd else found
+
+
+def _explain(error: ErrorDetails, tree: Tree, model: type[BaseModel]) -> Explained:
+    kind = error["type"]
+    path = document_path(error["loc"], tree, missing=kind == "missing")
+    if kind in _KIND_ERRORS:
+        return _unknown_kind(path, tree, model)
+    if kind == "extra_forbidden":
+        return _unknown_field(path, tree, model)
+    if error["loc"][-1:] == ("[key]",):
+        name = shorten(str(path[-1]).partition("=")[0])
+        return Explained(path[:-1], f"`{name}` as a name", _allowed_key(error, path, tree, model))
+    place = tree.places.get(path)
+    found = "nothing" if kind == "missing" or place is None else describe_value(path, place, plain=kind == _PATTERN)
+    return Explained(path, found, _allowed(error, path, tree, model))
+
+
+def document_path(loc: tuple[int | str, ...], tree: Tree, *, missing: bool = False) -> Path:
+    """Convert a pydantic location to a path in the document; for a `missing` field the last part is kept."""
+    path: Path = ()
+    for index, part in enumerate(loc):
+        if (*path, part) in tree.places or (missing and index == len(loc) - 1):
+            path = (*path, part)
+    return path
+
+
+def describe_value(path: Path, place: Place, *, plain: bool = False) -> str:
+    """Describe a value; for one that may be a secret, only its type is shown.
+
+    If only `plain` (ASCII) letters are allowed, the first other letter is named, because it may look like one of them.
+    """
+    if place.sort in ("mapping", "list"):
+        return f"a {place.sort}"
+    if place.sort == "nothing":
+        return "nothing"
+    if _may_be_secret(path, place.raw):
+        return f"a {place.sort} (not shown)"
+    found = f'"{shorten(place.raw)}"' if place.sort == "text" else shorten(place.raw)
+    odd = invisible_character(place.raw) or next((letter for letter in place.raw if plain and not letter.isascii()), "")
+    return f"{found} with {describe_character(odd)}" if odd else found
+
+
+def _may_be_secret(path: Path, raw: str) -> bool:
+    """Whether a value may be a secret: because of its field, or because it looks like one."""
+    login = "@" in raw and ("registry" in path or "http_proxy" in path)
+    return login or may_be_secret(raw) or not _HIDDEN.isdisjoint(path)
+
+
+def secret_part(path: Path) -> Path | None:
+    """The beginning of the path up to a field that refers to a secret, or None."""
+    return next((path[: index + 1] for index, part in enumerate(path) if part in _SECRETS), None)
+
+
+def shorten(text: str) -> str:
+    """Shorten a text, and replace invisible characters."""
+    safe = "".join("�" if invisible_character(letter) else letter for letter in text[: _LONGEST + 1])
+    return safe if len(text) <= _LONGEST else f"{safe[:_LONGEST]}…"
+
+
+def _allowed(error: ErrorDetails, path: Path, tree: Tree, model: type[BaseModel]) -> str:
+    if error["type"] == SENTENCE:
+        return str(error["ctx"]["allowed"])
+    allowed = look_up(model, tree.data, path).allowed
+    place = tree.places.get(path)
+    if error["type"] == "string_type" and place and place.sort in ("number", "truth value"):
+        example = "" if _may_be_secret(path, place.raw) else f': "{shorten(place.raw)}"'
+        return f"{allowed} – in quotes{example}"
+    return allowed
+
+
+def _allowed_key(error: ErrorDetails, path: Path, tree: Tree, model: type[BaseModel]) -> str:
+    if error["type"] == SENTENCE:
+        return str(error["ctx"]["allowed"])
+    return look_up(model, tree.data, path[:-1]).key_allowed
+
+
+def _unknown_field(path: Path, tree: Tree, model: type[BaseModel]) -> Explained:
+    """Explain an unknown field. Its name is hidden inside a reference to a secret, because it may be the secret."""
+    owner = look_up(model, tree.data, path).owner
+    known = list(owner.model_fields) if owner else []
+    allowed = f"one of {', '.join(known)}"
+    if secret_part(path) is not None:
+        return Explained(path[:-1], "an unknown field (not shown)", allowed)
+    name = str(path[-1])
+    return Explained(path, f"the unknown field `{shorten(name)}`", f"{allowed}{suggestion(name, known)}")
+
+
+def _unknown_kind(path: Path, tree: Tree, model: type[BaseModel]) -> Explained:
+    known = known_kinds(model, tree.data, path)
+    path = (*path, "kind")
+    place = tree.places.get(path)
+    close = suggestion(place.raw, known) if place else ""
+    found = describe_value(path, place, plain=True) if place else "nothing"
+    return Explained(path, found, f"one of {', '.join(known)}{close}")

@@ -1,0 +1,112 @@
+"""Parses YAML text to nodes with libyaml. kubectl's parser is a port of it, so both accept the same texts."""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import Any
+
+from yaml.composer import Composer
+from yaml.error import MarkedYAMLError
+from yaml.events import StreamEndEvent
+from yaml.nodes import MappingNode, Node, ScalarNode
+from yaml.reader import ReaderError
+from yaml.resolver import BaseResolver
+
+from core.model.parsing.mistake import Unreadable
+from core.model.parsing.yaml_errors import explain_yaml_error
+
+try:
+    from yaml._yaml import CParser as Parser
+except ImportError:  # PyYAML was built without libyaml: the Python parser is slower and accepts fewer tabs.
+    from core.model.parsing.pure_parser import Parser  # type: ignore[assignment]
+
+LONGEST = 3_000_000
+"""Maximum number of characters: enough for the largest object that etcd accepts (1.5 MiB), with its indentation."""
+
+DEEPEST = 64
+MOST_VALUES = 50_000
+
+TAG = "tag:yaml.org,2002:"
+PLAIN = "plain"
+"""The tag of an unquoted scalar; the caller determines its type."""
+
+
+_SURROGATE = re.compile(r"\\u[dD][89abAB]")
+_ESCAPE = re.compile(r"\\(?:u([dD][89abAB]..)\\u([dD][c-fC-F]..)|.)")
+
+
+def compose(text: str) -> tuple[Node | None, int]:
+    """Parse the first document; returns its node or None, and the line on which a second document starts or 0.
+
+    Raises:
+        Unreadable: the text is not valid YAML, too long, or nested too deeply.
+    """
+    if len(text) > LONGEST:
+        raise Unreadable(1, f"{len(text)} characters", f"a document of at most {LONGEST} characters")
+    try:
+        composer = _Composer(_join_surrogate_pairs(text))
+        node = composer.get_node() if composer.check_node() else None
+        return node, composer.second()
+    except ReaderError as error:
+        raise _unprintable(text, chr(error.character)) from None
+    except UnicodeEncodeError as error:
+        raise _unprintable(text, text[error.start]) from None
+    except MarkedYAMLError as error:
+        raise explain_yaml_error(error, text) from None
+
+
+def _unprintable(text: str, character: str) -> Unreadable:
+    line = text.count("\n", 0, text.index(character)) + 1
+    return Unreadable(line, f"the character U+{ord(character):04X}", "printable text")
+
+
+def _join_surrogate_pairs(text: str) -> str:
+    """Join surrogate pairs: JSON uses two escapes for a character above U+FFFF, such as an emoji, and YAML one."""
+    if not _SURROGATE.search(text):
+        return text
+    try:
+        json.loads(text)
+    except (ValueError, RecursionError):
+        return text
+    return _ESCAPE.sub(lambda found: _join_surrogates(found[1], found[2]) if found[1] else found[0], text)
+
+
+def _join_surrogates(high: str, low: str) -> str:
+    return (bytes.fromhex(high) + bytes.fromhex(low)).decode("utf-16-be")
+
+
+class _Composer(Composer, Parser, BaseResolver):
+    """Creates nodes, never objects, and limits the depth and number of values."""
+
+    def __init__(self, text: str) -> None:
+        Parser.__init__(self, text)
+        Composer.__init__(self)
+        BaseResolver.__init__(self)
+        self._depth = 0
+        self._count = 0
+
+    def compose_node(self, parent: Node | None, index: Any) -> Node | None:
+        self._depth += 1
+        self._count += 1
+        if self._depth > DEEPEST:
+            raise Unreadable(self._line(), f"values nested more than {DEEPEST} deep", f"at most {DEEPEST} levels")
+        if self._count > 2 * MOST_VALUES:
+            # Keys are nodes, too, hence the factor.
+            raise Unreadable(self._line(), f"more than {MOST_VALUES} values", f"at most {MOST_VALUES} values")
+        node = super().compose_node(parent, index)
+        self._depth -= 1
+        return node
+
+    def second(self) -> int:
+        """The line of the next document, or 0 if there is none."""
+        return 0 if self.check_event(StreamEndEvent) else self._line()
+
+    def _line(self) -> int:
+        mark: Any = getattr(self.peek_event(), "start_mark", None)
+        return mark.line + 1 if mark else 1
+
+    def resolve(self, kind: type[Node], value: Any, implicit: Any) -> str:
+        if kind is ScalarNode:
+            return PLAIN if implicit[0] else f"{TAG}str"
+        return f"{TAG}map" if kind is MappingNode else f"{TAG}seq"

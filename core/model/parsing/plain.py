@@ -1,0 +1,89 @@
+"""Converts models to plain data and YAML, without defaults."""
+
+from __future__ import annotations
+
+from enum import Enum
+from typing import Any
+
+import yaml
+from pydantic import BaseModel
+
+from core.model.parsing.scalars import needs_quotes
+
+_ALWAYS_WRITTEN = frozenset({"kind", "workers", "gateways", "count", "max"})
+"""Fields that are written even with their default: those that identify parts, and those that scaling changes."""
+
+_WRITTEN_IF_GIVEN = frozenset({"replicas"})
+"""Fields whose real default depends on the catalogue, so that writing or omitting the model's would change them."""
+
+
+def plain(value: Any) -> Any:
+    """Convert a value to mappings, lists and scalars."""
+    if isinstance(value, BaseModel):
+        return _fields(value)
+    if isinstance(value, dict):
+        return {key: plain(item) for key, item in value.items()}
+    if isinstance(value, tuple | list):
+        return [plain(item) for item in value]
+    return value.value if isinstance(value, Enum) else value
+
+
+def to_yaml(data: Any) -> str:
+    """Write plain data as YAML, with the innermost mappings and lists on one line."""
+    text: str = yaml.dump(data, Dumper=_Dumper, sort_keys=False, allow_unicode=True, default_flow_style=None, width=120)
+    return text
+
+
+def on_one_line(data: Any) -> str:
+    """Write plain data as YAML on a single line of any length."""
+    text: str = yaml.dump(
+        data, Dumper=_LineDumper, sort_keys=False, allow_unicode=True, default_flow_style=True, width=10**9
+    )
+    return text.removesuffix("...\n").strip()
+
+
+_LINE_BREAKS = frozenset("\x85\u2028\u2029")
+"""Characters that are line breaks only in YAML 1.1; PyYAML would fold them inside single quotes."""
+
+
+def represent_text(dumper: yaml.SafeDumper, text: str, style: str | None = None) -> yaml.ScalarNode:
+    """Write a text in a style that every parser reads as text."""
+    if not _LINE_BREAKS.isdisjoint(text):
+        style = '"'
+    elif needs_quotes(text):
+        style = "'"
+    return dumper.represent_scalar("tag:yaml.org,2002:str", text, style=style)
+
+
+class _Dumper(yaml.SafeDumper):
+    """Writes no aliases and indents lists, so that a diff only shows actual changes."""
+
+    def ignore_aliases(self, data: Any) -> bool:
+        return True
+
+    def increase_indent(self, flow: bool = False, indentless: bool = False) -> None:
+        super().increase_indent(flow, indentless=False)
+
+
+_Dumper.add_representer(str, represent_text)
+
+
+class _LineDumper(_Dumper):
+    """Writes line ends as escapes."""
+
+
+_LineDumper.add_representer(str, lambda dumper, text: represent_text(dumper, text, '"' if "\n" in text else None))
+
+
+def _fields(model: BaseModel) -> dict[str, Any]:
+    said: dict[str, Any] = {}
+    known: dict[str, Any] = {}
+    # What an application sets overrides its entry, also if that is the model's default, as `ports: []` is.
+    overriding = model.model_fields_set if getattr(model, "catalogue", None) else set()
+    given = overriding | _WRITTEN_IF_GIVEN & model.model_fields_set
+    for name, field in type(model).model_fields.items():
+        value = known[name] = getattr(model, name)
+        always = field.is_required() or name in _ALWAYS_WRITTEN or name in given
+        if always or value != field.get_default(call_default_factory=True, validated_data=known):
+            said[name] = plain(value)
+    return said

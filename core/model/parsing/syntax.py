@@ -1,0 +1,195 @@
+"""Parses YAML text to plain data and records the line of each value. Tags never create objects.
+
+`core.model.parsing.scalars` converts unquoted values, with different rules for documents and Kubernetes objects.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterator
+from dataclasses import dataclass, field
+from functools import cached_property
+from math import isfinite
+from typing import Any, Literal
+
+from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
+
+from core.model.base import Path
+from core.model.parsing.look_alikes import foreign_line
+from core.model.parsing.mistake import Mistake, Unreadable, lines_of
+from core.model.parsing.nodes import DEEPEST, MOST_VALUES, PLAIN, TAG, compose
+from core.model.parsing.scalars import Reading, document_scalar
+
+__all__ = ["Mistake", "Place", "Tree", "Unreadable", "read"]
+
+Sort = Literal["text", "number", "truth value", "nothing", "mapping", "list"]
+
+_SORTS: dict[type, Sort] = {
+    str: "text",
+    int: "number",
+    float: "number",
+    bool: "truth value",
+    type(None): "nothing",
+    dict: "mapping",
+    list: "list",
+}
+_TAGS: dict[str, Sort] = {
+    f"{TAG}int": "number",
+    f"{TAG}float": "number",
+    f"{TAG}bool": "truth value",
+    f"{TAG}null": "nothing",
+}
+"""Allowed tags, with the type that the value must have."""
+
+_TEXT = f"{TAG}str"
+_CORE = {_TEXT, f"{TAG}map", f"{TAG}seq", PLAIN, *_TAGS}
+
+
+@dataclass(frozen=True, slots=True)
+class Place:
+    """The position of a value: its line (that of its key, if any), its type, and the original text of a scalar."""
+
+    line: int
+    sort: Sort
+    raw: str = ""
+
+
+@dataclass
+class Tree:
+    """The data of a document, the position of each value by path, and the mistakes that did not prevent parsing."""
+
+    text: str
+    data: Any = None
+    places: dict[Path, Place] = field(default_factory=dict)
+    mistakes: list[Mistake] = field(default_factory=list)
+
+    def line(self, path: Path) -> int:
+        """The line of a value or, if it is missing, of the nearest value that contains it."""
+        while path and path not in self.places:
+            path = path[:-1]
+        return self.places[path].line
+
+    def source(self, line: int) -> str:
+        """The original text of a line."""
+        return self._lines[line - 1]
+
+    @cached_property
+    def _lines(self) -> list[str]:
+        return lines_of(self.text)
+
+
+def read(text: str, reading: Reading = document_scalar) -> Tree:
+    """Parse one document; the data of an empty text is None.
+
+    Raises:
+        Unreadable: the text is not valid YAML, contains several documents, is too long or nested too deeply.
+    """
+    node, second = compose(text)
+    tree = Tree(text, places={(): Place(1, "nothing")})
+    if node is not None:
+        tree.data = _Reader(tree, reading).value(node, (), None)
+    if second:
+        raise Unreadable(second, "a second document", "one document in a file", tree.data)
+    return tree
+
+
+class _Reader:
+    """Converts nodes to data. Aliases are expanded, and their expanded size counts."""
+
+    def __init__(self, tree: Tree, reading: Reading) -> None:
+        self._tree = tree
+        self._reading = reading
+        self._count = 0
+
+    def value(self, node: Node, path: Path, key: Node | None) -> Any:
+        line = _line(key or node)
+        self._check_limits(line, len(path))
+        if node.tag not in _CORE:
+            self._mistake(line, path, "a tag `!…`", "plain values without tags")
+            node = ScalarNode(PLAIN, "", node.start_mark, node.end_mark)
+        if isinstance(node, ScalarNode):
+            data = self._scalar(node, path)
+            self._tree.places[path] = Place(line, _SORTS[type(data)], node.value)
+            return data
+        self._tree.places[path] = Place(line, "mapping" if isinstance(node, MappingNode) else "list")
+        if isinstance(node, MappingNode):
+            return self._mapping(node, path)
+        return [self.value(item, (*path, index), None) for index, item in enumerate(node.value)]
+
+    def _mapping(self, node: MappingNode, path: Path) -> dict[Hashable, Any]:
+        data: dict[Hashable, Any] = {}
+        lines: dict[str, int] = {}
+        for key, item in node.value:
+            line = _line(key)
+            if _is_merge_key(key):
+                continue
+            if not isinstance(key, ScalarNode) or key.tag not in _CORE:
+                odd = foreign_line(self._tree.source(line)) or (
+                    "a field's name that is not text",
+                    "text as a field's name",
+                )
+                self._mistake(line, path, *odd)
+            elif key.value in lines:
+                found = f"the duplicate field `{_shorten(key.value)}`, already in line {lines[key.value]}"
+                self._mistake(line, (*path, key.value), found, "each field once")
+            else:
+                lines[key.value] = line
+                data[key.value] = self.value(item, (*path, key.value), key)
+        for key, item in self._merged_fields(node, path):
+            if key.value not in data:
+                data[key.value] = self.value(item, (*path, key.value), key)
+        return data
+
+    def _merged_fields(self, node: MappingNode, path: Path, depth: int = 0) -> Iterator[tuple[Node, Node]]:
+        """The fields that `<<` merges into a mapping; earlier ones take precedence (https://yaml.org/type/merge.html)."""
+        for key, item in node.value:
+            if not _is_merge_key(key):
+                continue
+            for source in item.value if isinstance(item, SequenceNode) else [item]:
+                self._check_limits(_line(key), depth, len(source.value))
+                if not isinstance(source, MappingNode):
+                    self._mistake(_line(key), path, "`<<` without a mapping", "`<<: *NAME`, where `&NAME` is a mapping")
+                    continue
+                yield from (
+                    pair for pair in source.value if isinstance(pair[0], ScalarNode) and not _is_merge_key(pair[0])
+                )
+                yield from self._merged_fields(source, path, depth + 1)
+
+    def _scalar(self, node: ScalarNode, path: Path) -> Any:
+        text: str = node.value
+        if node.tag == _TEXT:
+            return text
+        value, wanted = self._reading(text, path), _TAGS.get(node.tag)
+        if wanted and _SORTS[type(value)] != wanted:
+            self._mistake(_line(node), path, "a value that does not fit its tag", "plain values without tags")
+            return None
+        if isinstance(value, float) and not isfinite(value):
+            self._mistake(_line(node), path, "a number that is not finite", "a number, or a text in quotes")
+            return None
+        return value
+
+    def _check_limits(self, line: int, depth: int, values: int = 1) -> None:
+        self._count += values
+        if self._count > MOST_VALUES:
+            raise Unreadable(
+                line, f"more than {MOST_VALUES} values, including expanded aliases", f"at most {MOST_VALUES} values"
+            )
+        if depth > DEEPEST:
+            raise Unreadable(
+                line, "an alias that contains itself, or values nested too deeply", f"at most {DEEPEST} levels"
+            )
+
+    def _mistake(self, line: int, path: Path, found: str, allowed: str) -> None:
+        self._tree.mistakes.append(Mistake(line, path, found, allowed))
+
+
+def _line(node: Node) -> int:
+    line: int = node.start_mark.line
+    return line + 1
+
+
+def _is_merge_key(key: Node) -> bool:
+    return key.tag == PLAIN and key.value == "<<"
+
+
+def _shorten(text: str) -> str:
+    return text if len(text) <= 60 else f"{text[:60]}…"

@@ -1,0 +1,49 @@
+"""Validates parsed data against a model, and reports all mistakes with their lines."""
+
+from __future__ import annotations
+
+from typing import TypeVar
+
+from pydantic import BaseModel, ValidationError
+
+from core.model.base import Path, dotted_path
+from core.model.parsing.error_text import causes, explain, secret_part, shorten
+from core.model.parsing.mistake import Mistake
+from core.model.parsing.syntax import Tree
+from core.model.problem import Problem
+
+Model = TypeVar("Model", bound=BaseModel)
+
+_MOST = 1000
+"""Maximum number of reported errors."""
+
+
+def validate(model: type[Model], tree: Tree, file: str) -> tuple[Model | None, list[Problem]]:
+    """Validate the data; returns the instance, or None if it is invalid, and all problems of the text and the data."""
+    problems = [mistake_to_problem(mistake, file) for mistake in tree.mistakes]
+    spoilt = {mistake.path for mistake in tree.mistakes}
+    try:
+        return model.model_validate(tree.data), problems
+    except ValidationError as error:
+        explained = [explain(item, tree, model) for item in causes(error)[:_MOST]]
+    problems += [
+        problem_at(tree, file, item.path, item.found, item.allowed) for item in explained if item.path not in spoilt
+    ]
+    return None, problems
+
+
+def problem_at(tree: Tree, file: str, path: Path, found: str, allowed: str) -> Problem:
+    """Create the problem for a path of the data."""
+    return Problem(file, tree.line(path), _field(path), found, allowed)
+
+
+def mistake_to_problem(mistake: Mistake, file: str) -> Problem:
+    """Convert a mistake in the text to a problem."""
+    if (secret := secret_part(mistake.path)) is not None:
+        # A text inside a reference to a secret may be the secret itself, so neither `found` nor `field` contain it.
+        return Problem(file, mistake.line, _field(secret), "text that cannot be read (not shown)", mistake.allowed)
+    return Problem(file, mistake.line, _field(mistake.path), mistake.found, mistake.allowed)
+
+
+def _field(path: Path) -> str:
+    return dotted_path(tuple(shorten(part) if isinstance(part, str) else part for part in path)) or "document"

@@ -1,0 +1,143 @@
+"""The model of a Kubernetes cluster."""
+
+from __future__ import annotations
+
+from ipaddress import IPv4Address
+from typing import Annotated, Any, Literal
+
+from pydantic import AfterValidator, BeforeValidator, Field
+
+from core.model.base import Declared, Flag, Whole, refusal
+from core.model.schema.api_server import Api
+from core.model.schema.daemons import Daemons
+from core.model.schema.instance import Instance
+from core.model.schema.naming import NamePattern
+from core.model.schema.node_groups import ControlPlane, Gateways, NodeGroup, Pool, Workers
+from core.model.schema.proxy import NoProxy, ProxyUrl
+from core.model.schema.registry import Registry
+from core.model.schema.role import Role
+from core.model.schema.text import Address, DnsLabel, DnsName, PodNetwork, ServiceNetwork
+from core.model.schema.versions import VERSIONS, is_supported
+
+Network = Literal["calico", "flannel"]
+
+POD_NETWORKS: dict[Network, str] = {"calico": "192.168.0.0/16", "flannel": "10.200.0.0/16"}
+"""The default address ranges for pods."""
+
+SERVICE_NETWORKS = ("10.32.0.0/16", "10.32.0.0/24")
+"""The default address ranges for Services: the first one without an overlap is used."""
+
+_ALLOWED_VERSIONS = "one of " + ", ".join(f'"{version}"' for version in VERSIONS)
+_FLAG = "true or false"
+
+
+def _version(text: str) -> str:
+    if not is_supported(text):
+        raise refusal(f'{_ALLOWED_VERSIONS}, or a patch version of these, such as "{VERSIONS[-1]}.1"')
+    return text
+
+
+def _nameserver(address: str) -> str:
+    if IPv4Address(address).is_loopback:
+        raise refusal("an address that pods can reach, not a loopback address")
+    return address
+
+
+def _no_dashboard(value: Any) -> Any:
+    if value is not False:
+        raise refusal("false: the Kubernetes dashboard was retired upstream – use this console instead")
+    return value
+
+
+def _containerd(value: Any) -> Any:
+    if value != "containerd":
+        raise refusal("containerd, the only supported runtime: it runs all Docker images")
+    return value
+
+
+class Etcd(Declared):
+    """The voting members of etcd.
+
+    `auto` is every control plane if there are several, else the largest odd number of machines up to five; `all` is
+    every machine.
+    """
+
+    voters: Literal["auto", "all"] = Field("auto", description="one of auto, all")
+
+
+class Drain(Declared):
+    """How long a deployment waits for pods to leave a node, and whether it deletes those that do not."""
+
+    force: Flag = Field(False, description=_FLAG)
+    timeout: Whole = Field(300, ge=1, le=86400, description="a whole number of seconds from 1 to 86400")
+
+
+class Updates(Declared):
+    """How many of the workers that serve may be changed at once, and how nodes are drained."""
+
+    max_unavailable: Whole = Field(1, ge=1, description="a whole number of at least 1")
+    drain: Drain = Field(Drain(), description="a mapping with force, timeout")
+
+
+class Addons(Declared):
+    """What a cluster runs for its workloads."""
+
+    metrics: Flag = Field(True, description=_FLAG)
+    storage: Flag = Field(True, description=_FLAG)
+    ingress: Flag | None = Field(None, description=_FLAG)
+    cinder: Flag | None = Field(None, description=_FLAG)
+    octavia: Flag = Field(False, description=_FLAG)
+
+
+class KubernetesCluster(Declared):
+    """A Kubernetes cluster with its machines, network and options.
+
+    `pod_cidr` and `service_cidr` are IPv4 networks in canonical form. `core.model.checks.cluster.service_network`
+    selects the default of `service_cidr`. `core.model.checks.declaration` checks the rules between fields.
+    """
+
+    kind: Literal["KubernetesCluster"] = Field("KubernetesCluster", description="KubernetesCluster")
+    name: DnsLabel
+    version: Annotated[str, AfterValidator(_version)] = Field(description=_ALLOWED_VERSIONS)
+    workers: Workers = Field(Workers(), description="a mapping with count, max, labels, taints and more")
+    pools: tuple[Pool, ...] = Field((), description="a list of mappings with name, count, max, labels, taints and more")
+    gateways: Gateways = Field(Gateways(), description="a mapping with count, max, labels, taints and more")
+    control_plane: ControlPlane = Field(ControlPlane(), description="a mapping with count, labels, taints and more")
+    node_pattern: NamePattern = "kube-#"
+    gateway_pattern: NamePattern = "gateway-#"
+    expose_metrics: Flag = Field(False, description=_FLAG)
+    network: Network = Field("calico", description="one of calico, flannel")
+    dns: Flag = Field(True, description=_FLAG)
+    dns_domain: DnsName = "cluster.local"
+    nameservers: tuple[Annotated[Address, AfterValidator(_nameserver)], ...] = Field(
+        (), max_length=3, description="a list of at most three IPv4 addresses of DNS servers, as [192.0.2.53]"
+    )
+    registry: Registry = Field(Registry(), description="a mapping with host, mirror, ca, credentials")
+    http_proxy: ProxyUrl | None = None
+    no_proxy: NoProxy = ()
+    etcd: Etcd = Field(Etcd(), description="a mapping with voters")
+    api: Api = Field(Api(), description="a mapping with names, oidc, audit_log, pod_security, admission")
+    daemons: Daemons = Field(Daemons(), description="a mapping of daemon to further flags or settings")
+    updates: Updates = Field(Updates(), description="a mapping with max_unavailable, drain")
+    addons: Addons = Field(Addons(), description="a mapping with metrics, storage, ingress, cinder, octavia")
+    pod_cidr: PodNetwork = Field(default_factory=lambda known: POD_NETWORKS[known["network"]])
+    service_cidr: ServiceNetwork = SERVICE_NETWORKS[0]
+    instance: Instance = Field(Instance(), description="a mapping with flavor, image, key_pair, availability_zone")
+    dashboard: Annotated[Literal[False], BeforeValidator(_no_dashboard)] = Field(False, description="false")
+    runtime: Annotated[Literal["containerd"], BeforeValidator(_containerd)] = Field(
+        "containerd", description="containerd"
+    )
+
+    @property
+    def groups(self) -> tuple[NodeGroup, ...]:
+        return self.control_plane, self.workers, *self.pools, self.gateways
+
+    def group(self, role: Role, pool: str = "") -> ControlPlane | Workers | Gateways | Pool:
+        """The group of a machine with this role; `pool` is the name of a further pool of workers. Raises KeyError."""
+        return self.control_plane if role == "control-plane" else self.sized_group(role, pool)
+
+    def sized_group(self, role: Role, pool: str = "") -> Workers | Gateways | Pool:
+        """A group that can grow up to a maximum. Raises KeyError."""
+        if pool:
+            return {one.name: one for one in self.pools}[pool]
+        return self.gateways if role == "gateway" else self.workers

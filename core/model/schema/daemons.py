@@ -1,0 +1,47 @@
+"""Flags, settings and feature gates of Kubernetes' daemons that a document has no field for."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any
+
+from pydantic import AfterValidator, BeforeValidator, Field
+
+from core.model.base import Declared, Flag, invisible_character, refusal
+
+
+def _flag_text(value: Any) -> Any:
+    """A number, `true` or `false` as a command line has it."""
+    if isinstance(value, bool):
+        return str(value).lower()
+    return str(value) if isinstance(value, int | float) else value
+
+
+def _one_line(text: str) -> str:
+    if invisible_character(text):
+        raise refusal("a text on one line, without control characters and unusual spaces")
+    return text
+
+
+FlagName = Annotated[str, Field(pattern=r"^[a-z0-9][a-z0-9-]*$", description="a flag without `--`, such as `v`")]
+FlagText = Annotated[
+    str, BeforeValidator(_flag_text), AfterValidator(_one_line), Field(description="a text, number, true or false")
+]
+
+_FLAGS = "a mapping of flags, without `--`, to their values"
+_FIELDS = "a mapping with fields of its configuration file"
+
+
+class Daemons(Declared):
+    """What the daemons of all machines are told in addition; `core.model.checks.daemons` compares it with the version.
+
+    The kubelet and kube-proxy have configuration files, the others have flags.
+    """
+
+    api_server: dict[FlagName, FlagText] = Field(default_factory=dict, description=_FLAGS)
+    controller_manager: dict[FlagName, FlagText] = Field(default_factory=dict, description=_FLAGS)
+    scheduler: dict[FlagName, FlagText] = Field(default_factory=dict, description=_FLAGS)
+    kubelet: dict[str, Any] = Field(default_factory=dict, description=_FIELDS)
+    kube_proxy: dict[str, Any] = Field(default_factory=dict, description=_FIELDS)
+    feature_gates: dict[str, Flag] = Field(
+        default_factory=dict, description="a mapping of feature gates to true or false"
+    )

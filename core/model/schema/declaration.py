@@ -1,0 +1,75 @@
+"""The model of a document. Each part validates itself; `core.model.checks` finds contradictions between them."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from pydantic import Field
+
+from core.model.base import Declared, Flag
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.manifest import KubernetesManifest
+from core.model.schema.pod import KubernetesPod
+from core.model.schema.providers import Provider
+from core.model.schema.text import FilePath
+
+Component = Annotated[
+    KubernetesCluster | KubernetesPod | DockerStandaloneHost | KubernetesManifest,
+    Field(
+        discriminator="kind",
+        description=(
+            "a mapping whose kind is one of KubernetesCluster, KubernetesPod, DockerStandaloneHost, KubernetesManifest"
+        ),
+    ),
+]
+
+EnvironmentName = Annotated[
+    str,
+    Field(
+        pattern=r"^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$",
+        description="at most 40 lower-case letters, digits and dashes, beginning with a letter",
+    ),
+]
+
+
+class Declaration(Declared):
+    """An environment's document before the check for contradictions."""
+
+    environment: EnvironmentName
+    # Before the provider, so that a written document that is cut off still has it. None leaves the protection as it is.
+    protected: Flag | None = Field(None, description="true to refuse losses, `destroy` and `abandon`; false ends that")
+    provider: Provider
+    bundle: FilePath | None = Field(None, description="the path of a file that `gondolier bundle` has written")
+    components: tuple[Component, ...] = Field((), max_length=2500, description="a list of at most 2500 components")
+
+    @property
+    def name(self) -> str:
+        return self.environment
+
+    def clusters(self) -> tuple[KubernetesCluster, ...]:
+        return tuple(part for part in self.components if isinstance(part, KubernetesCluster))
+
+    def pods(self, cluster: str | None = None) -> tuple[KubernetesPod, ...]:
+        """The pods, or those of one cluster, in the document's order."""
+        pods = (part for part in self.components if isinstance(part, KubernetesPod))
+        return tuple(pod for pod in pods if cluster is None or pod.cluster == cluster)
+
+    def hosts(self) -> tuple[DockerStandaloneHost, ...]:
+        return tuple(part for part in self.components if isinstance(part, DockerStandaloneHost))
+
+    def manifests(self, cluster: str) -> tuple[KubernetesManifest, ...]:
+        """The raw manifests of one cluster, in the document's order."""
+        found = (part for part in self.components if isinstance(part, KubernetesManifest))
+        return tuple(part for part in found if part.cluster == cluster)
+
+    def component(self, name: str) -> KubernetesCluster | KubernetesPod | DockerStandaloneHost | KubernetesManifest:
+        """The component with this name.
+
+        Raises:
+            KeyError: it does not exist.
+        """
+        for part in self.components:
+            if part.name == name:
+                return part
+        raise KeyError(name)

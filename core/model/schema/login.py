@@ -1,0 +1,65 @@
+"""The model of an SSH login to an existing machine."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from pydantic import Field
+
+from core.model.base import Declared, Flag, Path
+from core.model.contradiction import Contradiction
+from core.model.schema.container_port import PortNumber
+from core.model.schema.host_key import HostKey
+from core.model.schema.secret import ALLOWED, SecretReference
+from core.model.schema.text import FilePath, Host, Line
+
+
+def root_unless_configured(known: dict[str, Any]) -> str | None:
+    """The default user; `known` are the values of the previous fields."""
+    return None if known.get("ssh_config") else "root"
+
+
+class Login(Declared):
+    """An SSH login with a pinned host key.
+
+    The private key is in `key_file`, decrypted with `passphrase`, or comes from the SSH `agent`. With `ssh_config` the
+    address is a host of ~/.ssh/config, whose entry provides everything that is not set here.
+    """
+
+    address: Host
+    ssh_config: Flag = Field(False, description="true to use the address's entry in ~/.ssh/config")
+    port: PortNumber | None = Field(
+        default_factory=lambda known: None if known.get("ssh_config") else 22,
+        description="a whole number from 1 to 65535",
+    )
+    user: Line | None = Field(default_factory=root_unless_configured, description="the name of the user for the login")
+    key_file: FilePath | None = Field(None, description="the path of the private key for the login")
+    passphrase: SecretReference | None = Field(None, description=ALLOWED)
+    agent: Flag = Field(False, description="true to log in with the keys of the SSH agent")
+    host_key: HostKey
+
+    @property
+    def sudo_secret(self) -> SecretReference | None:
+        """The password that sudo asks the user for."""
+        return None
+
+    @property
+    def jump_label(self) -> str | None:
+        """The label of the machine that this one is reached through."""
+        return None
+
+    @property
+    def label(self) -> str:
+        """The name of the machine in messages."""
+        return self.address
+
+
+def login_contradictions(login: Login, here: Path) -> Iterator[Contradiction]:
+    """Find a missing login key."""
+    if login.key_file is None and not (login.agent or login.ssh_config):
+        allowed = "the path of the private key for the login, or `agent: true` if the SSH agent has it"
+        yield Contradiction((*here, "key_file"), "nothing", allowed, ((*here, "agent"),))
+    if login.key_file is None and login.passphrase is not None:
+        allowed = "the path of the private key that the passphrase belongs to"
+        yield Contradiction((*here, "key_file"), "nothing", allowed, ((*here, "passphrase"),))

@@ -1,0 +1,109 @@
+"""The groups of a cluster's nodes: control plane, workers, further pools of workers, gateways."""
+
+from __future__ import annotations
+
+import re
+from typing import Annotated
+
+from pydantic import AfterValidator, Field
+
+from core.model.base import Declared, Flag, Whole, refusal
+from core.model.schema.container_port import PortNumber
+from core.model.schema.labels import LabelValue, NodeLabelKey, is_reserved_node_label
+from core.model.schema.naming import MOST_MACHINES, NamePattern
+from core.model.schema.scope import Protocol
+from core.model.schema.text import Address, DnsLabel, Line
+
+_COUNT = "a whole number of at least 1"
+_MAX = f"a whole number from 1 to {MOST_MACHINES}"
+_FLAG = "true or false"
+_TAINT = "key=value:EFFECT or key:EFFECT; EFFECT is one of NoSchedule, PreferNoSchedule, NoExecute"
+
+_TAINT_FORM = re.compile(r"(?P<key>[^=:\s]+)(=(?P<value>[^=:\s]*))?:(?P<effect>NoSchedule|PreferNoSchedule|NoExecute)")
+
+
+def _taint(text: str) -> str:
+    found = _TAINT_FORM.fullmatch(text)
+    if found is None or is_reserved_node_label(found["key"]):
+        raise refusal(_TAINT)
+    return text
+
+
+def _control_planes(count: int) -> int:
+    if count not in (1, 3, 5):
+        raise refusal("1, 3 or 5: etcd survives a failure only with an odd number of at least 3")
+    return count
+
+
+Taint = Annotated[str, AfterValidator(_taint)]
+"""A taint as `kubectl taint` takes it."""
+
+
+def taint_object(text: str) -> dict[str, str]:
+    """The taint as Kubernetes stores it."""
+    found = _TAINT_FORM.fullmatch(text)
+    assert found is not None
+    return {name: value for name, value in found.groupdict().items() if value}
+
+
+class NodeGroup(Declared):
+    """What all groups have.
+
+    `flavor`, `image` and `availability_zone` are options of clouds; the cluster's `instance` has their defaults.
+    `without` are names that the group's machines must not have. `taints` are added to those that control planes and
+    gateways have anyway, which only an empty list removes.
+    """
+
+    floating_ip: Flag = Field(True, description=_FLAG)
+    labels: dict[NodeLabelKey, LabelValue] = Field(default_factory=dict, description="a mapping of key to text")
+    taints: tuple[Taint, ...] | None = Field(None, description=f"a list of texts: {_TAINT}")
+    flavor: Line | None = Field(None, description="the name of a flavor")
+    image: Line | None = Field(None, description="the name or id of an image")
+    availability_zone: Line | None = Field(None, description="the name of an availability zone")
+    without: tuple[DnsLabel, ...] = Field((), description="a list of machine names that are not used")
+
+
+class ControlPlane(NodeGroup):
+    """The machines that run the API server. `pattern` names all but the first."""
+
+    count: Annotated[Whole, AfterValidator(_control_planes)] = Field(1, description="1, 3 or 5")
+    pattern: NamePattern = "control-#"
+
+
+class Workers(NodeGroup):
+    """The number of workers and its maximum."""
+
+    count: Whole = Field(2, ge=1, description=_COUNT)
+    max: Whole = Field(
+        default_factory=lambda known: max(3, known.get("count", 0)), ge=1, le=MOST_MACHINES, description=_MAX
+    )
+
+
+class GatewayPort(Declared):
+    """A port that a cloud lets through to the gateways."""
+
+    port: PortNumber
+    protocol: Protocol = Field(Protocol.TCP, description="one of TCP, UDP")
+
+
+class Gateways(NodeGroup):
+    """The number of gateways and its maximum, the `address` that they share, and what they serve."""
+
+    count: Whole = Field(1, ge=1, description=_COUNT)
+    max: Whole = Field(
+        default_factory=lambda known: max(2, known.get("count", 0)), ge=1, le=MOST_MACHINES, description=_MAX
+    )
+    address: Address | None = Field(None, description="an unused IPv4 address in the gateways' network")
+    load_balancers: Flag = Field(True, description=_FLAG)
+    open_ports: tuple[GatewayPort, ...] = Field((), description="a list of mappings with port, protocol")
+
+
+class Pool(NodeGroup):
+    """A further group of workers, which may be empty."""
+
+    name: DnsLabel
+    count: Whole = Field(1, ge=0, description="a whole number of at least 0")
+    max: Whole = Field(
+        default_factory=lambda known: max(3, known.get("count", 0)), ge=1, le=MOST_MACHINES, description=_MAX
+    )
+    pattern: NamePattern = Field(default_factory=lambda known: f"{known.get('name', 'pool')}-#")

@@ -1,0 +1,91 @@
+"""The model of a pod, which contains applications in a cluster."""
+
+from __future__ import annotations
+
+from typing import Annotated, Literal
+
+from pydantic import Discriminator, Field, Tag
+
+from core.model.base import Declared, Flag, Whole
+from core.model.schema.container import Application
+from core.model.schema.labels import LabelValue, PodLabelKey
+from core.model.schema.text import DnsLabel
+
+Workload = Literal["Deployment", "ReplicationController", "Pod"]
+
+MOST_REPLICAS = 10000
+
+
+class Autoscaled(Declared):
+    """A number of replicas that keeps their average use of processors at `cpu` percent of what they request."""
+
+    min: Whole = Field(2, ge=1, le=MOST_REPLICAS, description=f"a whole number from 1 to {MOST_REPLICAS}")
+    max: Whole = Field(ge=1, le=MOST_REPLICAS, description=f"a whole number from 1 to {MOST_REPLICAS}")
+    cpu: Whole = Field(70, ge=1, le=10000, description="a percentage of the requested processor time, from 1 to 10000")
+
+
+Replicas = Annotated[
+    Annotated[Whole, Field(ge=0, le=MOST_REPLICAS), Tag("<number>")] | Annotated[Autoscaled, Tag("<mapping>")],
+    Discriminator(lambda value: "<mapping>" if isinstance(value, dict | Autoscaled) else "<number>"),
+]
+
+
+class KubernetesPod(Declared):
+    """A group of applications that share an address, with a number of `replicas`.
+
+    Its name is used for the workload and as a label's value, so it has at most 63 characters. With 0 replicas it is one
+    bare pod, which is not restarted on another machine. The default number depends on its claims, which may come from
+    the catalogue: see `with_default_replicas`.
+    """
+
+    kind: Literal["KubernetesPod"] = Field("KubernetesPod", description="KubernetesPod")
+    name: DnsLabel
+    cluster: DnsLabel = Field("", description="the name of a KubernetesCluster of this document")
+    labels: dict[PodLabelKey, LabelValue] = Field(default_factory=dict, description="a mapping of key to text")
+    replicas: Replicas = Field(
+        2, description=f"a whole number from 0 (a bare pod) to {MOST_REPLICAS}, or a mapping with min, max, cpu"
+    )
+    disruption_budget: Flag = Field(True, description="true or false")
+    workload: Workload | None = Field(None, description="one of Deployment, ReplicationController, Pod")
+    applications: tuple[Application, ...] = Field((), description="a list of applications, each with name, image")
+
+    @property
+    def fewest_replicas(self) -> int:
+        return self.replicas.min if isinstance(self.replicas, Autoscaled) else self.replicas
+
+    @property
+    def most_replicas(self) -> int:
+        return self.replicas.max if isinstance(self.replicas, Autoscaled) else self.replicas
+
+    @property
+    def claims(self) -> set[str]:
+        """The names of its applications' claims."""
+        return {claim for application in self.applications for claim in application.claims}
+
+    @property
+    def writable_claims(self) -> set[str]:
+        """The names of the claims to which its applications may write."""
+        return {claim for application in self.applications for claim in application.writable_claims}
+
+    def with_default_replicas(self) -> KubernetesPod:
+        """The pod with one replica if it has a writable claim, and the document gives no number."""
+        if "replicas" in self.model_fields_set or not self.writable_claims:
+            return self
+        return self.model_copy(update={"replicas": 1})
+
+    def replicas_near(self, present: int) -> int:
+        """The allowed number of replicas that is nearest to the present one."""
+        allowed = self.replicas
+        return min(max(present, allowed.min), allowed.max) if isinstance(allowed, Autoscaled) else allowed
+
+    @property
+    def effective_workload(self) -> Workload:
+        """The kind of Kubernetes object that is created for the pod."""
+        if self.replicas == 0:
+            return "Pod"
+        return self.workload or "Deployment"
+
+    @property
+    def has_hosts(self) -> bool:
+        """Whether one of its ports is published under a host name."""
+        return any(port.host for application in self.applications for port in application.ports)

@@ -1,0 +1,117 @@
+"""The provider `inventory` in a document."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from ipaddress import IPv4Address, IPv4Network, ip_address
+from typing import TYPE_CHECKING, ClassVar, Literal
+
+from pydantic import Field
+
+from core.model.base import Declared, NonEmpty, Path
+from core.model.contradiction import Contradiction, repeated
+from core.model.schema.login import Login, login_contradictions, root_unless_configured
+from core.model.schema.providers.base import ProviderModel
+from core.model.schema.secret import ALLOWED, SecretReference
+from core.model.schema.text import Address, DnsLabel, Line, is_address
+
+if TYPE_CHECKING:
+    from core.model.schema.declaration import Declaration
+
+
+class _Named(Declared):
+    """A separate base class, so that the name comes before the login's fields."""
+
+    name: DnsLabel | None = None
+
+
+class InventoryMachine(Login, _Named):
+    """An existing machine with a pinned host key.
+
+    Without `roles` it can have any role; one with only the role `jump` never becomes a node. `jump` names the machine
+    of the same inventory through which this one is reached. SSH answers at `address`; `node_address` is the address
+    that the other machines use, if it is different. `sudo_password` is needed if sudo asks the user for a password.
+    """
+
+    user: Line | None = Field(
+        default_factory=root_unless_configured, description="the name of a user who may become root"
+    )
+    sudo_password: SecretReference | None = Field(None, description=ALLOWED)
+    roles: tuple[Literal["control-plane", "worker", "gateway", "docker-host", "jump"], ...] = Field(
+        (), description="a list of control-plane, worker, gateway, docker-host, jump"
+    )
+    jump: Line | None = Field(None, description="the name of another machine of the inventory")
+    node_address: Address | None = None
+
+    @property
+    def sudo_secret(self) -> SecretReference | None:
+        return self.sudo_password
+
+    @property
+    def jump_label(self) -> str | None:
+        return self.jump
+
+    @property
+    def label(self) -> str:
+        """The machine's name in messages and in `jump`."""
+        return self.name or self.address
+
+
+class Inventory(ProviderModel):
+    """Existing machines."""
+
+    MOVES_ADDRESSES: ClassVar[bool] = True
+
+    kind: Literal["inventory"] = Field("inventory", description="inventory")
+    machines: NonEmpty[InventoryMachine] = Field(
+        description="a list of at least one machine, each with address, key_file, host_key"
+    )
+
+    @property
+    def logins(self) -> Mapping[Path, InventoryMachine]:
+        return {("provider", "machines", index): machine for index, machine in enumerate(self.machines)}
+
+    def machine_networks(self) -> Iterator[tuple[Path, IPv4Network]]:
+        for index, machine in enumerate(self.machines):
+            address = ip_address(machine.address) if is_address(machine.address) else None
+            if isinstance(address, IPv4Address):
+                yield ("provider", "machines", index, "address"), IPv4Network(address)
+
+    def contradictions(self, declaration: Declaration) -> Iterator[Contradiction]:
+        yield from _inventory(self)
+
+
+def _inventory(provider: Inventory) -> Iterator[Contradiction]:
+    here: Path = ("provider", "machines")
+    machines = list(enumerate(provider.machines))
+    yield from repeated((((*here, i, "name"), one.name) for i, one in machines if one.name), "machine name")
+    addresses = (((*here, i, "address"), f"{one.address} port {one.port or 22}") for i, one in machines)
+    yield from repeated(addresses, "address and port of a machine")
+    for i, one in machines:
+        yield from login_contradictions(one, (*here, i))
+    yield from _jumps(provider, here)
+
+
+def _jumps(provider: Inventory, here: Path) -> Iterator[Contradiction]:
+    known = {machine.label: machine for machine in provider.machines}
+    labels = tuple((*here, index, "name") for index in range(len(provider.machines)))
+    for index, machine in enumerate(provider.machines):
+        path = (*here, index, "jump")
+        if machine.jump is not None and machine.jump not in known:
+            allowed = f"the name of a machine of the inventory: {', '.join(known)}"
+            yield Contradiction(path, f'"{machine.jump}"', allowed, labels)
+        elif _is_circular(machine, known):
+            found = f'"{machine.jump}", which leads back to {machine.label}'
+            yield Contradiction(path, found, "a path that ends at a machine without jump", labels)
+
+
+def _is_circular(machine: InventoryMachine, known: dict[str, InventoryMachine]) -> bool:
+    """Whether the `jump` fields lead back to the machine itself."""
+    seen: set[str] = set()
+    following = machine.jump
+    while following is not None and following in known and following not in seen:
+        if following == machine.label:
+            return True
+        seen.add(following)
+        following = known[following].jump
+    return False

@@ -1,0 +1,50 @@
+"""The provider `kubeconfig` in a document."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, ClassVar, Literal
+
+from pydantic import Field
+
+from core.model.base import Flag
+from core.model.contradiction import Contradiction
+from core.model.schema.providers.base import ProviderModel
+from core.model.schema.text import DnsLabel, FilePath, Line
+
+if TYPE_CHECKING:
+    from core.model.schema.declaration import Declaration
+
+_HOSTED = ("KubernetesPod", "KubernetesManifest")
+"""The kinds of components that need no machines."""
+
+PublicService = Literal["LoadBalancer", "NodePort"]
+
+
+class Kubeconfig(ProviderModel):
+    """A cluster that somebody else created, as a context of a kubeconfig names it.
+
+    By default, the kubeconfig is the one that kubectl uses, and the namespace that of the context. `publish` is the
+    type of the Services for ports of scope public.
+    """
+
+    HAS_CLUSTER: ClassVar[bool] = True
+
+    kind: Literal["kubeconfig"] = Field("kubeconfig", description="kubeconfig")
+    context: Line = Field(description="the name of a context in the kubeconfig")
+    kubeconfig: FilePath | None = Field(
+        None, description="the path of a kubeconfig: absolute, or beginning with `~/`; by default, the one of kubectl"
+    )
+    namespace: DnsLabel | None = None
+    create_namespace: Flag = Field(False, description="true or false")
+    publish: PublicService = Field("LoadBalancer", description="one of LoadBalancer, NodePort")
+
+    @property
+    def namespace_of_pods(self) -> str:
+        return self.namespace or ""
+
+    def contradictions(self, declaration: Declaration) -> Iterator[Contradiction]:
+        for index, part in enumerate(declaration.components):
+            if part.kind not in _HOSTED:
+                allowed = f"{' or '.join(_HOSTED)}: the cluster of the provider kubeconfig exists, and has no machines"
+                yield Contradiction(("components", index, "kind"), part.kind, allowed, (("provider", "kind"),))

@@ -1,0 +1,56 @@
+"""The provider `nspawn` in a document."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from ipaddress import IPv4Network
+from typing import TYPE_CHECKING, ClassVar, Literal
+
+from pydantic import Field
+
+from core.model.base import Decimal, Path
+from core.model.contradiction import Contradiction
+from core.model.schema.providers.base import ProviderModel
+from core.model.schema.providers.subnet import subnet_contradictions
+from core.model.schema.text import FilePath, Subnet
+
+if TYPE_CHECKING:
+    from core.model.schema.declaration import Declaration
+
+_RESERVED = 3
+"""Reserved addresses of a subnet: those of the network and the bridge, and the broadcast address."""
+
+
+class Nspawn(ProviderModel):
+    """Machines on the local host with systemd-nspawn.
+
+    `image` is a root archive or directory; by default, debootstrap creates one. `memory` and `cpus` limit each machine.
+    """
+
+    MOVES_ADDRESSES: ClassVar[bool] = True
+    FIXED: ClassVar[tuple[str, ...]] = ("subnet", "bridge")
+
+    kind: Literal["nspawn"] = Field("nspawn", description="nspawn")
+    subnet: Subnet = "10.77.0.0/24"
+    bridge: str | None = Field(
+        None,
+        pattern=r"^[a-z][a-z0-9-]{0,14}$",
+        description="an interface's name of at most 15 lower-case letters, digits and dashes",
+    )
+    image: FilePath | None = Field(
+        None, description="the path of a root archive or directory: absolute, or beginning with `~/`"
+    )
+    memory: str | None = Field(
+        None, pattern=r"^[1-9][0-9]{0,11}[KMGT]?$", description="an amount of memory with K, M, G or T, as 2G"
+    )
+    cpus: Decimal | None = Field(None, ge=0.1, le=1024, description="a number of processors from 0.1 to 1024")
+
+    @property
+    def assigned_subnet(self) -> str:
+        return self.subnet
+
+    def machine_networks(self) -> Iterator[tuple[Path, IPv4Network]]:
+        yield ("provider", "subnet"), IPv4Network(self.subnet)
+
+    def contradictions(self, declaration: Declaration) -> Iterator[Contradiction]:
+        yield from subnet_contradictions(declaration, self.subnet, _RESERVED)

@@ -1,0 +1,154 @@
+"""The provider `openstack` in a document."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from ipaddress import IPv4Network
+from typing import TYPE_CHECKING, ClassVar, Literal
+
+from pydantic import Field
+
+from core.model.base import NonEmpty, Path, Whole
+from core.model.contradiction import Contradiction
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.login import Login, login_contradictions
+from core.model.schema.naming import MachineName, machines
+from core.model.schema.providers.base import Options, ProviderModel, Reach
+from core.model.schema.providers.subnet import subnet_contradictions
+from core.model.schema.text import Address, Line, LoginName, Network, Subnet
+
+if TYPE_CHECKING:
+    from core.model.schema.declaration import Declaration
+
+_RESERVED = 5
+"""Reserved addresses of a subnet: those of the network, the router and the DHCP agents, and the broadcast address."""
+
+_CHOICES = ("flavor", "image", "key_pair", "availability_zone")
+
+
+class Bastion(Login):
+    """An existing machine through which the others are reached."""
+
+
+class OpenStack(ProviderModel):
+    """Servers of an OpenStack project; flavor, image, key pair and zone are defaults for every machine.
+
+    `cloud` is an entry of clouds.yaml. Without `network`, the environment gets its own network with `subnet`, attached
+    to `router` or to its own router. The networks in `access` can use SSH and the API, those in `public_access` the
+    ports of scope public. `reach` is how the operator reaches the machines.
+    """
+
+    SERVES_CLUSTERS: ClassVar[bool] = True
+    FIXED: ClassVar[tuple[str, ...]] = ("cloud", "region", "project", "network", "subnet", "router", "user")
+
+    kind: Literal["openstack"] = Field("openstack", description="openstack")
+    cloud: Line = Field(description="the name of a cloud in clouds.yaml, or envvars for the OS_* variables")
+    region: Line | None = Field(None, description="the name of a region")
+    project: Line | None = Field(None, description="the name of a project, where it is not the one of clouds.yaml")
+    network: Line | None = Field(None, description="the name or id of a network")
+    subnet: Subnet = "10.76.0.0/24"
+    router: Line | None = Field(None, description="the name or id of a router")
+    nameservers: tuple[Address, ...] = Field((), description="a list of IPv4 addresses of DNS servers, as [192.0.2.53]")
+    external_network: Line | None = Field(None, description="the name or id of the network of floating addresses")
+    access: tuple[Network, ...] = Field((), description="a list of IPv4 networks, as [203.0.113.7/32]")
+    public_access: NonEmpty[Network] = Field(
+        ("0.0.0.0/0",), description="a list of at least one IPv4 network, as [0.0.0.0/0]"
+    )
+    reach: Reach = Field("floating", description="one of floating, gateway, bastion, direct")
+    bastion: Bastion | None = Field(None, description="a mapping with address, key_file, host_key")
+    user: LoginName = "root"
+    flavor: Line | None = Field(None, description="the name of a flavor")
+    image: Line | None = Field(None, description="the name or id of an image")
+    key_pair: Line | None = Field(None, description="the name of a key pair")
+    availability_zone: Line | None = Field(None, description="the name of an availability zone")
+    spread_zones: tuple[Line, ...] = Field((), description="a list of names of availability zones, as [az1, az2]")
+    anti_affinity: Literal["soft", "hard", "none"] = Field("soft", description="one of soft, hard, none")
+    boot_volume: Whole | None = Field(None, ge=10, le=16384, description="a whole number of GiB from 10 to 16384")
+    volume_type: Line | None = Field(None, description="the name of a volume type")
+
+    @property
+    def cloud_reach(self) -> Reach:
+        return self.reach
+
+    @property
+    def bastion_login(self) -> Login | None:
+        return self.bastion
+
+    @property
+    def logins(self) -> Mapping[Path, Login]:
+        return {("provider", "bastion"): self.bastion} if self.bastion else {}
+
+    def machine_networks(self) -> Iterator[tuple[Path, IPv4Network]]:
+        if self.network is None:
+            yield ("provider", "subnet"), IPv4Network(self.subnet)
+
+    def contradictions(self, declaration: Declaration) -> Iterator[Contradiction]:
+        yield from _missing_choices(declaration, self)
+        yield from _openstack(declaration, self)
+
+    def machine_options(
+        self, declaration: Declaration, component: KubernetesCluster | DockerStandaloneHost, machine: MachineName
+    ) -> Options:
+        group = component.group(machine.role, machine.pool) if isinstance(component, KubernetesCluster) else None
+        places = (group, component.instance, self)
+        chosen = {name: next(filter(None, (getattr(one, name, None) for one in places)), None) for name in _CHOICES}
+        if not chosen["availability_zone"] and self.spread_zones:
+            place = _place(declaration, component, machine)
+            chosen["availability_zone"] = self.spread_zones[place % len(self.spread_zones)]
+        chosen["floating"] = "true" if _wants_floating(component, machine) else "false"
+        if isinstance(component, KubernetesCluster):
+            chosen["pod_network"] = component.network
+            chosen["metrics"] = "true" if component.expose_metrics else None
+            chosen["node_ports"] = "true" if component.addons.octavia else None
+        return tuple((name, value) for name, value in chosen.items() if value)
+
+
+def _place(declaration: Declaration, part: KubernetesCluster | DockerStandaloneHost, machine: MachineName) -> int:
+    """A machine's index, from 0, among those that are spread over zones: the machines of a cluster, in the order in
+    which etcd's voters are chosen, or all Docker hosts.
+    """
+    if isinstance(part, DockerStandaloneHost):
+        return [host.name for host in declaration.hosts()].index(part.name)
+    names = [one.name for one in machines(part)]
+    return names.index(machine.name) if machine.name in names else len(names)
+
+
+def _wants_floating(part: KubernetesCluster | DockerStandaloneHost, machine: MachineName) -> bool:
+    """Whether the machine gets a floating address."""
+    if isinstance(part, DockerStandaloneHost):
+        return part.floating_ip
+    return part.group(machine.role, machine.pool).floating_ip
+
+
+def _missing_choices(declaration: Declaration, provider: OpenStack) -> Iterator[Contradiction]:
+    """Every server needs a flavor and an image, either from its component or from the provider."""
+    for index, part in enumerate(declaration.components):
+        if not isinstance(part, KubernetesCluster | DockerStandaloneHost):
+            continue
+        groups = part.groups if isinstance(part, KubernetesCluster) else ()
+        for field in ("flavor", "image"):
+            everywhere = groups and all(getattr(group, field) for group in groups)
+            if not (getattr(part.instance, field) or getattr(provider, field) or everywhere):
+                path: Path = ("components", index, "instance", field)
+                allowed = f"{field} of the instance or of the provider: OpenStack needs one"
+                yield Contradiction(path, "nothing", allowed, (("provider", field),))
+
+
+def _openstack(declaration: Declaration, provider: OpenStack) -> Iterator[Contradiction]:
+    """Checks of the access to the machines, and of their network."""
+    here: Path = ("provider",)
+    if not provider.access and (declaration.clusters() or declaration.hosts()):
+        allowed = (
+            "the networks that may use SSH and the Kubernetes API, as [203.0.113.7/32]; [0.0.0.0/0] means everyone"
+        )
+        yield Contradiction((*here, "access"), "nothing", allowed)
+    if provider.reach == "bastion" and provider.bastion is None:
+        yield Contradiction((*here, "bastion"), "nothing", "a bastion, because reach is bastion", ((*here, "reach"),))
+    if provider.bastion is not None:
+        yield from login_contradictions(provider.bastion, (*here, "bastion"))
+    if provider.network is not None and provider.router is not None:
+        allowed = "no router, because an existing network is used"
+        yield Contradiction((*here, "router"), f'"{provider.router}"', allowed, ((*here, "network"),))
+    if provider.network is None:
+        yield from subnet_contradictions(declaration, provider.subnet, _RESERVED)

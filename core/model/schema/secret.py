@@ -1,0 +1,33 @@
+"""References to secrets: a document contains the location of a secret, never the secret itself."""
+
+from __future__ import annotations
+
+from typing import Self
+
+from pydantic import Field, model_validator
+
+from core.model.base import Declared, refusal
+from core.model.schema.text import EnvName, FilePath
+
+ALLOWED = "a reference to the secret, `{file: PATH}` or `{env: VARIABLE}`; documents must not contain the secret itself"
+
+
+class SecretReference(Declared):
+    """The location of a secret: a file on the operator's computer or an environment variable."""
+
+    file: FilePath | None = Field(None, description="the path of the file that holds the secret")
+    env: EnvName | None = Field(None, description="the name of the environment variable that holds the secret")
+
+    @model_validator(mode="after")
+    def _one_place(self) -> Self:
+        if (self.file is None) == (self.env is None):
+            raise refusal(f"exactly one location: {ALLOWED}")
+        return self
+
+
+class Credentials(Declared):
+    """The credentials for a registry."""
+
+    server: str = Field(min_length=1, max_length=253, description="the registry's host, such as gcr.io")
+    username: str = Field(min_length=1, max_length=253, description="the user's name")
+    password: SecretReference = Field(description=ALLOWED)

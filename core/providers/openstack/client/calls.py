@@ -1,0 +1,159 @@
+"""Calls to the cloud from the event loop. As openstacksdk blocks, they run in threads, each with its own connection.
+
+All connections share one login, so that a token is requested once and renewed for all when it expires.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import random
+import threading
+import time
+import warnings
+from collections.abc import Awaitable, Callable
+from typing import Any, TypeVar
+
+from openstack.connection import Connection
+from openstack.warnings import OpenStackWarning
+
+from core.providers.openstack.client.errors import Busy, translate_error
+from core.providers.openstack.client.login import Login
+from core.providers.openstack.client.threads import Threads
+from core.providers.openstack.client.waiting_notices import WaitingNotices
+from core.support.backoff import Backoff
+from core.support.errors import Transient, Unreachable
+
+THREADS = 12
+"""Concurrent calls: enough to avoid queues, but not so many that they look like an attack."""
+
+PATIENCE = 60.0
+"""Seconds for which queries are retried while the cloud is busy or unreachable."""
+
+LOGIN_TIMEOUT = 20.0
+"""Seconds for the first login; a cloud that takes longer is considered unreachable, not restarting."""
+
+CONNECT_TIMEOUT = 5.0
+"""Seconds for establishing a connection; the response may take longer."""
+
+_CLOSE_TIMEOUT = 1.0
+"""Seconds that running calls get to finish when the provider is closed."""
+
+_FIRST, _MOST = 0.5, 8.0
+
+Result = TypeVar("Result")
+Work = Callable[[Connection], Result]
+
+# The SDK logs and warns about every retried request; the report has our own message for that.
+logging.getLogger("openstack").setLevel(logging.ERROR)
+logging.getLogger("keystoneauth").setLevel(logging.ERROR)
+warnings.filterwarnings("ignore", category=OpenStackWarning)
+
+
+class Calls:
+    """Runs calls to one cloud; the first one logs in, `close` closes the connections."""
+
+    def __init__(
+        self, login: Login, sleep: Callable[[float], Awaitable[None]] = asyncio.sleep, patience: float = PATIENCE
+    ) -> None:
+        self.cloud = login.cloud
+        self._login = login
+        self._sleep = sleep
+        self._patience = patience
+        self._notices = WaitingNotices(login.cloud)
+        self._local = threading.local()
+        self._opened: list[Connection] = []
+        self._threads = Threads(THREADS, "openstack")
+        self._login_task: asyncio.Future[None] | None = None
+        self._known = False
+
+    async def ask(self, work: Work[Result]) -> Result:
+        """Run a read-only call; it is retried, with growing pauses, while the cloud is busy or unreachable.
+
+        Raises:
+            Transient: the cloud is still unavailable when the patience is over.
+            NotFound, Conflict, Refusal, Trouble: see `errors`.
+        """
+        spent, pauses = 0.0, Backoff(_FIRST, _MOST, 2)
+        with self._notices.watched(self._patience) as question:
+            while True:
+                began = time.monotonic()
+                try:
+                    return await self.do(work)
+                except Transient as trouble:
+                    wait = max(pauses.take() * (1 + random.random()) / 2, trouble.after)
+                    spent += time.monotonic() - began + wait
+                    question.trouble, question.patience = trouble, self._patience_with(trouble)
+                    if spent > question.patience:
+                        raise
+                await self._sleep(wait)
+
+    async def do(self, work: Work[Result]) -> Result:
+        """Run a call once. It may have taken effect despite a `Transient`, so check before a retry."""
+        entry = await self._ensure_login()
+        try:
+            return await self._run(work)
+        except Unreachable:
+            if self._login_task is entry:
+                self._login_task = None
+            raise
+
+    async def close(self) -> None:
+        """Close all connections; running calls are abandoned after a moment."""
+        await asyncio.to_thread(self._close)
+
+    def _patience_with(self, trouble: Transient) -> float:
+        stranger = not self._known and not isinstance(trouble, Busy)
+        return min(self._patience, LOGIN_TIMEOUT) if stranger else self._patience
+
+    async def _ensure_login(self) -> asyncio.Future[None]:
+        """Wait until the login has succeeded. All calls share one attempt, as the SDK processes logins one by one, and
+        each call would wait for the timeout again.
+        """
+        entry = self._login_task
+        if entry is None or (entry.done() and (entry.cancelled() or entry.exception())):
+            entry = self._login_task = asyncio.ensure_future(self._log_in_once())
+        await asyncio.shield(entry)
+        return entry
+
+    async def _log_in_once(self) -> None:
+        within = min(self._patience, LOGIN_TIMEOUT)
+        try:
+            async with asyncio.timeout(within):
+                await self._run(_log_in)
+        except TimeoutError:
+            what, fix = f"no answer to the login within {within:.0f} s", "check whether its API can be reached"
+            raise Unreachable(what, where=f"cloud {self.cloud}", fix=fix) from None
+        self._known = True
+
+    async def _run(self, work: Work[Result]) -> Result:
+        return await asyncio.get_running_loop().run_in_executor(self._threads, self._run_in_thread, work)
+
+    def _run_in_thread(self, work: Work[Result]) -> Result:
+        try:
+            return work(self._connection())
+        except Exception as error:
+            ours = translate_error(error, self.cloud)
+            if ours is error:
+                raise
+            raise ours from error
+
+    def _connection(self) -> Connection:
+        found: Connection | None = getattr(self._local, "connection", None)
+        if found is None:
+            found = self._local.connection = self._login.connect()
+            session: Any = found.session
+            # The session accepts one number for both, but passes any value on to the HTTP library.
+            session.timeout = (CONNECT_TIMEOUT, session.timeout)
+            self._opened.append(found)
+        return found
+
+    def _close(self) -> None:
+        self._threads.stop(_CLOSE_TIMEOUT)
+        while self._opened:
+            self._opened.pop().close()
+
+
+def _log_in(cloud: Connection) -> None:
+    """Request a token, unless there is a valid one."""
+    cloud.session.get_token()

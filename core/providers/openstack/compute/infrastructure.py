@@ -1,0 +1,152 @@
+"""The infrastructure of an environment's machines: its network, security groups and server groups."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import dataclass
+
+from core.engine.step import Change, Report
+from core.model.schema.providers import OpenStack
+from core.providers.openstack.client.calls import Calls
+from core.providers.openstack.compute.server_groups import ServerGroups
+from core.providers.openstack.networking.networks import Networks, PortLocation
+from core.providers.openstack.networking.rules import TABLE
+from core.providers.openstack.networking.security_groups import Groups, RoleSpec
+from core.providers.openstack.objects.listing import list_infrastructure
+from core.providers.openstack.objects.names import Marks
+from core.providers.openstack.objects.records import Infrastructure
+from core.support.errors import Trouble
+
+_CACHE_SECONDS = 5.0
+"""Seconds for which a listing of the infrastructure is reused while planning."""
+
+
+@dataclass(frozen=True, slots=True)
+class Placement:
+    """The network and groups for a new machine; `groups` and `server_group` are ids."""
+
+    location: PortLocation
+    groups: tuple[str, ...]
+    server_group: str | None
+
+
+class InfrastructureManager:
+    """Lists and creates the infrastructure; concurrent callers share a listing."""
+
+    empty = Infrastructure()
+
+    def __init__(
+        self,
+        calls: Calls,
+        marks: Marks,
+        wanted: OpenStack,
+        *,
+        networks: Networks,
+        groups: Groups,
+        server_groups: ServerGroups,
+    ) -> None:
+        self._calls = calls
+        self._marks = marks
+        self._wanted = wanted
+        self._networks = networks
+        self._groups = groups
+        self._server_groups = server_groups
+        self._ensuring = asyncio.Lock()
+        self._looking = asyncio.Lock()
+        self._locating = asyncio.Lock()
+        self._last: tuple[float, Infrastructure] | None = None
+        self._location: PortLocation | None = None
+
+    async def look(self, *, fresh: bool = False) -> Infrastructure:
+        """The current infrastructure, from a recent listing unless `fresh`."""
+        now = asyncio.get_running_loop().time
+        async with self._looking:
+            if fresh or self._last is None or now() - self._last[0] > _CACHE_SECONDS:
+                found = await list_infrastructure(self._calls, self._marks, own_network=self._networks.own)
+                self._last = now(), found
+            return self._last[1]
+
+    def forget(self) -> None:
+        """Discard the last listing after a change."""
+        self._last = None
+
+    async def everything(self) -> Infrastructure:
+        """Everything with the environment's mark, including a network that the document no longer declares."""
+        return await list_infrastructure(self._calls, self._marks, own_network=True)
+
+    async def range(self) -> str:
+        """The CIDR of the machines' network."""
+        if self._networks.own:
+            return self._wanted.subnet
+        # If many components are planned at once, only the first queries the cloud.
+        async with self._locating:
+            if self._location is None:
+                self._location = await self._networks.ensure(self.empty, _quiet)
+            return self._location.cidr
+
+    async def changes(self, specs: list[RoleSpec]) -> list[Change]:
+        """The changes needed for these roles."""
+        return await self._changes(specs, await self.look())
+
+    async def ensure(self, specs: list[RoleSpec], report: Report) -> None:
+        """Create or correct the infrastructure, after a fresh listing."""
+        async with self._ensuring:
+            await self._ensure(specs, report)
+
+    async def placement(self, spec: RoleSpec, report: Report) -> Placement:
+        """The placement of a machine with this role; missing infrastructure is created first."""
+        # If many machines are created at once, the first creates the infrastructure and the others use it.
+        async with self._ensuring:
+            infrastructure = await (self._ensure([spec], report) if self._location is None else self.look())
+            if any(infrastructure.group(name) is None for name in self._groups.names_of(spec)):
+                infrastructure = await self._ensure([spec], report)
+        return self._placement(spec, infrastructure)
+
+    def groups_of(self, spec: RoleSpec, infrastructure: Infrastructure) -> tuple[str, ...]:
+        """The ids of the existing groups for a machine of this role."""
+        groups = (infrastructure.group(name) for name in self._groups.names_of(spec))
+        return tuple(sorted(group.id for group in groups if group is not None))
+
+    def missing_counts(self, specs: list[RoleSpec], infrastructure: Infrastructure) -> dict[str, int]:
+        """Approximately how much of each network quota will be used; rules are counted by the table."""
+        groups = {name for spec in specs for name in self._groups.names_of(spec)}
+        missing = [name for name in groups if infrastructure.group(name) is None]
+        found = {
+            "security groups": len(missing),
+            "security group rules": sum(2 + len(TABLE[spec.role]) + 2 for spec in specs) if missing else 0,
+            "server groups": len(self._server_groups.changes(specs, infrastructure)),
+        }
+        if self._networks.own and not infrastructure.networks:
+            found |= {"networks": 1, "subnets": 1, "routers": 0 if self._wanted.router else 1, "ports": 2}
+        return found
+
+    async def _changes(self, specs: list[RoleSpec], infrastructure: Infrastructure) -> list[Change]:
+        found = await self._networks.changes(infrastructure)
+        found += self._groups.changes(specs, infrastructure, await self.range())
+        return found + self._server_groups.changes(specs, infrastructure)
+
+    async def _ensure(self, specs: list[RoleSpec], report: Report) -> Infrastructure:
+        """Create what is missing and return the resulting infrastructure."""
+        infrastructure = await self.look(fresh=True)
+        if not await self._changes(specs, infrastructure):
+            self._location = await self._networks.ensure(infrastructure, report)
+            return infrastructure
+        try:
+            self._location = await self._networks.ensure(infrastructure, report)
+            await self._groups.ensure(specs, infrastructure, self._location.cidr, report)
+            await self._server_groups.ensure(specs, infrastructure, report)
+        finally:
+            self.forget()
+        return await self.look()
+
+    def _placement(self, spec: RoleSpec, infrastructure: Infrastructure) -> Placement:
+        if self._location is None:
+            raise Trouble("its network has not been created", where=spec.component)
+        server_group = infrastructure.server_group(self._server_groups.name_of(spec.component))
+        return Placement(
+            self._location, self.groups_of(spec, infrastructure), server_group.id if server_group else None
+        )
+
+
+def _quiet(text: str, level: str = "info") -> None:
+    """A report for lookups, which change nothing."""

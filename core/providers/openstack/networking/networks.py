@@ -1,0 +1,217 @@
+"""The machines' network: either the environment's own, with subnet and router, or an existing one."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import dataclass
+from typing import Any
+
+from core.engine.step import Change, Report
+from core.model.schema.providers import OpenStack
+from core.providers.openstack.client.calls import Calls
+from core.providers.openstack.client.errors import Conflict, NotFound
+from core.providers.openstack.objects.creation import Creator
+from core.providers.openstack.objects.listing import list_router_interfaces, network_row, router_row, subnet_row
+from core.providers.openstack.objects.names import ROUTER, Marks
+from core.providers.openstack.objects.ownership import get_owned
+from core.providers.openstack.objects.records import Infrastructure, Network, Router, Subnet
+from core.support.errors import Refusal
+
+
+@dataclass(frozen=True, slots=True)
+class PortLocation:
+    """The network and subnet for machines' ports, as ids, with the subnet's CIDR."""
+
+    network: str
+    subnet: str
+    cidr: str
+
+
+class Networks:
+    """Checks and creates the machines' network; existing networks and routers are used but never changed."""
+
+    def __init__(self, calls: Calls, creator: Creator, marks: Marks, wanted: OpenStack) -> None:
+        self._calls = calls
+        self._creator = creator
+        self._marks = marks
+        self._wanted = wanted
+        self._external: Network | None = None
+        self._finding = asyncio.Lock()
+
+    @property
+    def own(self) -> bool:
+        """Whether the network is the environment's own."""
+        return self._wanted.network is None
+
+    async def changes(self, infrastructure: Infrastructure) -> list[Change]:
+        """The missing parts of the environment's own network."""
+        if not self.own:
+            return []
+        found = []
+        network, subnet = _existing_network(infrastructure)
+        if network is None:
+            found.append(Change("create", f"network {self._marks.name('net')}"))
+        if subnet is None:
+            found.append(Change("create", f"subnet {self._marks.name('subnet')}", after=self._wanted.subnet))
+        if not _has_router(network, infrastructure) and await self._wants_router():
+            found.append(Change("create", f"router interface of {self._marks.name('net')}", after=self._way_out()))
+        return found
+
+    async def ensure(self, infrastructure: Infrastructure, report: Report) -> PortLocation:
+        """Create what is missing and return the location for ports.
+
+        Raises:
+            Refusal: a network, subnet or router that the document names does not exist.
+        """
+        if self._wanted.network is not None:
+            return await self._existing(self._wanted.network)
+        network, subnet = _existing_network(infrastructure)
+        network = network or network_row(await self._make_network(report))
+        subnet = subnet or subnet_row(await self._make_subnet(network, report))
+        if not _has_router(network, infrastructure) and await self._wants_router():
+            await self._join(infrastructure, subnet, report)
+        return PortLocation(network.id, subnet.id, subnet.cidr)
+
+    async def check(self) -> None:
+        """Raises `Refusal` if a network or router that the document names does not exist."""
+        if self._wanted.network is not None:
+            await self._existing(self._wanted.network)
+        elif self._wanted.router is not None:
+            await self._named("routers", self._wanted.router, router_row)
+
+    async def external(self) -> Network | None:
+        """The network of floating addresses: the one in the document, else the only one; None if there is none.
+
+        Raises:
+            Refusal: the one in the document does not exist, or the document names none and there are several.
+        """
+        async with self._finding:
+            if self._external is None:
+                self._external = await self._find_external()
+            return self._external
+
+    async def _find_external(self) -> Network | None:
+        outside = await self._calls.ask(
+            lambda cloud: [network_row(one) for one in cloud.network.networks(is_router_external=True)]
+        )
+        outside = [one for one in outside if one.external]
+        name = self._wanted.external_network
+        fitting = [one for one in outside if name is None or name in (one.name, one.id)]
+        if len(fitting) == 1:
+            return fitting[0]
+        known = ", ".join(sorted(one.name for one in outside)) or "none"
+        if name is not None:
+            what = f"external network {name} does not exist" if not fitting else f"several networks are named {name}"
+            raise Refusal(what, where=self._where, fix=f"set provider.external_network to one of {known}, or to an id")
+        if fitting:
+            raise Refusal(
+                "there are several external networks",
+                where=self._where,
+                fix=f"set provider.external_network to one of {known}",
+            )
+        return None
+
+    async def _existing(self, name: str) -> PortLocation:
+        network = await self._named("networks", name, network_row)
+        subnets = await self._calls.ask(
+            lambda cloud: [subnet_row(one) for one in cloud.network.subnets(network_id=network.id, ip_version=4)]
+        )
+        subnets = [one for one in subnets if one.network == network.id and ":" not in one.cidr]
+        if not subnets:
+            raise Refusal(f"network {name} has no IPv4 subnet", where=self._where, fix="choose another network")
+        best = min(subnets, key=lambda one: (one.cidr != self._wanted.subnet, one.cidr))
+        return PortLocation(network.id, best.id, best.cidr)
+
+    async def _named(self, kind: str, name: str, row: Any) -> Any:
+        """The object with this name or id. Raises `Refusal` if there is none or if the name is ambiguous."""
+
+        def found(cloud: Any) -> list[Any]:
+            by_name = [row(one) for one in getattr(cloud.network, kind)(name=name) if one.name == name]
+            return by_name or [row(one) for one in getattr(cloud.network, kind)(id=name) if one.id == name]
+
+        listed = await self._calls.ask(found)
+        if len(listed) != 1:
+            what = f"{len(listed) or 'no'} {kind} are named {name}"
+            raise Refusal(what, where=self._where, fix="set an existing, unique name or an id")
+        return listed[0]
+
+    @property
+    def _where(self) -> str:
+        return f"cloud {self._wanted.cloud}"
+
+    async def _wants_router(self) -> bool:
+        return self._wanted.router is not None or await self.external() is not None
+
+    def _way_out(self) -> str:
+        return f"router {self._wanted.router or self._marks.name('router')}"
+
+    async def _make_network(self, report: Report) -> Any:
+        report(f"creating network {self._marks.name('net')}")
+        return await self._creator.create("network", name=self._marks.name("net"))
+
+    async def _make_subnet(self, network: Network, report: Report) -> Any:
+        report(f"creating subnet {self._marks.name('subnet')}: {self._wanted.subnet}")
+        return await self._creator.create(
+            "subnet",
+            on=("network", network.id),
+            name=self._marks.name("subnet"),
+            network_id=network.id,
+            ip_version=4,
+            cidr=self._wanted.subnet,
+            dns_nameservers=list(self._wanted.nameservers),
+        )
+
+    async def _join(self, infrastructure: Infrastructure, subnet: Subnet, report: Report) -> None:
+        router = await self._router(infrastructure, report)
+        if self._wanted.router is not None:
+            # Tagged before the interface exists, as only this tag allows its removal later.
+            await self._creator.tag("subnet", subnet.id, f"{ROUTER}={router.id}")
+        try:
+            await self._calls.do(lambda cloud: self._add_interface(cloud, router, subnet))
+        except (Conflict, Refusal) as refused:
+            if not await self._is_joined(router, subnet):
+                what = f"subnet {subnet.name} cannot be attached to router {router.name}: {refused.what}"
+                fix = "check that nothing else uses the subnet's gateway address, then deploy again"
+                raise Refusal(what, where=self._where, fix=refused.fix or fix) from refused
+        report(f"subnet {subnet.name} attached to router {router.name}")
+
+    def _add_interface(self, cloud: Any, router: Router, subnet: Subnet) -> None:
+        if self._wanted.router is None:
+            get_owned(cloud, self._marks, "router", router.id)
+        cloud.network.add_interface_to_router(router.id, subnet=get_owned(cloud, self._marks, "subnet", subnet.id).id)
+
+    async def _is_joined(self, router: Router, subnet: Subnet) -> bool:
+        """Whether the interface exists already, from a call whose response was lost; Neutron then answers 400.
+
+        409 means that the gateway's address is in use (`add_router_interface` in its neutron/db/l3_db.py).
+        """
+        interfaces = await list_router_interfaces(self._calls)
+        return any((interface.router, interface.network) == (router.id, subnet.network) for interface in interfaces)
+
+    async def _router(self, infrastructure: Infrastructure, report: Report) -> Router:
+        if self._wanted.router is not None:
+            named: Router = await self._named("routers", self._wanted.router, router_row)
+            return named
+        if infrastructure.routers:
+            return infrastructure.routers[0]
+        outside = await self.external()
+        if outside is None:
+            raise NotFound("there is no external network", where=self._where)
+        report(f"creating router {self._marks.name('router')} to {outside.name}")
+        gateway = {"network_id": outside.id}
+        return router_row(
+            await self._creator.create("router", name=self._marks.name("router"), external_gateway_info=gateway)
+        )
+
+
+def _existing_network(infrastructure: Infrastructure) -> tuple[Network | None, Subnet | None]:
+    """The environment's own network and subnet, None if missing; of several networks, one with a subnet."""
+    networks = {network.id: network for network in infrastructure.networks}
+    for subnet in infrastructure.subnets:
+        if subnet.network in networks:
+            return networks[subnet.network], subnet
+    return next(iter(infrastructure.networks), None), None
+
+
+def _has_router(network: Network | None, infrastructure: Infrastructure) -> bool:
+    return network is not None and any(interface.network == network.id for interface in infrastructure.interfaces)

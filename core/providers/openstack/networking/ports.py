@@ -1,0 +1,110 @@
+"""Ports: created before their server, so that a machine's address is known early and survives a replacement."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+from core.engine.step import Report
+from core.providers.openstack.client.calls import Calls
+from core.providers.openstack.client.errors import Conflict, Forbidden, NotFound
+from core.providers.openstack.networking.networks import PortLocation
+from core.providers.openstack.objects.creation import Creator
+from core.providers.openstack.objects.listing import port_row
+from core.providers.openstack.objects.names import MACHINE, Marks
+from core.providers.openstack.objects.ownership import deletion, get_owned
+from core.providers.openstack.objects.records import Machines, Port
+from core.support.errors import Refusal
+
+
+@dataclass(frozen=True, slots=True)
+class PortSpec:
+    """The desired port of a machine; `address` is the one that it had, None for any."""
+
+    machine: str
+    location: PortLocation
+    groups: tuple[str, ...]
+    address: str | None = None
+
+
+class Ports:
+    """Creates, corrects and removes the ports of machines."""
+
+    def __init__(self, calls: Calls, creator: Creator, marks: Marks) -> None:
+        self._calls = calls
+        self._creator = creator
+        self._marks = marks
+
+    async def ensure(self, spec: PortSpec, found: Machines, report: Report) -> Port:
+        """The machine's port with exactly its groups, created if it is missing.
+
+        Raises:
+            Refusal: the address is already in use.
+        """
+        name = self._marks.port_name(spec.machine)
+        there = [port for port in found.ports if port.name == name]
+        if len(there) > 1:
+            ids = ", ".join(port.id for port in there)
+            raise Refusal(f"there are {len(there)} ports {name}: {ids}", where=spec.machine, fix="remove all but one")
+        if not there:
+            return await self._make(spec, name, report)
+        await self.set_groups(spec.machine, there[0], spec.groups, report)
+        return there[0]
+
+    async def set_groups(self, machine: str, port: Port, groups: tuple[str, ...], report: Report) -> None:
+        """Set a port's groups, if they differ."""
+        if port.groups == tuple(sorted(groups)):
+            return
+        report(f"port of {machine}: restoring its security groups, which were changed by hand", "warning")
+
+        def put(cloud: Any) -> None:
+            cloud.network.update_port(get_owned(cloud, self._marks, "port", port.id), security_groups=list(groups))
+
+        await self._calls.do(put)
+
+    async def delete(self, port: Port) -> None:
+        """Remove a port, if it still exists."""
+        try:
+            await self._calls.do(deletion(self._marks, "port", port.id))
+        except NotFound:
+            return
+
+    async def _make(self, spec: PortSpec, name: str, report: Report) -> Port:
+        fixed = {"subnet_id": spec.location.subnet} | ({"ip_address": spec.address} if spec.address else {})
+        try:
+            made = await self._creator.create(
+                "port",
+                name=name,
+                network_id=spec.location.network,
+                fixed_ips=[fixed],
+                security_groups=list(spec.groups),
+                tags=(f"{MACHINE}={spec.machine}",),
+            )
+        except Conflict as taken:
+            raise _address_error(spec, taken) from taken
+        except Forbidden as forbidden:
+            if spec.address is None:
+                raise
+            raise await self._owner_only_error(spec, name) from forbidden
+        port = port_row(made)
+        report(f"port of {spec.machine} has address {port.address}")
+        return port
+
+    async def _owner_only_error(self, spec: PortSpec, name: str) -> Refusal:
+        """The error on a network shared by another project, where only the owner may choose a port's address.
+
+        Source: `create_port:fixed_ips:ip_address` in neutron/conf/policies/port.py.
+        """
+        project = await self._calls.ask(lambda cloud: cloud.session.get_project_id())
+        what = f"its port was deleted, and only the owner of the network may create one with its address {spec.address}"
+        order = f"openstack port create --network {spec.location.network} --fixed-ip ip-address={spec.address}"
+        order += f" --project {project} --description '{self._marks.description}' {name}"
+        return Refusal(what, where=spec.machine, fix=f"ask the owner to run `{order}`, then deploy again")
+
+
+def _address_error(spec: PortSpec, taken: Conflict) -> Refusal:
+    if spec.address is None:
+        fix = "remove unused ports there, or choose a larger network"
+        return Refusal(f"{spec.location.cidr} has no free address for it: {taken.what}", where=spec.machine, fix=fix)
+    fix = f"free {spec.address}, or destroy the environment and deploy it again"
+    return Refusal(f"its address is in use: {taken.what}", where=spec.machine, fix=fix)

@@ -1,0 +1,99 @@
+"""Removes an environment's networks, routers and groups in the order that the cloud requires."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from core.engine.step import Report
+from core.providers.openstack.client.calls import Calls
+from core.providers.openstack.client.errors import Conflict, NotFound
+from core.providers.openstack.objects.names import Marks
+from core.providers.openstack.objects.ownership import deletion, get_owned
+from core.providers.openstack.objects.records import Group, Infrastructure, Machines, RouterInterface
+from core.support.errors import Transient
+
+Removing = Callable[[Any], Any]
+
+
+async def remove_infrastructure(calls: Calls, marks: Marks, infrastructure: Infrastructure, report: Report) -> None:
+    """Remove routers, subnets, networks, security groups and server groups of an environment without machines.
+
+    Raises:
+        Transient: something is still in use by other ports.
+    """
+    ours = _own_interfaces(infrastructure)
+    for interface in ours:
+        await _remove(calls, f"interface of router {interface.router}", _interface(marks, interface), report)
+    others = [interface for interface in infrastructure.interfaces if interface not in ours]
+    for router in infrastructure.routers:
+        users = [f"network {interface.network}" for interface in others if interface.router == router.id]
+        await _remove(calls, f"router {router.name}", deletion(marks, "router", router.id), report, users)
+    for subnet in infrastructure.subnets:
+        users = [f"router {interface.router}" for interface in others if interface.network == subnet.network]
+        await _remove(calls, f"subnet {subnet.name}", deletion(marks, "subnet", subnet.id), report, users)
+    for network in infrastructure.networks:
+        await _remove(calls, f"network {network.name}", deletion(marks, "network", network.id), report)
+    await remove_groups(calls, marks, list(infrastructure.groups), report)
+    for group in infrastructure.server_groups:
+        await _remove(calls, f"server group {group.name}", deletion(marks, "server_group", group.id), report)
+
+
+def _own_interfaces(infrastructure: Infrastructure) -> list[RouterInterface]:
+    """The router interfaces that were created for the environment: in its own network, on its own router or the one
+    that its subnet was attached to. All other interfaces belong to somebody else.
+    """
+    networks = {network.id for network in infrastructure.networks}
+    routers = {router.id for router in infrastructure.routers} | {subnet.router for subnet in infrastructure.subnets}
+    return [
+        interface
+        for interface in infrastructure.interfaces
+        if interface.network in networks and interface.router in routers
+    ]
+
+
+async def remove_groups(calls: Calls, marks: Marks, groups: list[Group], report: Report) -> None:
+    """Remove security groups concurrently, as their rules may refer to each other."""
+    await asyncio.gather(
+        *(
+            _remove(calls, f"security group {group.name}", deletion(marks, "security_group", group.id), report)
+            for group in groups
+        )
+    )
+
+
+def describe_remaining(machines: Machines, infrastructure: Infrastructure) -> list[str]:
+    """Descriptions of the remaining objects, empty if everything was removed."""
+    return [
+        *(f"server {one.name}" for one in machines.servers),
+        *(f"port {one.name}" for one in machines.ports),
+        *(f"floating address {one.address}" for one in machines.floating),
+        *(f"router {one.name}" for one in infrastructure.routers),
+        *(f"subnet {one.name}" for one in infrastructure.subnets),
+        *(f"network {one.name}" for one in infrastructure.networks),
+        *(f"security group {one.name}" for one in infrastructure.groups),
+        *(f"server group {one.name}" for one in infrastructure.server_groups),
+    ]
+
+
+async def _remove(calls: Calls, what: str, remove: Removing, report: Report, users: Sequence[str] = ()) -> None:
+    try:
+        await calls.do(remove)
+    except NotFound:
+        return
+    except Conflict as taken:
+        by = f" by {', '.join(users)}" if users else ""
+        fix = "detach that, then destroy again" if users else ""
+        raise Transient(f"{what} is still in use{by}: {taken.what}", where=taken.where, fix=fix) from taken
+    report(f"{what} removed")
+
+
+def _interface(marks: Marks, interface: RouterInterface) -> Removing:
+    """The call that removes an interface. It checks the network's mark, as the router may belong to somebody else."""
+
+    def remove(cloud: Any) -> None:
+        get_owned(cloud, marks, "network", interface.network)
+        cloud.network.remove_interface_from_router(interface.router, port=interface.port)
+
+    return remove

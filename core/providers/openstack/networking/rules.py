@@ -1,0 +1,168 @@
+"""The rules of each role's security group, as data, and their difference from the existing rules.
+
+Sources of the ports: kubernetes.io, "Ports and Protocols"; etcd.io, "Networking"; Calico's and Flannel's VXLAN. The pod
+network is always encapsulated, so neither BGP nor allowed address pairs are needed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+
+from core.model.schema.role import Role
+from core.providers.base import OpenPort
+from core.providers.openstack.objects.records import ANYWHERE, LiveRule, Rule
+
+PUBLISHED = "gondolier: published"
+"""The description of rules for published ports; all other rules belong to a role."""
+
+OWN = "gondolier: "
+
+
+class Source(StrEnum):
+    """The sources of allowed traffic."""
+
+    OPERATORS = "operators"
+    MEMBERS = "machines of the component"
+    CONTROL_PLANE = "control plane"
+    NETWORK = "the machines' network"
+
+
+@dataclass(frozen=True, slots=True)
+class AllowedTraffic:
+    """A row of the table: a purpose, ports and a source."""
+
+    purpose: str
+    protocol: str
+    first: int | None
+    last: int | None
+    source: Source
+
+
+_SSH = AllowedTraffic("SSH", "tcp", 22, 22, Source.OPERATORS)
+_SSH_INSIDE = AllowedTraffic("SSH through a gateway", "tcp", 22, 22, Source.NETWORK)
+
+_NODE = (
+    _SSH,
+    AllowedTraffic("path MTU and reachability", "icmp", None, None, Source.MEMBERS),
+    AllowedTraffic("kubelet", "tcp", 10250, 10250, Source.CONTROL_PLANE),
+    AllowedTraffic("etcd", "tcp", 2379, 2380, Source.MEMBERS),
+)
+
+TABLE: Mapping[Role, tuple[AllowedTraffic, ...]] = {
+    "control-plane": (
+        *_NODE,
+        AllowedTraffic("Kubernetes API", "tcp", 6443, 6443, Source.MEMBERS),
+        AllowedTraffic("Kubernetes API", "tcp", 6443, 6443, Source.OPERATORS),
+    ),
+    "worker": _NODE,
+    "gateway": _NODE,
+    "docker-host": (_SSH,),
+}
+
+_NODE_METRICS = (
+    AllowedTraffic("metrics of kube-proxy", "tcp", 10249, 10249, Source.MEMBERS),
+    AllowedTraffic("metrics of the kubelet", "tcp", 10250, 10250, Source.MEMBERS),
+)
+
+METRICS: Mapping[Role, tuple[AllowedTraffic, ...]] = {
+    "control-plane": (
+        *_NODE_METRICS,
+        AllowedTraffic("metrics of the controller manager", "tcp", 10257, 10257, Source.MEMBERS),
+        AllowedTraffic("metrics of the scheduler", "tcp", 10259, 10259, Source.MEMBERS),
+    ),
+    "worker": _NODE_METRICS,
+    "gateway": _NODE_METRICS,
+    "docker-host": (),
+}
+"""What a cluster's pods may reach in addition if it exposes metrics."""
+
+_NODE_PORTS = tuple(AllowedTraffic("load balancers", one, 30000, 32767, Source.NETWORK) for one in ("tcp", "udp"))
+"""Octavia's amphorae connect to node ports from an address in the machines' network."""
+
+OVERLAYS: Mapping[str, AllowedTraffic] = {
+    "calico": AllowedTraffic("pod network", "udp", 4789, 4789, Source.MEMBERS),
+    "flannel": AllowedTraffic("pod network", "udp", 8472, 8472, Source.MEMBERS),
+}
+
+Sources = Callable[[Source], Sequence[str]]
+"""Networks and group ids that a source stands for."""
+
+
+@dataclass(frozen=True, slots=True)
+class WantedRule:
+    """A desired rule; `purpose` is its description."""
+
+    rule: Rule
+    purpose: str
+
+
+def role_rules(
+    role: Role,
+    pod_network: str,
+    sources: Sources,
+    *,
+    through_gateway: bool,
+    metrics: bool = False,
+    node_ports: bool = False,
+) -> list[WantedRule]:
+    """The rules of a role; `pod_network` is empty for machines without one."""
+    openings = [*TABLE[role], *(METRICS[role] if metrics else ())]
+    if node_ports and role == "worker":
+        openings += _NODE_PORTS
+    if pod_network:
+        openings.append(OVERLAYS[pod_network])
+    if through_gateway:
+        openings.append(_SSH_INSIDE)
+    return _unique(
+        WantedRule(Rule(one.protocol, one.first, one.last, source), OWN + one.purpose)
+        for one in openings
+        for source in sources(one.source)
+    )
+
+
+def published_rules(ports: Iterable[OpenPort], network: str, world: Sequence[str]) -> list[WantedRule]:
+    """The rules for published ports: from the machines' network and, for public ones, from `world`."""
+    found = []
+    for port in sorted(ports):
+        outside = world if port.public else ()
+        # 0.0.0.0/0 includes the machines' network.
+        for source in outside if ANYWHERE in outside else (network, *outside):
+            found.append(WantedRule(Rule(port.protocol.lower(), port.port, port.port, source), PUBLISHED))
+    return _unique(found)
+
+
+def _unique(rules: Iterable[WantedRule]) -> list[WantedRule]:
+    """Each rule once, with the description of its first occurrence."""
+    found: dict[Rule, WantedRule] = {}
+    for wanted in rules:
+        found.setdefault(wanted.rule, wanted)
+    return list(found.values())
+
+
+@dataclass(frozen=True, slots=True)
+class Difference:
+    """The missing and the surplus rules of a group."""
+
+    missing: tuple[WantedRule, ...]
+    surplus: tuple[LiveRule, ...]
+
+    def __bool__(self) -> bool:
+        return bool(self.missing or self.surplus)
+
+
+def role_difference(wanted: Sequence[WantedRule], live: Sequence[LiveRule]) -> Difference:
+    """The difference in a role's rules, which ignores published ports but includes rules added by hand."""
+    return _difference(wanted, [one for one in live if one.purpose != PUBLISHED])
+
+
+def published_difference(wanted: Sequence[WantedRule], live: Sequence[LiveRule]) -> Difference:
+    """The difference in the rules for published ports."""
+    return _difference(wanted, [one for one in live if one.purpose == PUBLISHED])
+
+
+def _difference(wanted: Sequence[WantedRule], live: Sequence[LiveRule]) -> Difference:
+    rules, there = {one.rule for one in wanted}, {one.rule for one in live}
+    missing = tuple(one for one in wanted if one.rule not in there)
+    return Difference(missing, tuple(one for one in live if one.rule not in rules))

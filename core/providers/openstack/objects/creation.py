@@ -1,0 +1,70 @@
+"""Creates Neutron's objects, which carry the environment's mark from the first call on."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from core.providers.openstack.client.calls import Calls
+from core.providers.openstack.client.errors import NotFound
+from core.providers.openstack.objects.names import MACHINE, Marks
+from core.providers.openstack.objects.ownership import Kind, get_owned, has_mark
+from core.providers.openstack.objects.untagged import Untagged
+from core.support.errors import Refusal
+
+
+class Creator:
+    """Creates objects of one environment; callers check first that the object does not exist."""
+
+    def __init__(self, calls: Calls, marks: Marks) -> None:
+        self._calls = calls
+        self._marks = marks
+
+    async def create(
+        self, kind: Kind, *, on: tuple[Kind, str] | None = None, tags: tuple[str, ...] = (), **fields: Any
+    ) -> Any:
+        """Create an object and return the SDK's; `on` is the environment's object that it belongs to.
+
+        The description marks it in the same call. Tags, which are for users and other tools, need a second call, as
+        Neutron accepts none at creation.
+
+        Raises:
+            Refusal: the cloud does not store the mark; the object has been deleted again.
+        """
+
+        def create(cloud: Any) -> Any:
+            if on is not None:
+                get_owned(cloud, self._marks, *on)
+            made = getattr(cloud.network, f"create_{kind}")(**fields, description=self._marks.description)
+            if not has_mark(self._marks, kind, made):
+                # The id comes from the response to this call, so the object is certainly ours.
+                getattr(cloud.network, f"delete_{kind}")(made.id)
+                raise mark_not_stored(kind)
+            return made
+
+        made = await self._calls.do(create)
+        # Setting tags is idempotent, so it can be retried.
+        return await self._calls.ask(lambda cloud: cloud.network.set_tags(made, [*self._marks.tags, *tags]))
+
+    async def tag(self, kind: Kind, id: str, *tags: str) -> None:
+        """Add tags to an object."""
+
+        def add(cloud: Any) -> None:
+            found = get_owned(cloud, self._marks, kind, id)
+            cloud.network.set_tags(found, sorted({*(found.tags or ()), *tags}))
+
+        await self._calls.ask(add)
+
+    async def add_tags(self, one: Untagged) -> None:
+        """Add the missing standard tags to an object, if it still exists."""
+        machine = [f"{MACHINE}={one.machine}"] if one.machine else []
+        try:
+            await self.tag(one.kind, one.id, *self._marks.tags, *machine)
+        except NotFound:
+            return
+
+
+def mark_not_stored(kind: Kind) -> Refusal:
+    """The error for a cloud that created an object without its mark."""
+    said = "metadata" if kind == "server" else "description"
+    what = f"the cloud does not store the {said} of a {kind.replace('_', ' ')}, which marks it as ours"
+    return Refusal(what, fix="ask its operator to fix that, or choose another cloud; nothing was left behind")

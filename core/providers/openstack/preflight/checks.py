@@ -1,0 +1,148 @@
+"""Compares the machines' specs with what the cloud offers and with its remaining quotas, without any calls."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from core.api.choices import MIN_DISK, Flavor, Image, Quota
+from core.providers.base import MachineSpec, Obstacle
+from core.providers.openstack.preflight.quotas import GROUP_MEMBERS
+from core.providers.openstack.preflight.reusable import ReusableResources
+
+_UNKNOWN = "nothing"
+
+
+@dataclass(frozen=True, slots=True)
+class Offers:
+    """What the cloud offers to the machines."""
+
+    flavors: Sequence[Flavor]
+    images: Sequence[Image]
+    key_pairs: Sequence[str]
+    zones: Sequence[str]
+    quotas: Sequence[Quota]
+
+
+@dataclass(frozen=True, slots=True)
+class Demand:
+    """How much of each quota the machines need in addition to the current usage."""
+
+    amounts: Mapping[str, int]
+    largest_group: int = 0
+    reasons: tuple[str, ...] = field(default=())
+
+
+def demand(
+    specs: Sequence[MachineSpec],
+    flavors: Sequence[Flavor],
+    *,
+    reusable: ReusableResources,
+    infrastructure: Mapping[str, int],
+    volume: int | None,
+) -> Demand:
+    """What these machines need in addition to `reusable` resources; `infrastructure` counts what is missing of it."""
+    chosen = [one for one in (_named(flavors, _option(spec, "flavor")) for spec in specs) if one is not None]
+    members = Counter(spec.component for spec in specs)
+    amounts = {
+        "servers": len(specs),
+        "vCPUs": sum(one.vcpus for one in chosen),
+        "MiB of memory": sum(one.ram for one in chosen),
+        "ports": max(0, len(specs) - reusable.ports) + infrastructure.get("ports", 0),
+        "floating addresses": max(0, sum(_option(spec, "floating") == "true" for spec in specs) - reusable.addresses),
+        "volumes": len(specs) if volume else 0,
+        "GiB of volumes": len(specs) * (volume or 0),
+    }
+    amounts |= {name: amounts.get(name, 0) + count for name, count in infrastructure.items() if name != "ports"}
+    largest = max((count + reusable.servers.get(component, 0) for component, count in members.items()), default=0)
+    return Demand(amounts, largest)
+
+
+def obstacles(
+    specs: Sequence[MachineSpec], offers: Offers, wanted: Demand, *, volume: int | None, grouped: bool
+) -> list[Obstacle]:
+    """All obstacles, each once, with numbers and a fix."""
+    found = [
+        *_flavor_obstacles(specs, offers, volume),
+        *_image_obstacles(specs, offers, volume),
+        *_name_obstacles(specs, "key_pair", "key pair", offers.key_pairs),
+        *_name_obstacles(specs, "availability_zone", "availability zone", offers.zones),
+        *_quota_obstacles(offers.quotas, wanted.amounts),
+    ]
+    if grouped:
+        found += _group_obstacles(offers.quotas, wanted.largest_group)
+    return found
+
+
+def _flavor_obstacles(specs: Sequence[MachineSpec], offers: Offers, volume: int | None) -> Iterable[Obstacle]:
+    for name in _values(specs, "flavor"):
+        flavor = _named(offers.flavors, name)
+        if flavor is None:
+            known = ", ".join(one.name for one in offers.flavors if not one.shortfall(volume)) or "none is large enough"
+            yield Obstacle(f"flavor {name} does not exist", f"choose a flavor: {known}")
+        elif lacking := flavor.shortfall(volume):
+            # Flavors without a disk are meant for servers that boot from volumes.
+            bare = volume is None and not flavor.disk and not flavor.shortfall(MIN_DISK)
+            fix = f"set provider.boot_volume to {MIN_DISK} or more" if bare else "choose a larger flavor"
+            yield Obstacle(f"flavor {name} is too small for a machine: {lacking}", fix)
+
+
+def _image_obstacles(specs: Sequence[MachineSpec], offers: Offers, volume: int | None) -> Iterable[Obstacle]:
+    pairs = dict.fromkeys((_option(spec, "image"), _option(spec, "flavor")) for spec in specs)
+    missing: set[str] = set()
+    for image_name, flavor_name in pairs:
+        image, flavor = _image(offers.images, image_name), _named(offers.flavors, flavor_name)
+        if image is None and image_name not in missing:
+            missing.add(image_name)
+            known = ", ".join(sorted({one.name for one in offers.images})) or "none"
+            yield Obstacle(f"image {image_name or _UNKNOWN} does not exist", f"choose an image: {known}")
+        if image is not None and flavor is not None:
+            yield from _image_fit(image, flavor, volume)
+
+
+def _image_fit(image: Image, flavor: Flavor, volume: int | None) -> Iterable[Obstacle]:
+    disk = volume if volume is not None else flavor.disk
+    if 0 < disk < image.min_disk:
+        what = f"image {image.name} needs {image.min_disk} GiB of disk, but has {disk}"
+        yield Obstacle(what, "choose a larger flavor, or set boot_volume")
+    if flavor.ram < image.min_ram:
+        what = f"image {image.name} needs {image.min_ram} MiB of memory, flavor {flavor.name} has {flavor.ram}"
+        yield Obstacle(what, "choose a larger flavor")
+
+
+def _name_obstacles(specs: Sequence[MachineSpec], option: str, words: str, known: Sequence[str]) -> Iterable[Obstacle]:
+    for name in _values(specs, option):
+        if name not in known:
+            yield Obstacle(f"{words} {name} does not exist", f"available: {', '.join(known) or 'none'}")
+
+
+def _quota_obstacles(quotas: Sequence[Quota], amounts: Mapping[str, int]) -> Iterable[Obstacle]:
+    for quota in quotas:
+        needed = amounts.get(quota.name, 0)
+        if quota.free is not None and needed > quota.free:
+            what = f"quota of {quota.name}: {needed} more needed, {quota.free} of {quota.limit} left"
+            yield Obstacle(what, f"request {quota.used + needed}, declare less, or remove something")
+
+
+def _group_obstacles(quotas: Sequence[Quota], largest: int) -> Iterable[Obstacle]:
+    for quota in quotas:
+        if quota.name == GROUP_MEMBERS and quota.limit is not None and largest > quota.limit:
+            what = f"quota of {quota.name}: {largest} needed, {quota.limit} allowed"
+            yield Obstacle(what, f"request {largest}, or set anti_affinity to none")
+
+
+def _values(specs: Sequence[MachineSpec], option: str) -> list[str]:
+    return [name for name in dict.fromkeys(_option(spec, option) for spec in specs) if name]
+
+
+def _option(spec: MachineSpec, name: str) -> str:
+    return dict(spec.options).get(name, "")
+
+
+def _named(flavors: Sequence[Flavor], name: str) -> Flavor | None:
+    return next((one for one in flavors if name in (one.name, one.id)), None)
+
+
+def _image(images: Sequence[Image], name: str) -> Image | None:
+    return next((one for one in images if name in (one.name, one.id)), None)

@@ -1,0 +1,134 @@
+"""An object that is still declared stays the same object: it goes to the component that declares it now."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from core.kube.client.api import Cluster, Object
+from core.model.schema.container import Application
+from core.model.schema.pod import Autoscaled, KubernetesPod
+from core.model.schema.scope import Scope
+from core.workloads.manifests.inventory import read_inventory, write_inventory
+from core.workloads.manifests.objects import Name, name_of
+from core.workloads.place import APPLICATION, BY_HAND, ID, MANIFEST, SCOPE, Marks
+from core.workloads.pods.context import Site
+from core.workloads.pods.manifest import files_name, has_service, secret_name, service_name
+from core.workloads.pods.ownership import labels_of
+from core.workloads.pods.policies import AUTOSCALER, BUDGET
+from core.workloads.pods.publishing import INGRESS
+
+CLAIM = "PersistentVolumeClaim"
+
+_PodObject = tuple[str, str, Marks]
+"""Kind and name of one of a pod's objects, and its labels beside those of the pod."""
+
+
+@dataclass(frozen=True, slots=True)
+class Heir:
+    """The component that declares an object, and the labels by which it knows the object as its own."""
+
+    component: str
+    labels: Marks
+
+    @property
+    def is_manifest(self) -> bool:
+        return MANIFEST in self.labels
+
+
+class Heirs:
+    """Who declares which object of a cluster."""
+
+    def __init__(self, site: Site) -> None:
+        self._place = place = site.place
+        self._of_manifests: dict[tuple[str, str, str], dict[str, str]] = {}
+        for component in site.manifests:
+            for name in (name_of(manifest, place) for manifest in component.manifests):
+                self._of_manifests.setdefault((*name.group_kind, name.name), {})[name.namespace] = component.name
+        self._of_pods = {
+            (kind, name): Heir(pod.name, place.labels(pod.name) | dict(labels))
+            for pod in site.pods
+            for kind, name, labels in _objects_of(pod, shared=place.shared)
+        }
+
+    def of(self, name: Name, live: Object) -> Heir | None:
+        """The component that declares a live object, None if none does."""
+        components = self._of_manifests.get((*name.group_kind, name.name), {})
+        # The server ignores the namespace that a manifest gives for a kind that has none.
+        namespace = name.namespace if live["metadata"].get("namespace") else next(iter(components), "")
+        if component := components.get(namespace):
+            return self.manifest(component)
+        heir = self._pod_of(name)
+        return heir if heir and _can_serve(name.kind, live, self._place.replicas(heir.component)) else None
+
+    def manifest(self, component: str) -> Heir:
+        """A KubernetesManifest as an heir."""
+        return Heir(component, self._place.labels(component) | {MANIFEST: component})
+
+    def is_free(self, name: Name, live: Object) -> bool:
+        """Whether a manifest may take over an object: a component of the environment made it, and no pod needs it.
+
+        A pod only needs its claim to exist.
+        """
+        labels = labels_of(live)
+        if not self._place.owns(labels) or ID not in labels or labels.get(MANIFEST) == BY_HAND:
+            return False
+        return MANIFEST in labels or name.kind == CLAIM or not (self._pod_of(name) or _has_owner(live))
+
+    def _pod_of(self, name: Name) -> Heir | None:
+        in_place = name.namespace == self._place.namespace
+        return self._of_pods.get((name.built_in, name.name)) if in_place else None
+
+    async def hand_over(self, cluster: Cluster, name: Name, live: Object, heir: Heir) -> None:
+        """Give an object to its heir: only labels change, and at every moment some inventory or pod knows it."""
+        if heir.is_manifest:
+            listed = await read_inventory(cluster, self._place, heir.component)
+            if name.key not in {known.key for known in listed}:
+                await write_inventory(cluster, self._place, heir.component, [*listed, name])
+        labels = dict.fromkeys((MANIFEST, APPLICATION, SCOPE)) | dict(heir.labels)
+        patch = {"metadata": {"uid": live["metadata"]["uid"], "labels": labels}}
+        await cluster.patch(await cluster.path_of(name.stub()), patch)
+
+
+def _objects_of(pod: KubernetesPod, *, shared: bool) -> Iterator[_PodObject]:
+    if pod.applications:
+        yield pod.effective_workload, pod.name, {}
+    if isinstance(pod.replicas, Autoscaled):
+        yield AUTOSCALER, pod.name, {}
+    if pod.disruption_budget and pod.fewest_replicas > 1:
+        yield BUDGET, pod.name, {}
+    for application in pod.applications:
+        yield from ((CLAIM, claim, {}) for claim in application.claims)
+        yield from _application_objects(pod.name, application, shared=shared)
+
+
+def _application_objects(pod: str, application: Application, *, shared: bool) -> Iterator[_PodObject]:
+    name, labels = application.name, {APPLICATION: application.name}
+    if has_service(application):
+        yield "Service", service_name(pod, name), labels
+    if any(not isinstance(value, str) for value in application.env.values()):
+        yield "Secret", secret_name(pod, name), labels
+    if application.files:
+        yield "ConfigMap", files_name(pod, name), labels
+    for port in application.ports:
+        if port.host:
+            yield "Ingress", service_name(pod, name), labels | {SCOPE: INGRESS}
+        elif shared and port.scope >= Scope.CLOUD:
+            yield "Service", service_name(pod, f"{name}-{port.scope}"), labels | {SCOPE: str(port.scope)}
+
+
+def _can_serve(kind: str, live: Object, selector: Marks) -> bool:
+    """Whether the fields of an object that cannot be changed are as a pod needs them; else the pod gets a new one."""
+    spec = live.get("spec", {})
+    match kind:
+        case "Deployment":
+            return bool(spec.get("selector") == {"matchLabels": selector})
+        case "ReplicationController":
+            return bool(spec.get("selector") == selector)
+        case "Service":
+            return bool(spec.get("clusterIP") != "None")
+    return bool(not live.get("immutable") and live.get("type", "Opaque") == "Opaque")
+
+
+def _has_owner(live: Object) -> bool:
+    return bool(live["metadata"].get("ownerReferences"))

@@ -1,0 +1,217 @@
+"""Operations on a running pod: recreate its replicas, restart its containers."""
+
+from __future__ import annotations
+
+import asyncio
+import shlex
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from functools import partial
+from typing import Protocol
+
+import msgspec
+
+from core.engine.step import Report
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.operations.scale import desired_replicas
+from core.kube.rows import PodRow
+from core.model.schema.pod import KubernetesPod
+from core.support.errors import Refusal, Trouble
+from core.workloads.place import OWN, Place
+from core.workloads.pods.manifest import workload_manifest
+from core.workloads.pods.missing_images import PodCondition, wait_for_pods
+from core.workloads.pods.ownership import apply_owned
+from core.workloads.pods.readiness import diagnose, hide_secrets
+from core.workloads.pods.rollout import active_pods, unready_reasons
+from core.workloads.pods.writers import replace_replicas
+from core.workloads.variables import Variables
+
+_PATIENCE = 300.0
+_STOP_SECONDS = 10
+
+
+class CommandOutput(Protocol):
+    """The output of a command on a node."""
+
+    @property
+    def stdout(self) -> str: ...
+
+
+RunOnNode = Callable[[str, str], Awaitable[CommandOutput]]
+"""Runs a shell command as root on the node with this name; raises Trouble if it fails."""
+
+
+class _Labelled(msgspec.Struct, frozen=True):
+    id: str
+    labels: dict[str, str] = {}
+
+
+class _Containers(msgspec.Struct, frozen=True):
+    containers: tuple[_Labelled, ...] = ()
+
+
+async def recreate_pod(
+    cluster: Cluster,
+    pod: KubernetesPod,
+    variables: Variables,
+    report: Report,
+    *,
+    place: Place = OWN,
+    patience: float = _PATIENCE,
+) -> None:
+    """Delete all replicas of the pod and wait until their replacements are ready; a bare pod is created again.
+
+    Raises:
+        Refusal: the pod is not deployed. Trouble: the new replicas are not ready in time, or an image is unavailable;
+            the message has the reasons.
+    """
+    old = await _replicas(cluster, pod, place)
+    manifest = workload_manifest(pod, variables, place)
+    if manifest is None or (not old and pod.replicas):
+        raise _not_running(cluster, pod)
+    uids = {replica.metadata.uid for replica in old}
+    await _delete_replicas(cluster, pod, place, old)
+    for replica in old:
+        report(f"pod {replica.metadata.name} deleted")
+    if pod.replicas == 0:
+        await _wait(
+            cluster,
+            pod,
+            variables,
+            PodCondition(lambda rows: not rows, lambda _: False),
+            patience=patience,
+            place=place,
+        )
+        await apply_owned(cluster, manifest, place.owned_by(pod.name))
+    wanted = await _desired_replicas(cluster, pod, place.namespace)
+    recreated = PodCondition(
+        partial(_all_recreated, uids=uids, wanted=wanted), lambda row: row.metadata.uid not in uids
+    )
+    await _wait(cluster, pod, variables, recreated, patience=patience, place=place)
+    report(f"pod {pod.name}: {wanted} of {wanted} ready")
+
+
+async def _delete_replicas(cluster: Cluster, pod: KubernetesPod, place: Place, replicas: Sequence[PodRow]) -> None:
+    if pod.writable_claims and pod.effective_workload != "Pod":
+        await replace_replicas(cluster, pod.effective_workload, place, pod.name)
+        return
+    for replica in replicas:
+        await cluster.delete(paths.pod(place.namespace, replica.metadata.name), uid=replica.metadata.uid)
+
+
+async def _desired_replicas(cluster: Cluster, pod: KubernetesPod, namespace: str) -> int:
+    """The desired number of replicas in the cluster, which may have been scaled manually since the deployment."""
+    if pod.replicas == 0:
+        return 1
+    return await desired_replicas(cluster, pod.effective_workload, namespace, pod.name)
+
+
+async def restart_containers(
+    cluster: Cluster,
+    pod: KubernetesPod,
+    variables: Variables,
+    run_on_node: RunOnNode,
+    report: Report,
+    *,
+    patience: float = _PATIENCE,
+) -> None:
+    """Stop the application containers of every replica on their nodes, and wait until the kubelets have restarted them.
+
+    The pods keep their names, addresses and volumes.
+
+    Raises:
+        Refusal: no replica is running. Trouble: a node's runtime refuses, the containers are not ready in time, or
+            their image is no longer available.
+    """
+    # The containers of terminating pods end anyway, perhaps before they can be stopped here.
+    running = [replica for replica in active_pods(await _replicas(cluster, pod, OWN)) if replica.spec.node_name]
+    if not running:
+        raise _not_running(cluster, pod)
+    before = {replica.metadata.uid: container_ids(replica) for replica in running}
+    await asyncio.gather(*(_restart(replica, run_on_node, report) for replica in running))
+    restarted = PodCondition(partial(_all_restarted, before=before), lambda row: row.metadata.uid in before)
+    await _wait(cluster, pod, variables, restarted, patience=patience, place=OWN)
+    report(f"pod {pod.name}: containers of {len(running)} replicas restarted")
+
+
+def list_command(uid: str) -> str:
+    """The command that lists the running containers of the pod with this uid, without its sandbox."""
+    return f"crictl ps --state Running --output json --label {shlex.quote(f'io.kubernetes.pod.uid={uid}')}"
+
+
+def stop_command(ids: Sequence[str]) -> str:
+    """The command that stops these containers; the kubelet then restarts them."""
+    return shlex.join(["crictl", "stop", "--timeout", str(_STOP_SECONDS), *ids])
+
+
+def own_containers(listed: str, pod: PodRow) -> list[str]:
+    """The ids of the pod's application containers in the runtime's output.
+
+    Raises:
+        Trouble: the list cannot be read.
+    """
+    try:
+        found = msgspec.json.decode(listed or "{}", type=_Containers).containers
+    except msgspec.MsgspecError as error:
+        raise Trouble(f"cannot parse the list of containers: {error}", where=pod.spec.node_name) from None
+    names = {container.name for container in pod.spec.containers}
+    return [
+        container.id
+        for container in found
+        if container.labels.get("io.kubernetes.pod.uid") == pod.metadata.uid
+        and container.labels.get("io.kubernetes.container.name") in names
+    ]
+
+
+def container_ids(pod: PodRow) -> set[str]:
+    """The current ids of a pod's application containers; every restart gives a container a new id."""
+    return {status.container_id for status in pod.status.container_statuses if status.container_id}
+
+
+async def _restart(pod: PodRow, run_on_node: RunOnNode, report: Report) -> None:
+    node = pod.spec.node_name
+    listed = await run_on_node(node, list_command(pod.metadata.uid))
+    ids = own_containers(listed.stdout, pod)
+    if ids:
+        await run_on_node(node, stop_command(ids))
+    report(f"stopped {len(ids)} containers of pod {pod.metadata.name} on {node}")
+
+
+async def _replicas(cluster: Cluster, pod: KubernetesPod, place: Place) -> Sequence[PodRow]:
+    return await cluster.list(paths.pods(place.namespace), PodRow, labels=place.selector(pod.name))
+
+
+async def _wait(
+    cluster: Cluster, pod: KubernetesPod, variables: Variables, awaited: PodCondition, *, patience: float, place: Place
+) -> None:
+    try:
+        async with asyncio.timeout(patience):
+            path, labels = paths.pods(place.namespace), place.selector(pod.name)
+            missing = await wait_for_pods(cluster, path, awaited, labels=labels)
+    except TimeoutError:
+        replicas = await _replicas(cluster, pod, place)
+        details = "\n".join(await diagnose(cluster, place.namespace, pod.name, replicas, variables))
+        text = f"pod {pod.name} is not ready again after {patience:.0f} s\n{details}"
+        raise Trouble(text, where=cluster.name, fix="fix the reported problems") from None
+    if missing:
+        text = "\n".join([f"pod {pod.name}: image not available", *hide_secrets(missing, variables)])
+        raise Trouble(text, where=cluster.name, fix="correct the image's name or push the image, then deploy again")
+
+
+def _all_recreated(rows: Mapping[str, PodRow], *, uids: set[str], wanted: int) -> bool:
+    return not uids & rows.keys() and _all_ready(rows, wanted)
+
+
+def _all_ready(rows: Mapping[str, PodRow], wanted: int) -> bool:
+    pods = active_pods(rows.values())
+    return len(pods) == wanted and not unready_reasons(pods)
+
+
+def _all_restarted(rows: Mapping[str, PodRow], *, before: Mapping[str, set[str]]) -> bool:
+    """Whether all remaining pods are ready and have only new containers."""
+    pods = [row for row in active_pods(rows.values()) if row.metadata.uid in before]
+    return not unready_reasons(pods) and all(not container_ids(row) & before[row.metadata.uid] for row in pods)
+
+
+def _not_running(cluster: Cluster, pod: KubernetesPod) -> Refusal:
+    return Refusal(f"no replica of {pod.name} is running", where=cluster.name, fix="deploy the environment first")

@@ -1,0 +1,227 @@
+"""Creates the persistent volume claims of a pod's applications; only a destruction deletes them."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from core.engine.step import Change, Loss, Report
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
+from core.kube.client.errors import Forbidden
+from core.kube.client.waiting import wait_until_deleted
+from core.kube.rows import AnyRow, NodeRow
+from core.model.schema.container import ClaimVolume
+from core.model.schema.pod import KubernetesPod
+from core.support.errors import Refusal, Transient
+from core.workloads.place import MANIFEST, OWN, Place
+from core.workloads.pods.context import Site
+from core.workloads.pods.manifest import Manifest
+from core.workloads.pods.ownership import apply_owned, check_names_free, describe_object, foreign_object
+
+LOCAL = "/var/lib/gondolier-data"
+"""Directory of the claims' data on a worker, in clusters without a default storage class."""
+
+_DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
+
+
+class Claims:
+    """Probe and apply of a pod's claims that have a size; existing data is never deleted with a pod.
+
+    Raises (apply):
+        Refusal: a claim names a storage class that does not exist in the cluster.
+    """
+
+    def __init__(self, site: Site, pod: KubernetesPod) -> None:
+        self._site = site
+        self._wanted = list(claim_manifests(pod, site.place))
+
+    async def check_names(self) -> None:
+        """Raise `Refusal` if a claim of the pod's exists and was not created by Gondolier."""
+        wanted = {claim["metadata"]["name"] for claim in self._wanted}
+        place = self._site.place
+        others = [row.metadata.name for row in await self._existing() if not place.owns(row.metadata.labels)]
+        if taken := sorted(wanted.intersection(others)):
+            things = [describe_object("PersistentVolumeClaim", name, place.namespace) for name in taken]
+            raise foreign_object(
+                things, self._site.name, "remove its `size` to use the existing claim, or name another claim"
+            )
+        if not place.shared and self._site.exists() and (missing := await self._missing()):
+            await check_names_free(
+                await self._site.cluster(), [local_volume(claim, "") for claim in missing], place.owns
+            )
+
+    async def probe(self) -> Sequence[Change]:
+        return [
+            Change("create", f"claim {claim['metadata']['name']}", after=f"{_size(claim)} of storage")
+            for claim in await self._missing()
+        ]
+
+    async def advice(self) -> Sequence[str]:
+        """Name the data of renamed or removed pods: the catalogue makes a claim's name from that of its pod."""
+        used = {claim for pod in self._site.pods for claim in pod.claims}
+        made = (row.metadata for row in await self._existing() if self._site.place.owns(row.metadata.labels))
+        unused = ", ".join(claim.name for claim in made if claim.name not in used and MANIFEST not in claim.labels)
+        return [
+            f"claim {claim['metadata']['name']} is new and starts empty; the data in {unused} is kept, and no pod uses "
+            "it – to go on with that data, name its claim in the application's `volumes`"
+            for claim in (await self._missing() if unused else ())
+        ]
+
+    async def apply(self, _: Sequence[Change], report: Report) -> None:
+        cluster = await self._site.cluster()
+        for warning in await self.advice():
+            report(warning, "warning")
+        for manifest in await self._missing():
+            await _create_claim(cluster, manifest, self._site.place, report)
+
+    async def _missing(self) -> list[Manifest]:
+        existing = {row.metadata.name for row in await self._existing()}
+        return [claim for claim in self._wanted if claim["metadata"]["name"] not in existing]
+
+    async def _existing(self) -> Sequence[AnyRow]:
+        if not self._wanted or not self._site.exists():
+            return ()
+        return await self._site.lists.rows(self._site.path("v1", "persistentvolumeclaims"), AnyRow)
+
+
+class ClaimRemoval:
+    """Probe and apply of the removal of an environment's claims with their data, when the environment is destroyed."""
+
+    def __init__(self, site: Site) -> None:
+        self._site = site
+
+    async def probe(self) -> Sequence[Change]:
+        return [Change("delete", f"claim {row.metadata.name} with its data") for row in await self._claims()]
+
+    async def losses(self) -> Sequence[Loss]:
+        site, reason = self._site, "its environment is destroyed"
+        return [claim_loss(site.name, site.place.namespace, row.metadata.name, reason) for row in await self._claims()]
+
+    async def apply(self, _: Sequence[Change], report: Report) -> None:
+        cluster = await self._site.cluster()
+        for metadata in [row.metadata for row in await self._claims()]:
+            path = self._site.path("v1", "persistentvolumeclaims")
+            await cluster.delete(f"{path}/{metadata.name}", uid=metadata.uid)
+            await wait_until_deleted(cluster, path, metadata.name, metadata.uid)
+            report(f"claim {metadata.name} deleted with its data")
+
+    async def _claims(self) -> Sequence[AnyRow]:
+        cluster, labels = await self._site.cluster(), self._site.place.ours
+        return await cluster.list(self._site.path("v1", "persistentvolumeclaims"), AnyRow, labels=labels)
+
+
+def claim_loss(cluster: str, namespace: str, claim: str, reason: str) -> Loss:
+    """The loss of a claim that is deleted."""
+    return Loss(
+        "claim", f"{cluster}/{namespace}/{claim}", f"claim {namespace}/{claim} is deleted with its data: {reason}"
+    )
+
+
+def claim_manifests(pod: KubernetesPod, place: Place = OWN) -> Iterator[Manifest]:
+    """The claims that are created with a pod's applications."""
+    for application in pod.applications:
+        for volume in application.volumes.values():
+            if isinstance(volume, ClaimVolume) and volume.size:
+                yield _claim(pod.name, volume, place)
+
+
+def _claim(pod: str, volume: ClaimVolume, place: Place) -> Manifest:
+    spec: Manifest = {
+        "accessModes": ["ReadOnlyMany" if volume.read_only else "ReadWriteOnce"],
+        "resources": {"requests": {"storage": volume.size}},
+    }
+    if volume.storage_class:
+        spec["storageClassName"] = volume.storage_class
+    metadata = {"name": volume.claim, "namespace": place.namespace, "labels": place.labels(pod)}
+    return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}
+
+
+def _size(manifest: Manifest) -> str:
+    return str(manifest["spec"]["resources"]["requests"]["storage"])
+
+
+async def _create_claim(cluster: Cluster, manifest: Manifest, place: Place, report: Report) -> None:
+    """Create a claim and, in a cluster of ours without a storage class for it, a volume on one worker's disk."""
+    name, storage_class = manifest["metadata"]["name"], manifest["spec"].get("storageClassName")
+    classes = await _storage_classes(cluster, manifest)
+    if storage_class and classes is not None and storage_class not in classes:
+        known = ", ".join(classes) or "none"
+        what = f"claim {name}: the cluster has no storage class {storage_class} (available: {known})"
+        raise Refusal(what, where=cluster.name, fix="name an available storage class, or none")
+    if not storage_class and classes is not None and not any(classes.values()):
+        if place.shared:
+            report(f"claim {name} waits for a volume: the cluster has no default storage class", "warning")
+        else:
+            manifest = await _with_local_volume(cluster, manifest, place, report)
+    await apply_owned(cluster, manifest, place.owns)
+    report(f"claim {name}: created with {_size(manifest)} of storage; it is kept when its pod is removed")
+
+
+async def _with_local_volume(cluster: Cluster, manifest: Manifest, place: Place, report: Report) -> Manifest:
+    """The claim with a new volume on one worker's disk; without one, the pod would stay pending."""
+    name, node = manifest["metadata"]["name"], await _find_least_used_worker(cluster)
+    await apply_owned(cluster, local_volume(manifest, node), place.owns)
+    report(f"claim {name}: its data is stored only on the disk of {node}, in {LOCAL}", "warning")
+    return manifest | {"spec": manifest["spec"] | {"storageClassName": "", "volumeName": local_volume_name(name)}}
+
+
+def local_volume(claim: Manifest, node: str) -> Manifest:
+    """A volume in a directory on a node's disk, reserved for one claim and kept after the claim's deletion."""
+    name, namespace, spec = claim["metadata"]["name"], claim["metadata"]["namespace"], claim["spec"]
+    on_node = {"key": "kubernetes.io/hostname", "operator": "In", "values": [node]}
+    return {
+        "apiVersion": "v1",
+        "kind": "PersistentVolume",
+        "metadata": {"name": local_volume_name(name), "labels": claim["metadata"]["labels"]},
+        "spec": {
+            "capacity": {"storage": spec["resources"]["requests"]["storage"]},
+            "accessModes": spec["accessModes"],
+            "persistentVolumeReclaimPolicy": "Retain",
+            "storageClassName": "",
+            "claimRef": {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "namespace": namespace, "name": name},
+            "hostPath": {"path": f"{LOCAL}/{name}", "type": "DirectoryOrCreate"},
+            "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [on_node]}]}},
+        },
+    }
+
+
+def local_volume_name(claim: str) -> str:
+    """The name of the volume created for a claim; volumes have no namespace."""
+    return f"gondolier-{claim}"
+
+
+async def _storage_classes(cluster: Cluster, claim: Manifest) -> dict[str, bool] | None:
+    """The cluster's storage classes, and whether each is a default for the claim; None if they may not be read."""
+    try:
+        listed = await cluster.get(paths.collection("storage.k8s.io/v1", "storageclasses"))
+    except Forbidden:
+        return None
+    return {item["metadata"]["name"]: _is_default_for(claim, item) for item in (listed or {}).get("items") or ()}
+
+
+def _is_default_for(claim: Manifest, storage_class: Object) -> bool:
+    """The add-on's provisioner makes no read-only volumes (local-path-provisioner, provisioner.go, `provisionFor`)."""
+    if storage_class.get("provisioner") == "gondolier.io/local-path" and "ReadOnlyMany" in claim["spec"]["accessModes"]:
+        return False
+    return bool(storage_class["metadata"].get("annotations", {}).get(_DEFAULT_CLASS) == "true")
+
+
+async def _find_least_used_worker(cluster: Cluster) -> str:
+    """The worker with the fewest of our volumes; the first by name if there are several.
+
+    Raises:
+        Transient: no node accepts pods at the moment.
+    """
+    nodes = await cluster.list(paths.collection("v1", "nodes"), NodeRow)
+    free = [row.metadata.name for row in nodes if not row.spec.taints and not row.spec.unschedulable]
+    if not free:
+        raise Transient("no worker accepts pods at the moment, so the volume cannot be created", where=cluster.name)
+    volumes: Sequence[Object] = await cluster.list(paths.collection("v1", "persistentvolumes"), dict, labels=OWN.ours)
+    held = Counter(map(_node_of, volumes))
+    return min(free, key=lambda name: (held[name], name))
+
+
+def _node_of(volume: Object) -> str:
+    terms = volume["spec"].get("nodeAffinity", {}).get("required", {}).get("nodeSelectorTerms", [])
+    return str(terms[0]["matchExpressions"][0]["values"][0]) if terms else ""

@@ -1,0 +1,145 @@
+"""Waits for the addresses of published ports, and lists the endpoints at which they can be reached."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Iterator, Sequence
+
+import msgspec
+
+from core.engine.step import Change, Report
+from core.kube.client import paths
+from core.kube.client.errors import Forbidden
+from core.kube.rows import EventRow, IngressRow, NodeRow, PodRow, ServiceRow
+from core.model.ports.endpoint import Endpoint, GatewayAddress
+from core.model.schema.container import ApplicationPort
+from core.model.schema.pod import KubernetesPod
+from core.model.schema.scope import Scope
+from core.workloads.place import APPLICATION, SCOPE
+from core.workloads.pods.context import Site
+from core.workloads.pods.publishing import INGRESS, Key, OuterRow, live_outside
+
+_PAUSE = 1.0
+_HTTP = 80
+_NODES_READ = 20
+_MOST_NODES = 3
+"""The number of nodes whose addresses are listed for a node port; all nodes of a cluster answer there."""
+
+
+class Addresses:
+    """Probe and apply of a step that waits for the addresses of a pod's load balancers and Ingresses."""
+
+    def __init__(self, site: Site, pod: KubernetesPod) -> None:
+        self._site = site
+        self._pod = pod
+        self._patience = site.address_patience
+
+    async def probe(self) -> Sequence[Change]:
+        return [Change("wait", f"address of {' '.join(key)}", after=why) for key, why in await self._pending()]
+
+    async def apply(self, _: Sequence[Change], report: Report) -> None:
+        told: set[str] = set()
+        while pending := await self._pending():
+            for key, why in pending:
+                if why not in told:
+                    report(f"{' '.join(key)}: {why}")
+                    told.add(why)
+            await asyncio.sleep(_PAUSE)
+        for (kind, name), row in (await live_outside(self._site, self._pod.name)).items():
+            if _lacks_address(row):
+                report(f"{kind} {name}: {await self._reason(kind, name)}", "warning")
+
+    async def _pending(self) -> list[tuple[Key, str]]:
+        """The objects that may still get an address, with what is known about it."""
+        live = await live_outside(self._site, self._pod.name)
+        found = []
+        for key, row in live.items():
+            created = row.metadata.creation_timestamp
+            age = time.time() - created.timestamp() if created else 0.0
+            if _lacks_address(row) and age < self._patience.working:
+                events = await self._events(*key)
+                if events or age < self._patience.silent:
+                    found.append((key, events[-1].message if events else "waiting for an address"))
+        return found
+
+    async def _reason(self, kind: str, name: str) -> str:
+        events = await self._events(kind, name)
+        said = f" ({events[-1].message})" if events else ""
+        if kind == "Ingress":
+            hint = "" if self._site.place.shared else "; it needs the gateways' ports 80 and 443"
+            return f"no ingress controller has assigned an address{said}{hint}"
+        return f"the cluster has assigned no address{said}: the ports are reached on its nodes"
+
+    async def _events(self, kind: str, name: str) -> Sequence[EventRow]:
+        fields = f"involvedObject.kind={kind},involvedObject.name={name}"
+        return await (await self._site.cluster()).list(
+            paths.events(self._site.place.namespace), EventRow, fields=fields
+        )
+
+
+def _lacks_address(row: OuterRow) -> bool:
+    waits = isinstance(row, IngressRow) or row.spec.type == "LoadBalancer"
+    return waits and not row.status.load_balancer.ingress
+
+
+async def outer_endpoints(site: Site, pod: KubernetesPod) -> list[Endpoint]:
+    """The endpoints of a pod's published ports, as far as they have an address."""
+    live = await live_outside(site, pod.name)
+    needs_nodes = any(isinstance(row, ServiceRow) and not row.status.load_balancer.ingress for row in live.values())
+    nodes = await _nodes(site, pod) if needs_nodes else []
+    return [
+        Endpoint(pod.name, application, address, number, scope, port.scope, port.port, port.protocol)
+        for row in live.values()
+        for application, port in _published_ports(pod, row)
+        for scope, address, number in _places(row, port, nodes)
+    ]
+
+
+def _published_ports(pod: KubernetesPod, row: OuterRow) -> Iterator[tuple[str, ApplicationPort]]:
+    """The ports that an object publishes, with the names of their applications."""
+    labels = row.metadata.labels
+    for application in pod.applications:
+        if application.name == labels[APPLICATION]:
+            for port in application.ports:
+                if labels[SCOPE] == (INGRESS if port.host else str(port.scope)):
+                    yield application.name, port
+
+
+def _places(row: OuterRow, port: ApplicationPort, nodes: Sequence[GatewayAddress]) -> Iterator[tuple[Scope, str, int]]:
+    assigned = [one.ip or one.hostname for one in row.status.load_balancer.ingress]
+    if isinstance(row, IngressRow):
+        if assigned and port.host:
+            yield Scope.PUBLIC, port.host, _HTTP
+        return
+    yield from ((Scope.PUBLIC, address, port.port) for address in assigned)
+    if not assigned:
+        listed = (one for one in row.spec.ports if (one.port, one.protocol) == (port.port, str(port.protocol)))
+        number = next((one.node_port for one in listed), 0)
+        for node in nodes if number else ():
+            public = port.scope is Scope.PUBLIC
+            yield (port.scope, (node.floating if public else None) or node.fixed, number)
+
+
+async def _nodes(site: Site, pod: KubernetesPod) -> list[GatewayAddress]:
+    """The addresses of some nodes: those that were recorded before, as long as they exist.
+
+    A user who may not read nodes still sees on which ones the pod's replicas run.
+    """
+    cluster = await site.cluster()
+    try:
+        # A large cluster has thousands of nodes; the first ones by name are enough.
+        listed = await cluster.get(paths.collection("v1", "nodes"), [("limit", str(_NODES_READ))])
+        known = [_node_address(row) for row in msgspec.convert((listed or {}).get("items", ()), list[NodeRow])]
+    except Forbidden:
+        replicas = await cluster.list(site.path("v1", "pods"), PodRow, labels=site.place.selector(pod.name))
+        known = [GatewayAddress(address) for address in {row.status.host_ip for row in replicas}]
+    known = sorted((node for node in known if node.fixed), key=lambda node: node.fixed)
+    recorded = {endpoint.address for endpoint in site.recorded(pod.name)}
+    kept = [node for node in known if recorded & {node.fixed, node.floating}]
+    return (kept or known)[:_MOST_NODES]
+
+
+def _node_address(row: NodeRow) -> GatewayAddress:
+    addresses = {one.type: one.address for one in row.status.addresses}
+    return GatewayAddress(addresses.get("InternalIP", ""), addresses.get("ExternalIP"))

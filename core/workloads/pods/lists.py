@@ -1,0 +1,31 @@
+"""Lists of a cluster's objects, shared by the steps of all its pods to avoid requests for single objects."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Any, TypeVar
+
+from core.kube.client.api import Cluster
+from core.support.shared_requests import SharedRequest
+
+Row = TypeVar("Row")
+
+
+class Lists:
+    """Lists of one cluster's objects; concurrent callers share one request. `cluster` opens the cluster."""
+
+    def __init__(self, cluster: Callable[[], Awaitable[Cluster]]) -> None:
+        self._cluster = cluster
+        self._asked: dict[tuple[Any, ...], SharedRequest[Any]] = {}
+
+    async def rows(self, path: str, row: type[Row], labels: str = "") -> Sequence[Row]:
+        """The rows of a collection that match the selector."""
+
+        async def ask() -> Sequence[Row]:
+            return await (await self._cluster()).list(path, row, labels=labels)
+
+        found: Sequence[Row] = await self._together((path, row, labels), ask).answer()
+        return found
+
+    def _together(self, key: tuple[Any, ...], ask: Callable[[], Awaitable[Any]]) -> SharedRequest[Any]:
+        return self._asked.setdefault(key, SharedRequest(ask))

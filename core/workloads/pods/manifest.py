@@ -1,0 +1,349 @@
+"""Builds the Kubernetes manifests of a KubernetesPod; no I/O, and the same declaration always gives the same manifests.
+
+The digest covers the whole declaration except the number of replicas, which is compared separately.
+"""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+import re
+import shlex
+from collections.abc import Mapping
+from pathlib import PurePosixPath
+from typing import Any
+
+import msgspec
+
+from core.kube.rows import DIGEST, PUBLISH
+from core.model.schema.container import (
+    Application,
+    ApplicationPort,
+    ClaimVolume,
+    CommandProbe,
+    DockerVolume,
+    HostPathVolume,
+    HttpProbe,
+    Probe,
+    Resources,
+)
+from core.model.schema.pod import KubernetesPod
+from core.model.schema.scope import Scope
+from core.store.vault import MarkedSecret
+from core.workloads.place import APPLICATION, OWN, Place
+from core.workloads.pods.placement import placed
+from core.workloads.references import for_kubelet, for_kubelet_probe, in_order
+from core.workloads.variables import Value, Variables
+
+Manifest = dict[str, Any]
+
+SECRETS = "gondolier.io/secrets"
+FILES = "gondolier.io/files"
+NOT_PUBLISHED = "none"
+RECREATE = "Recreate"
+
+API_VERSIONS = {"Deployment": "apps/v1", "ReplicationController": "v1", "Pod": "v1"}
+RESOURCES = {"Deployment": "deployments", "ReplicationController": "replicationcontrollers", "Pod": "pods"}
+
+_LONGEST_NAME = 63
+
+_INVALID_IN_KEY = re.compile(r"[^A-Za-z0-9._-]")
+
+
+def workload_manifest(
+    pod: KubernetesPod, variables: Variables, place: Place = OWN, present: int = 0
+) -> Manifest | None:
+    """The Deployment, ReplicationController or bare Pod; None for a pod without applications.
+
+    `variables` has the values for all applications; secret ones appear only as references. An autoscaled pod keeps its
+    `present` number of replicas.
+    """
+    if not pod.applications:
+        return None
+    kind = pod.effective_workload
+    template = {"metadata": {"labels": _pod_labels(pod, place)}, "spec": _pod_spec(pod, variables)}
+    manifest = _head(API_VERSIONS[kind], kind, pod.name, _pod_labels(pod, place), place)
+    match kind:
+        case "Pod":
+            manifest["spec"] = template["spec"]
+        case "ReplicationController":
+            manifest["spec"] = {"selector": place.replicas(pod.name), "template": template}
+        case "Deployment":
+            manifest["spec"] = {"selector": {"matchLabels": place.replicas(pod.name)}, "template": template}
+    # Pods do not restart when a Secret or ConfigMap changes, so these digests change their template.
+    digests = {SECRETS: _secrets_digest(variables), FILES: _files_digest(pod)}
+    manifest["metadata"]["annotations"] = {key: digest for key, digest in digests.items() if digest}
+    manifest = with_digest(manifest)
+    if kind != "Pod":
+        # Not in the digest, so that pods of former releases run on until their declaration changes.
+        template["spec"] = placed(template["spec"], pod, place)
+        manifest["spec"]["replicas"] = pod.replicas_near(present)
+    if kind == "Deployment":
+        # Nor is the strategy, which changes without new pods.
+        manifest["spec"]["strategy"] = {"type": RECREATE if pod.writable_claims else "RollingUpdate"}
+    return manifest
+
+
+def service_manifest(
+    pod: KubernetesPod,
+    application: Application,
+    name: str,
+    allocated: Mapping[ApplicationPort, int],
+    place: Place = OWN,
+) -> Manifest:
+    """The Service of one application in a pod; `allocated` maps its ports, except host ports, to service ports."""
+    ports = [port for port in application.ports if port.scope is not Scope.HOST]
+    # Only gateways read this annotation, also those of a cluster that other environments use.
+    published = [port for port in ports if port.scope >= Scope.CLOUD and not (place.shared or port.host)]
+    manifest = _head("v1", "Service", name, _application_labels(pod, application, place), place)
+    listed = ",".join(f"{allocated[port]}/{port.protocol}" for port in published)
+    manifest["metadata"]["annotations"] = {PUBLISH: listed or NOT_PUBLISHED}
+    manifest["spec"] = {
+        "type": "ClusterIP",
+        "selector": place.replicas(pod.name),
+        "ports": [_service_port(port, allocated[port]) for port in ports],
+    }
+    return with_digest(manifest)
+
+
+def has_service(application: Application) -> bool:
+    """Whether an application has a port that can be reached from outside its pod."""
+    return any(port.scope is not Scope.HOST for port in application.ports)
+
+
+def service_name(pod: str, application: str, *, unique: bool = True) -> str:
+    """`<pod>-<application>`: a DNS label that starts with a letter.
+
+    A name that is too long, or already used by another application (`unique` false), ends with a hash of both parts.
+    """
+    plain = f"{pod}-{application}"
+    plain = plain if plain[0].isalpha() else f"s-{plain}"
+    if unique and len(plain) <= _LONGEST_NAME:
+        return plain
+    return _shorten(plain, f"{pod}/{application}")
+
+
+def _pod_labels(pod: KubernetesPod, place: Place) -> dict[str, str]:
+    """The pod's declared labels, and the identifying ones, which take precedence."""
+    return dict(pod.labels) | place.labels(pod.name)
+
+
+def digest_of(manifest: Manifest) -> str:
+    """The digest in a manifest's annotations."""
+    digest: str = manifest["metadata"]["annotations"][DIGEST]
+    return digest
+
+
+def _head(version: str, kind: str, name: str, labels: dict[str, str], place: Place) -> Manifest:
+    metadata = {"name": name, "namespace": place.namespace, "labels": labels, "annotations": {}}
+    return {"apiVersion": version, "kind": kind, "metadata": metadata}
+
+
+def with_digest(manifest: Manifest) -> Manifest:
+    """The manifest with its digest, also in its pod template, so that each pod shows its declaration's version."""
+    text = msgspec.json.encode(manifest, order="sorted")
+    annotation = {DIGEST: hashlib.sha256(text).hexdigest()[:16]}
+    manifest["metadata"]["annotations"] |= annotation
+    if "template" in manifest.get("spec", {}):
+        manifest["spec"]["template"]["metadata"]["annotations"] = annotation
+    return manifest
+
+
+def _pod_spec(pod: KubernetesPod, variables: Variables) -> Manifest:
+    spec: Manifest = {
+        "containers": [
+            _container(pod.name, application, variables[application.name]) for application in pod.applications
+        ]
+    }
+    parts = {"initContainers": _chown_containers(pod), "volumes": [*_volumes(pod), *_file_volumes(pod)]}
+    return spec | {key: value for key, value in parts.items() if value}
+
+
+def _volumes(pod: KubernetesPod) -> list[Manifest]:
+    return [
+        {"name": volume_name(application.name, path)} | _volume(volume)
+        for application in pod.applications
+        for path, volume in sorted(application.volumes.items())
+    ]
+
+
+def _file_volumes(pod: KubernetesPod) -> list[Manifest]:
+    return [
+        {"name": volume_name(application.name, "files"), "configMap": {"name": files_name(pod.name, application.name)}}
+        for application in pod.applications
+        if application.files
+    ]
+
+
+def _chown_containers(pod: KubernetesPod) -> list[Manifest]:
+    """Init containers that give an application's volumes to the user it runs as.
+
+    They use the application's own image, which is needed anyway.
+    """
+    return [_chown_container(application) for application in pod.applications if _owned_volumes(application)]
+
+
+def _owned_volumes(application: Application) -> dict[str, int]:
+    volumes = sorted(application.volumes.items())
+    return {
+        path: volume.owner for path, volume in volumes if isinstance(volume, ClaimVolume) and volume.owner is not None
+    }
+
+
+def _chown_container(application: Application) -> Manifest:
+    owned = _owned_volumes(application)
+    command = " && ".join(f"chown {user} {shlex.quote(path)}" for path, user in owned.items())
+    return {
+        "name": _shorten(f"own-{application.name}", application.name),
+        "image": application.image,
+        "command": ["sh", "-c", for_kubelet(command)],
+        "securityContext": {"runAsUser": 0},
+        "volumeMounts": [_mount(application.name, path, application.volumes[path]) for path in owned],
+    }
+
+
+def _container(pod: str, application: Application, values: Mapping[str, Value]) -> Manifest:
+    container: Manifest = {"name": application.name, "image": application.image}
+    parts = {
+        "args": [for_kubelet(word) for word in application.command],
+        "env": [_variable(pod, application.name, *variable) for variable in in_order(values).items()],
+        "ports": [_container_port(port) for port in application.ports],
+        "volumeMounts": [
+            *(_mount(application.name, *volume) for volume in sorted(application.volumes.items())),
+            *(_file_mount(application.name, path) for path in sorted(application.files)),
+        ],
+        "securityContext": {"privileged": True} if application.privileged else {},
+        "resources": _resources(application.resources),
+        "readinessProbe": _probe(application.probe, values) if application.probe else {},
+        "livenessProbe": _probe(application.liveness, values) if application.liveness else {},
+    }
+    return container | {key: value for key, value in parts.items() if value}
+
+
+def _variable(pod: str, application: str, name: str, value: Value) -> Manifest:
+    if isinstance(value, MarkedSecret):
+        return {"name": name, "valueFrom": {"secretKeyRef": {"name": secret_name(pod, application), "key": name}}}
+    return {"name": name, "value": for_kubelet(value)}
+
+
+def secret_name(pod: str, application: str) -> str:
+    """The name of the Secret with an application's secret variables."""
+    return service_name(pod, application, unique=False)
+
+
+def secret_manifest(
+    pod: KubernetesPod, application: Application, values: Mapping[str, Value], place: Place = OWN
+) -> Manifest | None:
+    """The Secret with an application's secret variables, None if it has none; its digest is made from their marks."""
+    hidden = {name: value for name, value in sorted(values.items()) if isinstance(value, MarkedSecret)}
+    if not hidden:
+        return None
+    name = secret_name(pod.name, application.name)
+    manifest = _head("v1", "Secret", name, _application_labels(pod, application, place), place)
+    manifest["metadata"]["annotations"] = {DIGEST: _secrets_digest({application.name: hidden})}
+    manifest["data"] = {name: base64.b64encode(value.text.encode()).decode() for name, value in hidden.items()}
+    return manifest
+
+
+def _application_labels(pod: KubernetesPod, application: Application, place: Place) -> dict[str, str]:
+    return place.labels(pod.name) | {APPLICATION: application.name}
+
+
+def _secrets_digest(variables: Variables) -> str:
+    """A digest of all secrets, made from their marks; empty if there are none."""
+    marks = [
+        (application, name, value.mark)
+        for application, values in sorted(variables.items())
+        for name, value in sorted(values.items())
+        if isinstance(value, MarkedSecret)
+    ]
+    return hashlib.sha256(msgspec.json.encode(marks)).hexdigest()[:16] if marks else ""
+
+
+def _file_mount(application: str, path: str) -> Manifest:
+    return {"name": volume_name(application, "files"), "mountPath": path, "subPath": file_key(path), "readOnly": True}
+
+
+def file_key(path: str) -> str:
+    """A file's key in its ConfigMap, where keys cannot have slashes."""
+    return _shorten(_INVALID_IN_KEY.sub("-", PurePosixPath(path).name), path)
+
+
+def files_name(pod: str, application: str) -> str:
+    """The name of the ConfigMap with an application's files."""
+    return service_name(pod, f"{application}-files", unique=False)
+
+
+def files_manifest(pod: KubernetesPod, application: Application, place: Place = OWN) -> Manifest | None:
+    """The ConfigMap with an application's files, None if it has none."""
+    if not application.files:
+        return None
+    name = files_name(pod.name, application.name)
+    manifest = _head("v1", "ConfigMap", name, _application_labels(pod, application, place), place)
+    manifest["data"] = {file_key(path): text for path, text in sorted(application.files.items())}
+    return with_digest(manifest)
+
+
+def _files_digest(pod: KubernetesPod) -> str:
+    """A digest of all files; empty if there are none."""
+    texts = [
+        (application.name, *file) for application in pod.applications for file in sorted(application.files.items())
+    ]
+    return hashlib.sha256(msgspec.json.encode(texts)).hexdigest()[:16] if texts else ""
+
+
+def _container_port(port: ApplicationPort) -> Manifest:
+    return {"containerPort": port.port, "protocol": str(port.protocol)}
+
+
+def _service_port(port: ApplicationPort, allocated: int) -> Manifest:
+    return {
+        "name": f"{allocated}-{str(port.protocol).lower()}",
+        "port": allocated,
+        "targetPort": port.port,
+        "protocol": str(port.protocol),
+    }
+
+
+def volume_name(application: str, path: str) -> str:
+    """A volume's name in its pod, derived from the application and path."""
+    return _shorten(application, f"{application}:{path}")
+
+
+def _volume(volume: DockerVolume) -> Manifest:
+    if isinstance(volume, HostPathVolume):
+        return {"hostPath": {"path": volume.path}}
+    if isinstance(volume, ClaimVolume):
+        return {"persistentVolumeClaim": {"claimName": volume.claim, "readOnly": volume.read_only}}
+    return {"emptyDir": {}}
+
+
+def _mount(application: str, path: str, volume: DockerVolume) -> Manifest:
+    mount: Manifest = {"name": volume_name(application, path), "mountPath": path}
+    return mount | ({"readOnly": True} if isinstance(volume, ClaimVolume) and volume.read_only else {})
+
+
+def _resources(resources: Resources) -> Manifest:
+    amounts = {"requests": resources.requests, "limits": resources.limits}
+    found = {name: amount.model_dump(include={"cpu", "memory"}, exclude_none=True) for name, amount in amounts.items()}
+    return {name: amount for name, amount in found.items() if amount}
+
+
+def _probe(probe: Probe, values: Mapping[str, Value]) -> Manifest:
+    timing = {
+        "initialDelaySeconds": probe.delay,
+        "periodSeconds": probe.period,
+        "timeoutSeconds": probe.timeout,
+        "failureThreshold": probe.failures,
+    }
+    if isinstance(probe, HttpProbe):
+        return timing | {"httpGet": {"port": probe.port, "path": probe.path}}
+    if isinstance(probe, CommandProbe):
+        return timing | {"exec": {"command": [for_kubelet_probe(word, values) for word in probe.command]}}
+    return timing | {"tcpSocket": {"port": probe.port}}
+
+
+def _shorten(text: str, hashed: str) -> str:
+    """The text, shortened so that a hash of `hashed` fits after it."""
+    suffix = hashlib.sha256(hashed.encode()).hexdigest()[:8]
+    return f"{text[: _LONGEST_NAME - 9].rstrip('-')}-{suffix}"

@@ -1,0 +1,89 @@
+"""Checks whether an object belongs to Gondolier by the object's own labels, never by the selector that found it."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable
+from typing import Protocol
+
+from core.kube.client.api import Cluster, Object
+from core.kube.client.errors import Conflict
+from core.kube.rows import AnyRow
+from core.support.backoff import Backoff
+from core.support.errors import Refusal, Transient
+from core.workloads.place import ENVIRONMENT, Marks, OwnershipCheck
+
+_TRIES = 20
+_RENAME = "delete it, or give the component another name"
+
+
+class Owner(Protocol):
+    """A part of a component that creates objects."""
+
+    async def check_names(self) -> None:
+        """Raise `Refusal` if an object that is not Gondolier's has a name that this part needs."""
+        ...
+
+
+def labels_of(live: Object) -> Marks:
+    """The labels of an object."""
+    labels: Marks = live["metadata"].get("labels") or {}
+    return labels
+
+
+async def apply_owned(cluster: Cluster, manifest: Object, is_ours: OwnershipCheck) -> Object:
+    """Create an object, or update one that is ours.
+
+    Raises:
+        Refusal: an object of this name exists and is not ours; it is not changed.
+        Transient: the object was changed by others during every attempt.
+    """
+    pauses, path = Backoff(), await cluster.path_of(manifest)
+    for _ in range(_TRIES):
+        live = await cluster.get(path)
+        if live is not None and not is_ours(labels_of(live)):
+            raise refuse_object(_describe_manifest(manifest), labels_of(live), cluster.name)
+        try:
+            return await cluster.apply(manifest, over=live["metadata"]["resourceVersion"] if live else "")
+        except Conflict:
+            await pauses.wait()
+    raise Transient(f"{_describe_manifest(manifest)} is being changed continuously", where=cluster.name)
+
+
+async def check_names_free(cluster: Cluster, manifests: Iterable[Object], is_ours: OwnershipCheck) -> None:
+    """Raise `Refusal` if an object that is not ours has the kind and name of one of these manifests."""
+    wanted = list(manifests)
+    found = await asyncio.gather(*(_live_labels(cluster, manifest) for manifest in wanted))
+    others = [
+        manifest for manifest, labels in zip(wanted, found, strict=True) if labels is not None and not is_ours(labels)
+    ]
+    if others:
+        raise foreign_object(map(_describe_manifest, others), cluster.name)
+
+
+async def _live_labels(cluster: Cluster, manifest: Object) -> Marks | None:
+    row = await cluster.read(await cluster.path_of(manifest), AnyRow)
+    return None if row is None else row.metadata.labels
+
+
+def foreign_object(things: Iterable[str], where: str, fix: str = _RENAME) -> Refusal:
+    """The refusal to change objects that Gondolier did not create."""
+    return Refusal(f"not created by Gondolier: {', '.join(things)}", where=where, fix=fix)
+
+
+def refuse_object(thing: str, marks: Marks, where: str) -> Refusal:
+    """The refusal to change one object that is not ours, with the environment that it belongs to, if any."""
+    environment = marks.get(ENVIRONMENT, "").rpartition(".")[0]
+    if environment:
+        return Refusal(f"{thing} belongs to environment {environment}", where=where, fix=_RENAME)
+    return foreign_object([thing], where)
+
+
+def describe_object(kind: str, name: str, namespace: str | None) -> str:
+    """An object's kind, name and namespace, for messages."""
+    return f"{kind} {name} in namespace {namespace}" if namespace else f"{kind} {name}"
+
+
+def _describe_manifest(manifest: Object) -> str:
+    metadata = manifest["metadata"]
+    return describe_object(manifest["kind"], metadata["name"], metadata.get("namespace"))

@@ -1,0 +1,163 @@
+"""Names and ports of the services of a cluster's pods, kept between deployments."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+
+from core.kube.rows import ServiceRow
+from core.model.checks.addons import ingress_ports
+from core.model.ports.allocation import EVERY_PORT, NoFreePort, PortKey, PortRoom, allocate, published_ports
+from core.model.schema.container import Application, ApplicationPort
+from core.model.schema.declaration import Declaration
+from core.model.schema.pod import KubernetesPod
+from core.model.schema.scope import Protocol, Scope
+from core.support.errors import Refusal
+from core.workloads.place import APPLICATION, ID, MANIFEST, OWN, SCOPE, Place
+from core.workloads.pods.manifest import NOT_PUBLISHED, Manifest, has_service, service_manifest, service_name
+
+_PROTOCOLS = {str(protocol): protocol for protocol in Protocol}
+
+
+@dataclass(frozen=True, slots=True)
+class WantedService:
+    """The desired Service of an application, and the existing one."""
+
+    application: str
+    manifest: Manifest
+    live: ServiceRow | None
+
+
+def is_ours(row: ServiceRow, place: Place = OWN) -> bool:
+    """Whether a service belongs to a declared application; these services are all in one namespace."""
+    labels = row.metadata.labels
+    ours = place.owns(labels) and {ID, APPLICATION} <= labels.keys() and not {MANIFEST, SCOPE} & labels.keys()
+    return ours and row.metadata.namespace == place.namespace
+
+
+def in_namespace(live: Iterable[ServiceRow], place: Place) -> list[ServiceRow]:
+    """The services in the environment's namespace."""
+    return [row for row in live if row.metadata.namespace == place.namespace]
+
+
+def owner_of(row: ServiceRow) -> tuple[str, str]:
+    """The pod and application to which a service belongs."""
+    return row.metadata.labels[ID], row.metadata.labels[APPLICATION]
+
+
+def wanted_services(
+    declaration: Declaration,
+    cluster: str,
+    pod: KubernetesPod,
+    live: Sequence[ServiceRow],
+    room: PortRoom = EVERY_PORT,
+    *,
+    place: Place = OWN,
+) -> list[WantedService]:
+    """The desired services of a pod; existing services keep their names and allocated ports.
+
+    `live` are all services of the cluster, in all namespaces, because the gateway ports that they publish are taken.
+    `room` are the ports that the gateways offer. In a shared cluster, which has no gateways, services have the ports of
+    their containers.
+
+    Raises:
+        Refusal: no port of the gateways is free.
+    """
+    wanted_ports = published_ports(declaration, cluster)
+    if place.shared:
+        ports = {key: key.container_port for key in wanted_ports}
+    else:
+        ports = _allocate_ports(wanted_ports, cluster, live, room, ingress_ports(declaration, cluster))
+    there = {owner_of(row): row for row in live if is_ours(row, place)}
+    names = _names(declaration, cluster, live, place)
+    found = []
+    for application in pod.applications:
+        if has_service(application):
+            key = (pod.name, application.name)
+            mine = _ports_of(pod.name, application, ports)
+            manifest = service_manifest(pod, application, names[key], mine, place)
+            found.append(WantedService(application.name, manifest, there.get(key)))
+    return found
+
+
+def obsolete_services(pod: KubernetesPod, live: Iterable[ServiceRow], place: Place = OWN) -> list[ServiceRow]:
+    """Services of the pod that no application needs any more."""
+    wanted = {application.name for application in pod.applications if has_service(application)}
+    mine = (row for row in live if is_ours(row, place) and owner_of(row)[0] == pod.name)
+    return [row for row in mine if owner_of(row)[1] not in wanted]
+
+
+def held_ports(live: Iterable[ServiceRow], place: Place = OWN) -> dict[PortKey, int]:
+    """The current ports of the applications' services."""
+    return {
+        PortKey(*owner_of(row), int(port.target_port), _PROTOCOLS[port.protocol]): port.port
+        for row in live
+        if is_ours(row, place)
+        for port in row.spec.ports
+        if port.protocol in _PROTOCOLS and str(port.target_port).isdecimal()
+    }
+
+
+def _allocate_ports(
+    wanted: Sequence[PortKey], cluster: str, live: Sequence[ServiceRow], room: PortRoom, ingress: Sequence[int]
+) -> dict[PortKey, int]:
+    others = _foreign_ports(live) | {
+        PortKey("", "kube-system/gondolier-ingress", port, Protocol.TCP): port for port in ingress
+    }
+    try:
+        # Foreign ports come last, so that our services keep the ports that they have.
+        return allocate((*wanted, *others), others | held_ports(live), room)
+    except NoFreePort as error:
+        raise Refusal(str(error), where=cluster) from None
+
+
+def _foreign_ports(live: Iterable[ServiceRow]) -> dict[PortKey, int]:
+    """The ports that the gateways publish for services that are not ours."""
+    found: dict[PortKey, int] = {}
+    for row in live:
+        if not is_ours(row):
+            name = f"{row.metadata.namespace}/{row.metadata.name}"
+            for number, protocol in _published_ports(row):
+                found[PortKey("", name, number, protocol)] = number
+    return found
+
+
+def _published_ports(row: ServiceRow) -> list[tuple[int, Protocol]]:
+    """The ports that the gateway's agent publishes for a service: those in its annotation, else all of them."""
+    ports = [(port.port, _PROTOCOLS[port.protocol]) for port in row.spec.ports if port.protocol in _PROTOCOLS]
+    requested = row.metadata.annotations.publish
+    if requested is not None:
+        return [(port, protocol) for port, protocol in ports if f"{port}/{protocol}" in _parse_ports(requested)]
+    if any(one.ip for one in row.status.load_balancer.ingress):
+        return ports
+    plain = row.metadata.namespace == "default" and row.metadata.name != "kubernetes"
+    return ports if plain and row.spec.type != "ExternalName" and row.spec.cluster_ip != "None" else []
+
+
+def _parse_ports(text: str) -> set[str]:
+    words = {word.strip(' "[]').upper() for word in text.split(",")} - {"", NOT_PUBLISHED.upper()}
+    return {word if "/" in word else f"{word}/TCP" for word in words}
+
+
+def _ports_of(pod: str, application: Application, ports: Mapping[PortKey, int]) -> dict[ApplicationPort, int]:
+    return {
+        port: ports[PortKey(pod, application.name, port.port, port.protocol)]
+        for port in application.ports
+        if port.scope is not Scope.HOST
+    }
+
+
+def _names(
+    declaration: Declaration, cluster: str, live: Iterable[ServiceRow], place: Place
+) -> dict[tuple[str, str], str]:
+    """A service name for each application: its existing one, else a unique one."""
+    names = {owner_of(row): row.metadata.name for row in live if is_ours(row, place)}
+    taken = {row.metadata.name for row in in_namespace(live, place)}
+    for pod in declaration.pods(cluster):
+        for application in pod.applications:
+            key = (pod.name, application.name)
+            if key not in names:
+                plain = service_name(*key)
+                names[key] = plain if plain not in taken else service_name(*key, unique=False)
+                taken.add(names[key])
+    return names

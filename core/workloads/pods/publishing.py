@@ -1,0 +1,162 @@
+"""The objects that publish a pod's ports: Ingresses and, in a cluster without gateways, Services with an address."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from core.engine.step import Change, Report
+from core.kube.rows import IngressRow, ServiceRow
+from core.model.schema.container import Application, ApplicationPort
+from core.model.schema.pod import KubernetesPod
+from core.model.schema.providers.kubeconfig import PublicService
+from core.model.schema.scope import Scope
+from core.workloads.place import APPLICATION, ID, SCOPE, Marks, Place
+from core.workloads.pods.context import Site
+from core.workloads.pods.manifest import Manifest, digest_of, service_name, with_digest
+from core.workloads.pods.ownership import apply_owned
+
+OuterRow = ServiceRow | IngressRow
+Key = tuple[str, str]
+"""Kind and name of an object."""
+
+INGRESS = "ingress"
+"""The value of the label `SCOPE` of an Ingress; that of a Service is the scope of its ports."""
+
+RESOURCES = {"Service": ("v1", "services"), "Ingress": ("networking.k8s.io/v1", "ingresses")}
+
+
+class Outside:
+    """Probe and apply of the objects that publish a pod's ports; each port is published by one of them."""
+
+    def __init__(self, site: Site, pod: KubernetesPod) -> None:
+        self._site = site
+        self._pod = pod
+
+    async def probe(self) -> Sequence[Change]:
+        live, wanted = await live_outside(self._site, self._pod.name), await self._wanted()
+        changes = [
+            _change(key, manifest, live) for key, manifest in wanted.items() if _differs(manifest, live.get(key))
+        ]
+        return [*changes, *(Change("delete", " ".join(key)) for key in live.keys() - wanted.keys())]
+
+    async def apply(self, _: Sequence[Change], report: Report) -> None:
+        cluster = await self._site.cluster()
+        live, wanted = await live_outside(self._site, self._pod.name), await self._wanted()
+        for key, manifest in wanted.items():
+            if _differs(manifest, live.get(key)):
+                await apply_owned(cluster, manifest, lambda marks: self._owns(marks, manifest))  # noqa: B023
+                report(f"{' '.join(key)}: {', '.join(_lines(manifest))}")
+        for kind, name in live.keys() - wanted.keys():
+            await cluster.delete(self._site.path(*RESOURCES[kind], name), uid=live[kind, name].metadata.uid)
+            report(f"{kind} {name} removed")
+
+    def _owns(self, marks: Marks, manifest: Manifest) -> bool:
+        scope = manifest["metadata"]["labels"][SCOPE]
+        return self._site.place.owned_by(self._pod.name)(marks) and marks.get(SCOPE) == scope
+
+    async def _wanted(self) -> dict[Key, Manifest]:
+        if not (self._site.place.shared or self._pod.has_hosts):
+            return {}
+        inner = {
+            row.metadata.labels.get(APPLICATION, ""): row
+            for row in await self._site.services()
+            if self._site.place.owned_by(self._pod.name)(row.metadata.labels) and SCOPE not in row.metadata.labels
+        }
+        made = outside_manifests(self._pod, self._site.publish, self._site.place, inner)
+        return {(manifest["kind"], manifest["metadata"]["name"]): manifest for manifest in made}
+
+
+async def live_outside(site: Site, pod: str = "") -> dict[Key, OuterRow]:
+    """The objects that publish the ports of a pod, or of all pods of the environment."""
+    if not site.exists():
+        return {}
+    services, ingresses = await asyncio.gather(
+        site.services(), site.lists.rows(site.path(*RESOURCES["Ingress"]), IngressRow, site.place.ours)
+    )
+    rows: list[tuple[str, OuterRow]] = [("Service", row) for row in services] + [("Ingress", row) for row in ingresses]
+    return {
+        (kind, row.metadata.name): row
+        for kind, row in rows
+        if SCOPE in (labels := row.metadata.labels) and site.place.owns(labels) and pod in ("", labels.get(ID))
+    }
+
+
+def outside_manifests(
+    pod: KubernetesPod, publish: PublicService, place: Place, inner: Mapping[str, ServiceRow]
+) -> Iterator[Manifest]:
+    """The objects that publish a pod's ports; `inner` has its applications' own Services.
+
+    Separate Services, because one that has an address shows it all of its ports.
+    """
+    for application in pod.applications:
+        hosted = [port for port in application.ports if port.host]
+        for scope, kind in ((Scope.CLOUD, "NodePort"), (Scope.PUBLIC, publish)):
+            ports = [port for port in application.ports if port.scope is scope and port not in hosted]
+            if ports and place.shared:
+                yield _service(pod, application, kind, ports, place)
+        if hosted:
+            yield _ingress(pod, application, inner.get(application.name), hosted, place)
+
+
+def _service(
+    pod: KubernetesPod, application: Application, kind: str, ports: Sequence[ApplicationPort], place: Place
+) -> Manifest:
+    scope = str(ports[0].scope)
+    name = service_name(pod.name, f"{application.name}-{scope}")
+    listed = [
+        {"name": f"{port.port}-{port.protocol}".lower(), "port": port.port, "protocol": str(port.protocol)}
+        for port in ports
+    ]
+    spec = {"type": kind, "selector": place.replicas(pod.name), "ports": listed}
+    return _manifest("Service", name, _labels(pod, application, scope, place), spec, place)
+
+
+def _ingress(
+    pod: KubernetesPod,
+    application: Application,
+    inner: ServiceRow | None,
+    ports: Sequence[ApplicationPort],
+    place: Place,
+) -> Manifest:
+    name = service_name(pod.name, application.name)
+    numbers = {one.target_port: one.port for one in inner.spec.ports if one.protocol == "TCP"} if inner else {}
+    service = inner.metadata.name if inner else name
+    spec = {"rules": [_rule(str(port.host), service, numbers.get(port.port, port.port)) for port in ports]}
+    if not place.shared:
+        spec["tls"] = [{"hosts": [port.host], "secretName": port.host} for port in ports]
+    return _manifest("Ingress", name, _labels(pod, application, INGRESS, place), spec, place)
+
+
+def _rule(host: str, service: str, port: int) -> Manifest:
+    backend = {"service": {"name": service, "port": {"number": port}}}
+    return {"host": host, "http": {"paths": [{"path": "/", "pathType": "Prefix", "backend": backend}]}}
+
+
+def _labels(pod: KubernetesPod, application: Application, scope: str, place: Place) -> dict[str, str]:
+    return place.labels(pod.name) | {APPLICATION: application.name, SCOPE: scope}
+
+
+def _manifest(kind: str, name: str, labels: dict[str, str], spec: dict[str, Any], place: Place) -> Manifest:
+    metadata = {"name": name, "namespace": place.namespace, "labels": labels, "annotations": {}}
+    return with_digest({"apiVersion": RESOURCES[kind][0], "kind": kind, "metadata": metadata, "spec": spec})
+
+
+def _differs(wanted: Manifest, live: OuterRow | None) -> bool:
+    return live is None or live.metadata.annotations.digest != digest_of(wanted)
+
+
+def _change(key: Key, wanted: Manifest, live: Mapping[Key, OuterRow]) -> Change:
+    return Change("update" if key in live else "create", " ".join(key), after="\n".join(_lines(wanted)))
+
+
+def _lines(manifest: Manifest) -> Iterator[str]:
+    """How the ports are published, for plans and reports."""
+    spec = manifest["spec"]
+    for rule in spec.get("rules", ()):
+        yield f"http://{rule['host']} to port {rule['http']['paths'][0]['backend']['service']['port']['number']}"
+    if "type" in spec:
+        ports = ", ".join(f"{port['port']}/{port['protocol']}" for port in spec["ports"])
+        fallback = ", or node ports if the cluster assigns no address" if spec["type"] == "LoadBalancer" else ""
+        yield f"{spec['type']} for {ports}{fallback}"

@@ -1,0 +1,103 @@
+"""Removes the workloads, services, secrets and files of pods that are no longer declared.
+
+Volume claims are kept: data is never deleted with a pod.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from core.engine.step import Change, Report
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.rows import AnyRow, Metadata, ServiceRow
+from core.workloads.place import ID
+from core.workloads.pods.context import Site
+from core.workloads.pods.manifest import API_VERSIONS
+from core.workloads.pods.manifest import RESOURCES as WORKLOADS
+from core.workloads.pods.policies import RESOURCES as POLICIES
+from core.workloads.pods.ports import is_ours
+from core.workloads.pods.publishing import RESOURCES as OUTSIDE
+from core.workloads.pods.publishing import live_outside
+from core.workloads.pods.settings import RESOURCES
+from core.workloads.pods.workload import remove_workload
+
+_PLAIN = OUTSIDE | POLICIES | {kind: ("v1", resource) for kind, resource in RESOURCES.items()}
+"""Objects that are deleted without waiting, because nothing depends on them."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Leftover:
+    """An object of a pod that is no longer declared."""
+
+    kind: str
+    metadata: Metadata
+
+    @property
+    def pod(self) -> str:
+        return self.metadata.labels[ID]
+
+
+class Removal:
+    """Probe and apply of the removal of pods that are no longer declared."""
+
+    def __init__(self, site: Site) -> None:
+        self._site = site
+        self._declared = {pod.name for pod in site.pods}
+
+    async def probe(self) -> Sequence[Change]:
+        found = await self._leftovers() if self._site.exists() else []
+        return [Change("delete", f"{leftover.kind} {leftover.metadata.name}") for leftover in found]
+
+    async def apply(self, _: Sequence[Change], report: Report) -> None:
+        found = await self._leftovers()
+        # Before the objects are deleted, so that an interrupted run finds them again.
+        for pod in {leftover.pod for leftover in found}:
+            self._site.record(pod, [])
+        # In parallel: containers that ignore SIGTERM take half a minute to end.
+        removals = (self._remove(leftover, report) for leftover in found)
+        results = await asyncio.gather(*removals, return_exceptions=True)
+        if failed := next((result for result in results if result is not None), None):
+            raise failed
+
+    async def _remove(self, leftover: _Leftover, report: Report) -> None:
+        await _remove(await self._site.cluster(), leftover)
+        report(f"{leftover.kind} {leftover.metadata.name} removed, because it is no longer declared")
+
+    async def _leftovers(self) -> list[_Leftover]:
+        lists = await asyncio.gather(*(self._of_kind(kind) for kind in API_VERSIONS))
+        cluster, ours = await self._site.cluster(), self._site.place.ours
+        services = await cluster.list(self._site.path("v1", "services"), ServiceRow, labels=ours)
+        settings = await asyncio.gather(*(self._plain(kind) for kind in (*RESOURCES, *POLICIES)))
+        found = [leftover for group in (*lists, *settings) for leftover in group]
+        found += [_Leftover("Service", row.metadata) for row in services if is_ours(row, self._site.place)]
+        found += [_Leftover(kind, row.metadata) for (kind, _), row in (await live_outside(self._site)).items()]
+        return [leftover for leftover in found if not self._is_declared(leftover)]
+
+    def _is_declared(self, leftover: _Leftover) -> bool:
+        return leftover.pod in self._declared or (leftover.kind, leftover.metadata.name) in self._site.raw_objects
+
+    async def _plain(self, kind: str) -> list[_Leftover]:
+        rows = await self._list(*_PLAIN[kind])
+        return [_Leftover(kind, row.metadata) for row in rows]
+
+    async def _of_kind(self, kind: str) -> list[_Leftover]:
+        rows = await self._list(API_VERSIONS[kind], WORKLOADS[kind])
+        # Objects with an owner are deleted with it.
+        return [_Leftover(kind, row.metadata) for row in rows if not row.metadata.owner_references]
+
+    async def _list(self, version: str, resource: str) -> Sequence[AnyRow]:
+        cluster = await self._site.cluster()
+        return await cluster.list(self._site.path(version, resource), AnyRow, labels=self._site.place.ours)
+
+
+async def _remove(cluster: Cluster, leftover: _Leftover) -> None:
+    metadata = leftover.metadata
+    if leftover.kind in _PLAIN:
+        version, resource = _PLAIN[leftover.kind]
+        path = paths.item(version, resource, metadata.namespace, metadata.name)
+        await cluster.delete(path, uid=metadata.uid)
+    else:
+        await remove_workload(cluster, leftover.kind, metadata.namespace, metadata.name, metadata.uid)

@@ -1,0 +1,218 @@
+"""Compares a pod's workload with the declaration, and updates it."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from core.catalogue import component_warnings
+from core.engine.step import Action, Change, Report
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
+from core.kube.client.waiting import wait_until_deleted
+from core.kube.operations.scale import scale
+from core.kube.rows import DIGEST, AnyRow
+from core.machines.steps import Unknown
+from core.model.schema.pod import KubernetesPod
+from core.support.errors import Transient
+from core.workloads.place import ID, MANAGED_BY, MANAGER
+from core.workloads.pods.context import Site
+from core.workloads.pods.manifest import API_VERSIONS, RECREATE, RESOURCES, Manifest, digest_of, workload_manifest
+from core.workloads.pods.outline import changed_values, outline
+from core.workloads.pods.ownership import apply_owned, describe_object, foreign_object, labels_of, refuse_object
+from core.workloads.pods.writers import wait_for_former_writers
+
+_GONE_SECONDS = 90.0
+
+_ADOPTABLE = {
+    "Deployment": ("ReplicaSet", "apps/v1", "replicasets"),
+    "ReplicationController": ("Pod", "v1", "pods"),
+}
+"""Objects that a controller adopts, and may scale down, if they match its selector and have no owner
+(kubernetes.io: "Non-Template Pod acquisitions"); our controllers select by the label `id`."""
+
+
+def workload_path(kind: str, namespace: str, name: str) -> str:
+    """The API path of a pod's workload."""
+    return paths.item(API_VERSIONS[kind], RESOURCES[kind], namespace, name)
+
+
+class Workload:
+    """Probe and apply of a pod's Deployment, ReplicationController or bare Pod.
+
+    Raises (both):
+        Refusal: an object of this name exists that is not ours.
+    """
+
+    def __init__(self, site: Site, pod: KubernetesPod) -> None:
+        self._site = site
+        self._pod = pod
+
+    async def check_names(self) -> None:
+        """Raise `Refusal` if a foreign workload has the pod's name, or would be adopted by the pod's controller."""
+        if not self._site.exists():
+            return
+        await self._live()
+        if self._pod.effective_workload in _ADOPTABLE:
+            kind, version, resource = _ADOPTABLE[self._pod.effective_workload]
+            path = self._site.path(version, resource)
+            rows = await self._site.lists.rows(path, AnyRow, f"{ID},{MANAGED_BY}!={MANAGER}")
+            selected = self._site.place.replicas(self._pod.name).items()
+            unowned = [row.metadata for row in rows if not row.metadata.owner_references]
+            if found := [
+                describe_object(kind, metadata.name, metadata.namespace)
+                for metadata in unowned
+                if selected <= metadata.labels.items()
+            ]:
+                fix = f"remove its label {ID}, or give the component another name"
+                raise foreign_object(found, self._site.name, fix)
+
+    async def probe(self) -> Sequence[Change]:
+        live = await self._live() if self._site.exists() else {}
+        try:
+            wanted = self._wanted(live, generate=False)
+        except Unknown as unknown:
+            kind = self._pod.effective_workload
+            action: Action = "update" if kind in live else "create"
+            return [Change(action, f"{kind} {self._pod.name}", after=unknown.details)]
+        return _changes(self._pod.name, wanted, live)
+
+    async def advice(self) -> Sequence[str]:
+        return component_warnings(self._pod)
+
+    async def apply(self, _: Sequence[Change], report: Report) -> None:
+        for warning in await self.advice():
+            report(warning, "warning")
+        cluster = await self._site.cluster()
+        live = await self._live()
+        wanted = self._wanted(live, generate=True)
+        for kind in [found for found in live if not wanted or found != wanted["kind"]]:
+            await _remove(cluster, kind, live[kind], report)
+        if wanted is not None:
+            await self._update(cluster, wanted, live.get(wanted["kind"]), report)
+
+    def _wanted(self, live: Mapping[str, Object], *, generate: bool) -> Manifest | None:
+        """The declared workload, with as many replicas as its autoscaler has chosen."""
+        present = live.get("Deployment", {}).get("spec", {}).get("replicas", 0)
+        return workload_manifest(
+            self._pod, self._site.variables(self._pod, generate=generate), self._site.place, present
+        )
+
+    async def _update(self, cluster: Cluster, wanted: Manifest, live: Object | None, report: Report) -> None:
+        if live is not None and _still_rolls(wanted, live):
+            live = await _stop_rolling(cluster, live, report)
+        if live is not None and not _differs(wanted, live):
+            return
+        await wait_for_former_writers(cluster, self._site.place, self._pod)
+        if live is not None and wanted["kind"] != "Pod" and _digest(live) == digest_of(wanted):
+            replicas = wanted["spec"]["replicas"]
+            uid = live["metadata"]["uid"]
+            before = await scale(cluster, wanted["kind"], self._site.place.namespace, self._pod.name, replicas, uid=uid)
+            report(f"{wanted['kind']} {self._pod.name} scaled from {before} to {replicas}")
+            return
+        if live is not None and wanted["kind"] == "Pod":
+            # Most fields of a pod are immutable, so it is replaced.
+            await _remove(cluster, "Pod", live, report)
+        await apply_owned(cluster, wanted, self._site.place.owned_by(self._pod.name))
+        report(f"{wanted['kind']} {self._pod.name} {'created' if live is None else 'updated'}")
+
+    async def _live(self) -> dict[str, Object]:
+        """The objects with the pod's name, by kind."""
+        kinds = list(API_VERSIONS)
+        found = await asyncio.gather(*(self._of_kind(kind) for kind in kinds))
+        live = {kind: thing | {"kind": kind} for kind, thing in zip(kinds, found, strict=True) if thing}
+        for kind, thing in live.items():
+            self._check_owner(kind, thing)
+        return live
+
+    async def _of_kind(self, kind: str) -> Object | None:
+        name = self._pod.name
+        if kind == self._pod.effective_workload == "Pod":
+            return await (await self._site.cluster()).get(workload_path(kind, self._site.place.namespace, name))
+        # Only Gondolier's bare pods matter, which are few; there may be thousands of others.
+        labels = f"{self._site.place.ours},!pod-template-hash" if kind == "Pod" else ""
+        found = await self._site.lists.rows(self._site.path(API_VERSIONS[kind], RESOURCES[kind]), dict, labels)
+        return next((thing for thing in found if thing["metadata"]["name"] == name), None)
+
+    def _check_owner(self, kind: str, thing: Object) -> None:
+        place = self._site.place
+        labels = labels_of(thing)
+        if not place.owned_by(self._pod.name)(labels) and not self._site.leaves_manifest(kind, self._pod.name, labels):
+            name = describe_object(kind, self._pod.name, place.namespace)
+            raise refuse_object(name, labels, self._site.name)
+
+
+def _changes(name: str, wanted: Manifest | None, live: Mapping[str, Object]) -> list[Change]:
+    kind = wanted["kind"] if wanted else ""
+    changes = [Change("delete", f"{other} {name}", before=outline(live[other])) for other in live if other != kind]
+    if wanted is None:
+        return changes
+    current = live.get(kind)
+    if current is None:
+        return [*changes, Change("create", f"{kind} {name}", after=outline(wanted))]
+    return [*changes, *_update_change(name, wanted, current)]
+
+
+def _update_change(name: str, wanted: Manifest, live: Object) -> list[Change]:
+    if not _differs(wanted, live):
+        return []
+    values = "".join(f"\nnew value of variable {each}" for each in changed_values(live, wanted))
+    return [Change("update", f"{wanted['kind']} {name}", before=outline(live), after=outline(wanted, live) + values)]
+
+
+def _differs(wanted: Manifest, live: Object) -> bool:
+    if _digest(live) != digest_of(wanted) or _still_rolls(wanted, live):
+        return True
+    if wanted["kind"] == "Pod":
+        # A bare pod that has ended, for example because it was evicted, is not restarted by Kubernetes.
+        return live.get("status", {}).get("phase") in ("Succeeded", "Failed")
+    return bool(live["spec"].get("replicas", 1) != wanted["spec"]["replicas"])
+
+
+def _still_rolls(wanted: Manifest, live: Object) -> bool:
+    """Whether a Deployment with a writable claim would start a new pod before the old one has ended."""
+    wanted_type, live_type = (thing["spec"].get("strategy", {}).get("type") for thing in (wanted, live))
+    return bool(wanted_type == RECREATE and live_type != RECREATE)
+
+
+async def _stop_rolling(cluster: Cluster, live: Object, report: Report) -> Object:
+    """Change only a Deployment's strategy, which restarts nothing.
+
+    An apply cannot do it: it leaves the `rollingUpdate` that the server has filled in, which is invalid beside
+    `Recreate` (kubernetes, pkg/apis/apps/validation/validation.go, `ValidateDeploymentStrategy`).
+    """
+    metadata = live["metadata"]
+    patch = {"metadata": {"uid": metadata["uid"]}, "spec": {"strategy": {"type": RECREATE, "rollingUpdate": None}}}
+    changed = await cluster.patch(workload_path("Deployment", metadata["namespace"], metadata["name"]), patch)
+    report(f"Deployment {metadata['name']}: from now on, its old pod ends before a new one starts")
+    return changed
+
+
+def _digest(live: Object) -> str:
+    digest: str = live["metadata"].get("annotations", {}).get(DIGEST, "")
+    return digest
+
+
+async def _remove(cluster: Cluster, kind: str, thing: Object, report: Report) -> None:
+    """Delete a workload with its pods, and wait until it is gone."""
+    metadata: dict[str, Any] = thing["metadata"]
+    await remove_workload(cluster, kind, metadata["namespace"], metadata["name"], metadata["uid"])
+    report(f"{kind} {metadata['name']} removed")
+
+
+async def remove_workload(cluster: Cluster, kind: str, namespace: str, name: str, uid: str) -> None:
+    """Delete a workload, its pods first, and wait until it is gone.
+
+    Raises:
+        Transient: it still exists after 90 seconds.
+    """
+    collection = paths.collection(API_VERSIONS[kind], RESOURCES[kind], namespace)
+    await cluster.delete(workload_path(kind, namespace, name), uid=uid, propagation="Foreground")
+    try:
+        async with asyncio.timeout(_GONE_SECONDS):
+            await wait_until_deleted(cluster, collection, name, uid)
+    except TimeoutError:
+        raise Transient(
+            f"{kind} {name} still exists, because its pods have not terminated", where=cluster.name
+        ) from None

@@ -1,0 +1,172 @@
+"""Keeps a second pod off a claim: the pod that writes to it has ended before the next one starts.
+
+ReadWriteOnce admits any number of pods on one node, and a controller replaces a deleted pod while it still terminates
+(kubernetes.io: "Access Modes" of persistent volumes, and "Recreate Deployment").
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterable, Iterator, Sequence
+
+from core.engine.step import Change, Report
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.client.waiting import wait_until
+from core.kube.operations.scale import scale
+from core.kube.rows import Metadata
+from core.kube.rows.parts import Part
+from core.model.schema.pod import KubernetesPod
+from core.support.errors import Transient
+from core.workloads.place import ID, MANIFEST, Place
+from core.workloads.pods.context import Site
+from core.workloads.pods.manifest import API_VERSIONS, RESOURCES
+
+_GONE_SECONDS = 90.0
+_WORKLOADS = {"ReplicaSet": "Deployment", "ReplicationController": "ReplicationController"}
+"""The kind of a KubernetesPod's workload, by the kind that owns its replicas."""
+
+
+class _Claim(Part, frozen=True):
+    claim_name: str
+    read_only: bool = False
+
+
+class _Volume(Part, frozen=True):
+    persistent_volume_claim: _Claim | None = None
+
+
+class _Spec(Part, frozen=True):
+    volumes: tuple[_Volume, ...] = ()
+
+
+class _Status(Part, frozen=True):
+    phase: str = ""
+
+
+class Replica(Part, frozen=True):
+    """A pod in the cluster, with its claims."""
+
+    metadata: Metadata
+    spec: _Spec = _Spec()
+    status: _Status = _Status()
+
+    @property
+    def writable_claims(self) -> set[str]:
+        claims = (volume.persistent_volume_claim for volume in self.spec.volumes)
+        return {claim.claim_name for claim in claims if claim and not claim.read_only}
+
+    @property
+    def workload(self) -> str:
+        """The kind of workload that a KubernetesPod with this replica has."""
+        owners = (owner.kind for owner in self.metadata.owner_references if owner.controller)
+        return _WORKLOADS.get(next(owners, ""), "Pod")
+
+
+async def replace_replicas(cluster: Cluster, kind: str, place: Place, pod: str) -> None:
+    """End all replicas of a pod, and only then let its controller create new ones.
+
+    A process that is killed here leaves the workload without replicas, which the next deployment corrects.
+    """
+    replicas = await scale(cluster, kind, place.namespace, pod, 0)
+    try:
+        await _wait_until_gone(cluster, place, lambda _: True, place.selector(pod))
+    except Transient as trouble:
+        fix = f"{pod} stays stopped; deploy the environment when they are gone"
+        raise Transient(trouble.what, where=cluster.name, fix=fix) from None
+    await scale(cluster, kind, place.namespace, pod, replicas)
+
+
+async def sole_writer(cluster: Cluster, namespace: str, name: str) -> tuple[str, Place, str] | None:
+    """Workload kind, place and name of the KubernetesPod whose only replica this is, if it has a writable claim."""
+    replica = await cluster.read(paths.pod(namespace, name), Replica)
+    if replica is None or not replica.writable_claims or replica.workload == "Pod":
+        return None
+    labels = replica.metadata.labels
+    place = Place.of(namespace, labels)
+    if not place.owns(labels) or ID not in labels or MANIFEST in labels:
+        return None
+    replicas = _unfinished(await cluster.list(paths.pods(namespace), Replica, labels=place.selector(labels[ID])))
+    return (replica.workload, place, labels[ID]) if len(replicas) == 1 else None
+
+
+async def wait_for_former_writers(cluster: Cluster, place: Place, pod: KubernetesPod) -> None:
+    """Wait until no terminating pod, whoever made it, writes to one of this pod's claims."""
+    claims = pod.writable_claims
+
+    def is_former(replica: Replica) -> bool:
+        return replica.metadata.deletion_timestamp is not None and bool(replica.writable_claims & claims)
+
+    if claims:
+        await _wait_until_gone(cluster, place, is_former)
+
+
+class FormerWriters:
+    """Probe and apply of the stop of pods whose claim another pod or a raw object mounts now.
+
+    Their own steps start them again without the claim, or remove them.
+    """
+
+    def __init__(self, site: Site) -> None:
+        self._site = site
+        self._claims = {pod.name: pod.writable_claims for pod in site.pods}
+        self._written = {claim for claims in self._claims.values() for claim in claims}
+        for manifest in (manifest for component in site.manifests for manifest in component.manifests):
+            if manifest["metadata"].get("namespace", site.place.namespace) == site.place.namespace:
+                self._written.update(_mounted_claims(manifest))
+
+    async def probe(self) -> Sequence[Change]:
+        return [Change("stop", f"pod {name}, whose claim moves to another pod") for name in await self._pods()]
+
+    async def apply(self, _: Sequence[Change], report: Report) -> None:
+        cluster, place = await self._site.cluster(), self._site.place
+        for name, replica in (await self._pods()).items():
+            if replica.workload == "Pod":
+                await cluster.delete(paths.pod(place.namespace, replica.metadata.name), uid=replica.metadata.uid)
+            elif await cluster.get(self._site.path(API_VERSIONS[replica.workload], RESOURCES[replica.workload], name)):
+                await scale(cluster, replica.workload, place.namespace, name, 0)
+            await _wait_until_gone(cluster, place, lambda _: True, place.selector(name))
+            report(f"pod {name} stopped, because its claim moves to another pod")
+
+    async def _pods(self) -> dict[str, Replica]:
+        if not self._written or not self._site.exists():
+            return {}
+        cluster, path = await self._site.cluster(), self._site.path("v1", "pods")
+        replicas = _unfinished(await cluster.list(path, Replica, labels=self._site.place.ours))
+        return {replica.metadata.labels[ID]: replica for replica in replicas if self._has_given_up_claim(replica)}
+
+    def _has_given_up_claim(self, replica: Replica) -> bool:
+        pod = replica.metadata.labels[ID]
+        if (replica.workload, pod) in self._site.raw_objects:
+            # A manifest takes over the workload itself, and with it the replacement of its replicas.
+            return False
+        return bool((replica.writable_claims - self._claims.get(pod, set())) & self._written)
+
+
+def _mounted_claims(part: object) -> Iterator[str]:
+    """The claims that a raw object names, wherever its kind has the template of its pods."""
+    if isinstance(part, dict) and isinstance(claim := part.get("claimName"), str):
+        yield claim
+    for inner in part.values() if isinstance(part, dict) else part if isinstance(part, list) else ():
+        yield from _mounted_claims(inner)
+
+
+async def _wait_until_gone(
+    cluster: Cluster, place: Place, is_awaited: Callable[[Replica], bool], labels: str = ""
+) -> None:
+    def remaining(replicas: Iterable[Replica]) -> list[str]:
+        return [replica.metadata.name for replica in _unfinished(replicas) if is_awaited(replica)]
+
+    path = paths.pods(place.namespace)
+    try:
+        async with asyncio.timeout(_GONE_SECONDS):
+            await wait_until(cluster, path, Replica, lambda rows: not remaining(rows.values()), labels=labels)
+    except TimeoutError:
+        names = ", ".join(remaining(await cluster.list(path, Replica, labels=labels)))
+        what = f"pods that may still write to a claim have not terminated: {names}"
+        raise Transient(what, where=cluster.name, fix="see whether their node is running") from None
+
+
+def _unfinished(replicas: Iterable[Replica]) -> list[Replica]:
+    """Without those whose containers have ended for good; evicted pods stay listed."""
+    return [replica for replica in replicas if replica.status.phase not in ("Succeeded", "Failed")]

@@ -1,0 +1,1 @@
+"""Whole environments, deployed and operated on simulated machines."""

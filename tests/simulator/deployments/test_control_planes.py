@@ -1,0 +1,116 @@
+"""A cluster with three control planes: each may die, be lost, leave or be replaced, the first one included.
+
+The tests are one story: each finds the environment as the one before left it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Iterator
+from pathlib import Path
+
+import pytest
+
+from core.api.objects import ClusterRef
+from core.api.status import ComponentStatus
+from core.kube.client import paths
+from core.operations.stored_connections import StoredConnections
+from core.store.store import Store
+from core.support.errors import Unreachable
+from tests.simulator.home import document
+from tests.simulator.lab import deployed, is_ready
+from tests.simulator.operated import OperatedLab
+
+ALPHA = ClusterRef("lab", "alpha")
+PLANES = ("kube-1", "control-2", "control-3")
+
+
+def text(control_plane: str, replicas: int = 1) -> str:
+    """A document whose cluster has these control planes, two workers and a gateway."""
+    whole = document(workers=2, gateways=1, replicas=replicas)
+    return whole.replace("    network: calico\n", f"    network: calico\n    control_plane: {control_plane}\n")
+
+
+THREE = text("{count: 3}")
+
+
+@pytest.fixture(scope="module")
+def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    home = tmp_path_factory.mktemp("planes")
+    with deployed(home, THREE):
+        yield home
+
+
+@pytest.fixture
+async def lab(home: Path) -> AsyncIterator[OperatedLab]:
+    with Store(home) as store:
+        lab = OperatedLab(home, store, THREE)
+        yield lab
+        await lab.clear()
+        await lab.close()
+
+
+def voters(alpha: ComponentStatus) -> set[str]:
+    return {member.name for member in alpha.etcd.members if not member.learner}
+
+
+async def deploy(lab: OperatedLab, document: str | None = None) -> ComponentStatus:
+    """Deploy, and find everything well and nothing left to do."""
+    outcome = await lab.deploy(document)
+    assert outcome.good, "\n".join([*lab.report.texts, outcome.message])
+    assert await lab.plan() == []
+    return await lab.until(is_ready)
+
+
+async def test_any_control_plane_may_die(lab: OperatedLab) -> None:
+    """The console's connection and a new kubeconfig use one that lives."""
+    connections = StoredConnections(lab.backend.store)
+    console = (await connections.client(ALPHA)).cluster
+    for name in PLANES:
+        assert await console.get(paths.node(name))
+        with pytest.raises(Unreachable):
+            await (await lab.link(name)).run("systemctl poweroff; sleep 600")
+        assert await console.get(paths.node(name))
+        async with await lab.api() as api:
+            assert await api.get(paths.node(name))
+        if name != PLANES[-1]:
+            assert (await lab.deploy()).good
+    await connections.close()
+
+
+async def test_nodes_use_the_api_servers_that_live(lab: OperatedLab) -> None:
+    """The control plane that the test before has switched off last is still off."""
+    alpha = await lab.until(lambda alpha: any(not node.ready for node in alpha.nodes))
+    assert [node.name for node in alpha.nodes if not node.ready] == [PLANES[-1]]
+    assert voters(await deploy(lab)) == set(PLANES)
+
+
+async def test_one_that_does_not_answer_stops_no_deployment_of_the_others(lab: OperatedLab) -> None:
+    await lab.inject("connection-refused", "kube-1")
+    await lab.inject("api-away", "kube-1")
+    deploying = asyncio.ensure_future(lab.deploy(text("{count: 3}", replicas=2)))
+    await lab.until(lambda web: web.ready_replicas == 2, "web")
+    assert not deploying.done()
+    await lab.clear()
+    assert (await deploying).good
+
+
+async def test_a_lost_one_is_replaced(lab: OperatedLab) -> None:
+    await lab.inject("machine-vanished", "kube-1")
+    assert voters(await deploy(lab)) == set(PLANES)
+
+
+async def test_the_first_one_gets_a_new_machine_while_it_lives(lab: OperatedLab) -> None:
+    outcome = await lab.act("alpha/kube-1", "replace-node")
+    assert outcome.good, "\n".join([*lab.report.texts, outcome.message])
+    assert voters(await lab.until(is_ready)) == set(PLANES)
+
+
+async def test_three_become_one_become_three(lab: OperatedLab) -> None:
+    assert voters(await deploy(lab, text("{count: 1}"))) == {"kube-1", "kube-2", "kube-3"}
+    assert voters(await deploy(lab, THREE)) == set(PLANES)
+
+
+async def test_the_first_one_leaves(lab: OperatedLab) -> None:
+    alpha = await deploy(lab, text("{count: 1, without: [kube-1]}"))
+    assert voters(alpha) == {"control-2", "kube-2", "kube-3"}

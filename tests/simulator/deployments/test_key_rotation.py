@@ -1,0 +1,48 @@
+"""Authorities and the encryption key are exchanged while clients keep asking, each phase rolling over all machines."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from core.cluster.spec.key_rotation import ROTATIONS
+from core.store.store import Store
+from tests.simulator.home import document
+from tests.simulator.lab import Lines, deployed
+from tests.simulator.operated import OperatedLab
+
+pytestmark = [pytest.mark.sweep, pytest.mark.timeout(900)]
+
+TEXT = document(workers=1, gateways=1, replicas=1).replace("workers:", "control_plane: {count: 3}\n    workers:")
+
+
+@pytest.fixture(scope="module")
+def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    """Three control planes, of which two always serve, a worker and a gateway."""
+    home = tmp_path_factory.mktemp("exchange")
+    with deployed(home, TEXT):
+        yield home
+
+
+async def test_keys_are_exchanged_under_steady_requests(home: Path) -> None:
+    with Store(home) as store:
+        lab = OperatedLab(home, store, TEXT)
+        await _exchange(lab)
+        assert await lab.plan() == []
+        await lab.close()
+
+
+async def _exchange(lab: OperatedLab) -> None:
+    failures: list[str] = []
+    async with await lab.pod_client() as pod:
+        asking = asyncio.create_task(lab.ask_steadily(failures))
+        for what in ROTATIONS:
+            report = Lines()
+            outcome = await lab.backend.maintenance.rotate("lab", "alpha", what, report)
+            assert outcome.good, "\n".join([*report.texts, outcome.message])
+        asking.cancel()
+        assert await pod.get("/version"), "a pod need not read the authority anew"
+    assert failures == []

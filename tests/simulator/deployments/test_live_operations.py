@@ -1,0 +1,201 @@
+"""Live operations on a deployed environment of simulated machines, with and without SSH."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import subprocess
+import sys
+from collections.abc import AsyncIterator, Iterator
+from contextlib import aclosing
+from pathlib import Path
+
+import pytest
+import yaml
+
+from core.api.live import LiveApi
+from core.api.logs import LogQuery, LogRecord
+from core.api.objects import ClusterRef, Target
+from core.api.operations import Finished
+from core.api.tables import TableQuery
+from core.kube.client.api import Cluster
+from core.kube.tables.kinds import DEPLOYMENT, NODE
+from core.store.store import Store
+from core.support.errors import Refusal
+from tests.simulator.home import document
+from tests.simulator.lab import Lab, deployed, is_ready, opened
+
+ALPHA = ClusterRef("lab", "alpha")
+WEB = Target(ALPHA, DEPLOYMENT, "web", "default")
+
+
+@pytest.fixture(scope="module")
+def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    home = tmp_path_factory.mktemp("lab")
+    with deployed(home, document(workers=1, gateways=1, replicas=1)):
+        yield home
+
+
+@pytest.fixture
+async def lab(home: Path) -> AsyncIterator[Lab]:
+    with Store(home) as store:
+        lab = Lab(home, store)
+        yield lab
+        await lab.backend.live.close()
+
+
+_PODS = """
+import asyncio, sys
+from core.api.objects import ClusterRef
+from core.api.tables import TableQuery
+from core.backend import Backend
+
+async def main():
+    async with Backend.open() as backend:
+        async with backend.live.listing(TableQuery((ClusterRef("lab", "alpha"),), "pods")) as listing:
+            async for _ in listing.changes():
+                if listing.rows:
+                    break
+
+asyncio.run(main())
+print(*sorted({".".join(name.split(".")[:2]) for name in sys.modules if name.startswith("core.")}))
+"""
+
+
+def test_pods_are_listed_without_the_rooms_that_declare_and_build(home: Path) -> None:
+    environment = os.environ | {"GONDOLIER_HOME": str(home)}
+    done = subprocess.run([sys.executable, "-c", _PODS], env=environment, capture_output=True, text=True, check=True)
+    rooms = {*done.stdout.split()}
+    assert "core.kube" in rooms
+    assert rooms.isdisjoint({"core.catalogue", "core.cluster", "core.environment", "core.providers", "core.workloads"})
+
+
+async def test_the_status_of_etcd_members_is_available(lab: Lab) -> None:
+    found = await lab.backend.live.etcd(ALPHA)
+    assert {member.name for member in found.members} == {"kube-1", "kube-2", "gateway-1"}
+    assert sum(member.leader for member in found.members) == 1
+    assert all(member.latency is not None and member.db_size > 0 for member in found.members)
+    assert (found.quorum, found.tolerates, found.alarms) == (2, 1, ())
+
+
+async def test_a_gateway_reports_its_traffic(lab: Lab) -> None:
+    public = [one for one in await lab.backend.environments.endpoints("lab") if one.scope == "public"]
+    await asyncio.to_thread(opened, public[0])
+    found = await lab.backend.live.gateway(ALPHA, "gateway-1")
+    assert found.trouble == ""
+    assert found.api_connected
+    assert [(one.service, one.state) for one in found.publications] == [("default/web-site", "served")]
+    (proxy,) = found.proxies
+    assert (proxy.service, proxy.bind) == ("default/web-site", f":{public[0].port}")
+    assert proxy.sessions_total >= 1
+    assert [server.status for server in proxy.servers] == ["UP"]
+
+
+@pytest.mark.parametrize(
+    ("machine", "unit"), [("kube-2", "kubelet"), ("kube-2", "containerd"), ("kube-1", "etcd"), ("gateway-1", "haproxy")]
+)
+async def test_journals_of_units_can_be_read(lab: Lab, machine: str, unit: str) -> None:
+    log = lab.backend.live.service_logs(ALPHA, machine, unit, tail=5, follow=False)
+    found = [record async for batch in log for record in batch]
+    assert found
+    assert all(record.time > 0 and record.text for record in found)
+    assert {record.source.pod for record in found} == {machine}
+
+
+async def test_ssh_is_told_in_full_and_lets_in(lab: Lab) -> None:
+    words = list(await lab.backend.live.ssh(ALPHA, "kube-2"))
+    done = await asyncio.to_thread(
+        subprocess.run, [*words, "hostname"], capture_output=True, text=True, timeout=20, check=False
+    )
+    assert done.stdout == "kube-2\n", done.stderr
+
+
+async def _pod(live: LiveApi) -> Target:
+    async with live.listing(TableQuery((ALPHA,), "pods", ("default",))) as listing:
+        async with asyncio.timeout(10), aclosing(listing.changes()) as changes:  # type: ignore[type-var]
+            async for _ in changes:
+                if listing.sources[0].synced and listing.rows:
+                    break
+        return next(iter(listing.rows.values())).target
+
+
+async def _done(live: LiveApi, action: str, target: Target) -> Finished:
+    told = [one async for one in live.perform(action, [target], {})]
+    assert isinstance(told[-1], Finished)
+    return told[-1]
+
+
+async def test_containers_are_restarted_on_their_node(lab: Lab) -> None:
+    pod = await _pod(lab.backend.live)
+    finished = await _done(lab.backend.live, "restart-instance", pod)
+    assert finished.text == f"1 containers of {pod.name} restarted"
+    assert (await _pod(lab.backend.live)).uid == pod.uid
+    await lab.until(is_ready, "web")
+
+
+async def test_a_stopped_kubelet_is_told_with_what_starts_it_again(lab: Lab) -> None:
+    node = Target(ALPHA, NODE, "kube-2")
+    machine = await lab.backend.connections.machine(ALPHA, "kube-2")
+    await machine.run("systemctl stop kubelet")
+    found = await lab.backend.diagnosis.explain(node)
+    assert found.reason.endswith("its kubelet is stopped")
+    (finding,) = found.findings
+    assert any("Stopped kubelet.service" in evidence.text for evidence in finding.evidence)
+    assert [(way.action, way.target.name) for way in finding.remedies] == [("deploy", "lab")]
+    assert (await lab.deploy()).good
+    assert (await lab.backend.diagnosis.explain(node)).reason == "node kube-2 is healthy: it takes and runs pods"
+
+
+async def test_a_machines_node_is_never_deleted_alone(lab: Lab) -> None:
+    node = Target(ALPHA, NODE, "kube-2")
+    with pytest.raises(Refusal, match="scale the cluster down"):
+        await _done(lab.backend.live, "delete", node)
+
+
+async def test_logs_of_a_container_can_be_read(lab: Lab) -> None:
+    found: list[LogRecord] = []
+    query = LogQuery((WEB,), tail=5)
+    async with asyncio.timeout(20), aclosing(lab.backend.live.logs(query)) as batches:
+        async for batch in batches:
+            found += batch
+            break
+    assert found
+    assert all(record.source.pod.startswith("web-") for record in found)
+
+
+async def test_a_second_service_with_a_published_port_is_its_own_trouble(lab: Lab) -> None:
+    port = next(one.port for one in await lab.backend.environments.endpoints("lab") if one.scope == "public")
+    late = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "late", "namespace": "default"}}
+    async with Cluster(yaml.safe_load(await lab.backend.clusters.kubeconfig("lab", "alpha")), "alpha") as cluster:
+        await cluster.apply(late | {"spec": {"selector": {"app": "late"}, "ports": [{"port": port}]}})
+        said = f"service default/late is not published: {port}/TCP is already published for default/web-site"
+        alpha = await lab.until(lambda alpha: any(said in each.message for each in alpha.conditions))
+        assert is_ready(alpha)
+        assert await lab.plan() == []
+        assert (await lab.deploy()).good
+        await cluster.delete(await cluster.path_of(late))
+
+
+async def test_while_the_control_planes_machine_is_off_the_rest_is_told(lab: Lab) -> None:
+    words = list(await lab.backend.live.ssh(ALPHA, "kube-1"))
+    await asyncio.to_thread(
+        subprocess.run, [*words, "systemctl poweroff"], capture_output=True, timeout=20, check=False
+    )
+    off = "the control plane's machine kube-1 is stopped; deploy the environment to start it"
+    alpha = await lab.until(lambda alpha: any(off in each.message for each in alpha.conditions))
+    told = {each.type: (each.status, each.message) for each in alpha.conditions}
+    assert told["NodesReady"] == ("Unknown", off)
+    assert told["EtcdHealthy"] == ("False", "not healthy: kube-1; 2 of 3 voters healthy, 2 needed")
+    assert told["GatewaysServing"][0] == "True"
+    assert (await lab.condition("Ready", "web")) == ("Unknown", off)
+    public = next(one for one in await lab.backend.environments.endpoints("lab") if one.scope == "public")
+    assert (await asyncio.to_thread(opened, public))[0] == 200
+    members = (await lab.backend.live.etcd(ALPHA)).members
+    assert {member.name: bool(member.trouble) for member in members} == {
+        "kube-1": True,
+        "kube-2": False,
+        "gateway-1": False,
+    }
+    outcome = await lab.deploy()
+    assert outcome.good, outcome.message
+    await lab.until(is_ready)

@@ -1,0 +1,119 @@
+"""A cluster is removed, abandoned and destroyed, and comes back from the trash each time. The tests are one story."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Iterator
+from pathlib import Path
+
+import pytest
+import yaml
+
+from core.environment.maintenance import Keep
+from core.kube.client.api import Cluster
+from core.store.store import Store
+from core.store.trash import files_below
+from core.support.errors import Refusal
+from tests.simulator.home import document
+from tests.simulator.lab import Lab, Lines, deployed, is_ready
+
+pytestmark = pytest.mark.timeout(300)
+
+TEXT = document(workers=1, gateways=1, replicas=1)
+CUT = "".join(TEXT.splitlines(keepends=True)[:2])
+SECRETS = "/api/v1/namespaces/default/secrets"
+
+
+@pytest.fixture(scope="module")
+def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
+    home = tmp_path_factory.mktemp("trash")
+    with deployed(home, TEXT):
+        yield home
+
+
+@pytest.fixture
+async def lab(home: Path) -> AsyncIterator[Lab]:
+    with Store(home) as store:
+        yield Lab(home, store)
+
+
+async def client(lab: Lab) -> Cluster:
+    return Cluster(yaml.safe_load(await lab.backend.clusters.kubeconfig("lab", "alpha")), "alpha")
+
+
+async def write_secret(lab: Lab, name: str) -> None:
+    async with await client(lab) as api:
+        await api.create(
+            SECRETS, {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, "data": {"a": "Yg=="}}
+        )
+
+
+async def secrets(lab: Lab) -> set[str]:
+    async with await client(lab) as api:
+        return {
+            secret["metadata"]["name"] for secret in await api.list(SECRETS, dict) if secret["data"] == {"a": "Yg=="}
+        }
+
+
+async def deploy(lab: Lab, text: str | None = None) -> None:
+    outcome = await lab.deploy(text)
+    assert outcome.good, "\n".join([*lab.report.texts, outcome.message])
+
+
+async def test_a_removed_cluster_comes_back_and_is_not_mixed_up_with_a_new_one(lab: Lab) -> None:
+    assert (await lab.backend.maintenance.maintain("lab", Lines(), Keep())).good
+    await write_secret(lab, "after-the-night")
+    await deploy(lab, CUT)
+    (entry,) = lab.backend.trash.listed()
+    assert (entry["cluster"], entry["reason"], len(entry["snapshots"])) == ("alpha", "removed", 2)
+    assert any(f"gondolier trash restore {entry['id']}" in text for text in lab.report.texts)
+
+    await deploy(lab, TEXT)
+    assert (await secrets(lab), files_below(lab.home / "snapshots")) == (set(), {})
+    keys = {name: path.read_bytes() for name, path in files_below(lab.home / "keys").items()}
+    with pytest.raises(Refusal, match="has a cluster alpha already"):
+        lab.backend.trash.restore(entry["id"])
+    assert keys == {name: path.read_bytes() for name, path in files_below(lab.home / "keys").items()}
+
+    await deploy(lab, CUT)
+    assert "`gondolier deploy lab`" in lab.backend.trash.restore(entry["id"])
+    await deploy(lab)
+    assert await secrets(lab) == {"after-the-night"}
+    assert is_ready(await lab.component("web"))
+    assert await lab.plan() == []
+    assert entry["id"] not in [other["id"] for other in lab.backend.trash.listed()]
+
+
+async def test_a_cluster_that_gives_no_last_snapshot_comes_back_from_one_under_a_retired_key(lab: Lab) -> None:
+    assert (await lab.backend.maintenance.rotate("lab", "", "encryption-key", Lines())).good
+    max(files_below(lab.home / "snapshots").values()).unlink()
+    for machine in await lab.machines():
+        await lab.inject("machine-vanished", machine)
+    await deploy(lab, CUT)
+    assert any("gives no last snapshot" in text for text in lab.report.texts)
+    await lab.clear()
+    lab.backend.trash.restore(lab.backend.trash.entries()[0].id)
+    await deploy(lab)
+    assert await secrets(lab) == {"after-the-night"}
+
+
+async def test_an_abandoned_environment_operates_its_machines_again(lab: Lab) -> None:
+    said = await lab.backend.runs.abandon("lab")
+    entry = lab.backend.trash.listed()[0]
+    assert (entry["reason"], entry["id"] in said, (lab.home / "keys" / "lab").exists()) == ("abandoned", True, False)
+    lab.backend.trash.restore(entry["id"])
+    assert await lab.plan() == []
+    assert await secrets(lab) == {"after-the-night"}
+
+
+async def test_a_destroyed_environment_runs_again_with_its_secrets(lab: Lab) -> None:
+    await write_secret(lab, "last")
+    await lab.inject("machine-vanished", "kube-2")
+    outcome = await lab.backend.foreground.destroy("lab", Lines())
+    entry = lab.backend.trash.listed()[0]
+    assert (outcome.good, entry["reason"], entry["id"] in outcome.message) == (True, "destroyed", True)
+    await lab.clear()
+    lab.backend.trash.restore(entry["id"])
+    assert await lab.plan()
+    await deploy(lab)
+    assert await secrets(lab) == {"after-the-night", "last"}
+    assert await lab.plan() == []

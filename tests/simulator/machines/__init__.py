@@ -1,0 +1,1 @@
+"""One simulated machine or world, and the product's connection to it."""

@@ -1,0 +1,164 @@
+"""The simulator supports every script and command that the product sends."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from pathlib import Path
+
+import pytest
+
+import core.cluster
+from core.cluster.daemons import etcd, system
+from core.cluster.daemons.gateway import gateway_state
+from core.cluster.etcd import quorum_recovery
+from core.cluster.nodes import prefetch
+from core.cluster.nodes.cleanup import _SCRIPT as RETIRE
+from core.cluster.plan import steps
+from core.environment import docker_host
+from core.machines import kernel
+from core.machines.connection import _STREAM, Connection
+from core.machines.scripts import script
+from core.simulator.machine.machine import Machine
+from core.simulator.machine.packages import LISTS
+from core.simulator.programs.docker import engine_of
+from core.simulator.shell.interpreter import UNKNOWN
+from core.workloads.pods.actions import list_command, stop_command
+
+PRODUCT = Path(core.cluster.__file__).parents[1]
+MACHINE_SCRIPTS = sorted(path.name for path in (PRODUCT / "machines/scripts").glob("*.sh"))
+
+GIVEN = {
+    "facts.sh": "host\n",
+    "packages.sh": "socat\n",
+    "place.sh": "absent - - - - /etc/nothing\n",
+    "units.sh": "daemon-reload\nshow ssh.service\n",
+    "stream.sh": "",
+    "tree.sh": "",
+}
+"""The input for each script of core/machines."""
+
+COMMANDS = {
+    "set settings": (kernel._SET, "net/ipv4/ip_forward 1\n"),
+    "load modules": (kernel._LOAD, "overlay\n"),
+    "retire": ("sh -s lab", RETIRE),
+    "rescue": ("sh -s /tmp/rescued", quorum_recovery._SCRIPT),
+    "install": (f"setsid --wait sh -c {shlex.quote(script('packages.sh'))} packages 180", "socat"),
+    "stream": (f"{_STREAM}\nstream {shlex.quote('journalctl -u etcd -n 5 -o cat')}", ""),
+    "etcd's data": (f"test -d {etcd.DATA}/member", ""),
+    "flannel's subnet": ("test -s /run/flannel/subnet.env", ""),
+    "two states": ("systemctl is-active calico-node.service flanneld.service; cat /proc/net/arp", ""),
+    "tunnel": ("systemctl stop calico-node.service; ip link delete vxlan.calico", ""),
+    "pull": (f"{prefetch._PULL} quay.io/calico/node:v3.31.7".removeprefix("/usr/local/bin/"), ""),
+    "stop": ("systemctl stop kubelet.service", ""),
+    "restart": ("systemctl restart kubelet.service calico-node.service", ""),
+    "set aside": (f"systemctl stop etcd.service; mv {etcd.DATA} {etcd.DATA}.removed-$(date +%s)", ""),
+    "own API server": (steps._OWN_READYZ.removeprefix("/usr/local/bin/"), ""),
+    "last words": ("journalctl -u etcd.service -n 10 --no-pager -o cat", ""),
+    "renew a lease": ("touch -c /run/gondolier-hold", ""),
+    "list containers": (list_command("0f2c"), ""),
+    "stop containers": (stop_command(["0f2c"]), ""),
+}
+
+
+@pytest.mark.parametrize("name", MACHINE_SCRIPTS)
+async def test_the_simulator_supports_all_scripts_for_machines(link: Connection, name: str) -> None:
+    text = script(name) + {"stream.sh": "\nstream true", "tree.sh": "\nlook /var/lib"}.get(name, "")
+    done = await link.run(text, stdin=GIVEN[name], check=False)
+    assert (done.status, done.stderr) == (0, "")
+
+
+@pytest.mark.parametrize("name", COMMANDS)
+async def test_the_simulator_supports_all_commands_of_the_product(link: Connection, name: str) -> None:
+    command, given = COMMANDS[name]
+    done = await link.run(command, stdin=given, check=False)
+    assert done.status != UNKNOWN
+    assert "gondolier simulator" not in done.stderr
+
+
+def test_the_list_of_commands_is_complete() -> None:
+    """A new command of the product must be added here and to the simulator."""
+    sent = re.compile(r"(?:connection|voter|link)\.(?:run|feed|stream)\(")
+    rooms = ("cluster", "environment", "workloads", "machines")
+    files = [path for room in rooms for path in sorted((PRODUCT / room).rglob("*.py"))]
+    found = {str(path.relative_to(PRODUCT)): len(sent.findall(path.read_text())) for path in files}
+    assert {path: count for path, count in found.items() if count} == {
+        # Simulated machines have no bundles.
+        "cluster/bundled_images.py": 3,
+        "machines/bundle/repository.py": 1,
+        "cluster/calico.py": 1,
+        "cluster/departure.py": 1,
+        "cluster/etcd.py": 3,
+        "cluster/conditions.py": 1,
+        "cluster/network.py": 3,
+        "cluster/registration.py": 2,
+        "cluster/rescue.py": 1,
+        "cluster/restoring.py": 8,
+        "cluster/retire.py": 1,
+        "cluster/snapshots.py": 1,
+        "cluster/steps.py": 1,
+        "cluster/supplies.py": 2,
+        "cluster/voters.py": 1,
+        "environment/volume_backups/holding.py": 3,
+        "environment/volume_backups/steps.py": 1,
+        # A simulated kubelet that is stopped has no containers to inspect.
+        "environment/volume_backups/users.py": 5,
+        "machines/facts.py": 1,
+        "machines/kernel.py": 2,
+        "machines/packages.py": 1,
+        "machines/trees.py": 1,
+        "machines/unit_actions.py": 2,
+        "workloads/docker/engine_socket.py": 1,
+    }
+
+
+async def test_a_file_with_any_name_can_be_read(link: Connection, machine: Machine) -> None:
+    machine.files.write("/etc/it's a; file]", b"\0\xff")
+    assert await link.read("/etc/it's a; file]") == b"\0\xff"
+    assert await link.read("/etc/it's none") is None
+
+
+async def test_retiring_a_machine_removes_its_daemons(link: Connection, machine: Machine) -> None:
+    units = {"etcd": "/etc/etcd/pki/ca.crt", "kubelet": "/var/lib/kubelet/config", "containerd": "/etc/kubernetes/x"}
+    for name, path in units.items():
+        machine.files.write(f"/etc/systemd/system/{name}.service", "[Service]\nExecStart=/usr/sbin/sshd\n")
+        machine.files.write(path, b"x")
+        await machine.units.start(name)
+    machine.files.write("/etc/cni/net.d/10-gondolier.conflist", b"{}")
+    machine.files.write("/usr/local/bin/etcd", b"stays")
+    await link.run("sh -s lab", stdin=RETIRE)
+    assert [machine.units.status(name).load for name in units] == ["not-found"] * 3
+    assert not any(machine.files.exists(path) for path in (*units.values(), "/etc/cni/net.d/10-gondolier.conflist"))
+    assert machine.files.exists("/usr/local/bin/etcd")
+
+
+def test_the_simulator_removes_the_same_paths_as_the_retire_script() -> None:
+    from core.simulator.shell import retire
+
+    removed = re.search(r"rm -rf (.*?)\nsystemctl", RETIRE, re.DOTALL)
+    units = re.search(r'units="(.*?)"', RETIRE, re.DOTALL)
+    assert removed is not None
+    assert units is not None
+    assert tuple(removed[1].replace("\\", "").split()) == retire._GONE
+    assert tuple(units[1].split()) == retire._UNITS
+
+
+async def test_all_packages_that_the_product_needs_can_be_installed() -> None:
+    gateway = gateway_state(node="g", server="", authority=b"", certificate=b"", key=b"").packages
+    assert {*system.PACKAGES, *docker_host.PACKAGES, *gateway} <= LISTS.keys()
+
+
+async def test_the_simulator_never_reads_files_of_the_product() -> None:
+    sources = "".join(path.read_text() for path in sorted((PRODUCT / "simulator").rglob("*.py")))
+    assert "core.machines" not in sources.replace("core.simulator", "")
+
+
+async def test_retiring_a_docker_host_removes_only_its_containers(link: Connection, machine: Machine) -> None:
+    await machine.packages.install("docker.io")
+    engine = engine_of(machine)
+    engine.images.add("nginx:1.29")
+    ours = engine.create("web", {"Image": "nginx:1.29", "Labels": {"gondolier.io/host": "box"}})
+    other = engine.create("other", {"Image": "nginx:1.29"})
+    await engine.start(ours)
+    await link.run("sh -s lab", stdin=RETIRE)
+    assert list(engine.containers) == [other.id]

@@ -1,0 +1,1 @@
+"""Actions in the console: their dialogs, calls and refusals."""

@@ -1,0 +1,55 @@
+"""Typing in dialogs with fields that initially focus Cancel."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.tui.actions.test_live_acting import KUBE_2, back, opened_form
+from tests.tui.conftest import Open
+from tests.tui.driving import text_of
+from tests.tui.fakes.backend import FakeBackend
+from tests.tui.fakes.live_data import listings
+from tests.tui.objects.test_objects import open_objects
+from tui.dialogs.answer import Answer
+from tui.widgets.strip_line import StripLine
+
+
+@pytest.fixture
+def fake(fake: FakeBackend) -> FakeBackend:
+    """A backend with live objects in the lab."""
+    fake.live.listings = listings()
+    return fake
+
+
+async def test_typing_immediately_fills_the_name_field(console: Open, fake: FakeBackend) -> None:
+    async with console() as driven:
+        await driven.press("delete")
+        screen = await opened_form(driven)
+        assert isinstance(screen.focused, Answer)
+        assert "type lab to confirm" in text_of(screen.query_one("#about", StripLine))
+        await driven.press(*"lab", "enter")
+        await driven.until(lambda: fake.runs.called("destroy") == [("destroy", "lab")])
+
+
+async def test_several_objects_are_deleted_after_typing_their_number(console: Open, fake: FakeBackend) -> None:
+    async with console() as driven:
+        await open_objects(driven, "lab", "alpha", "web")
+        await driven.press("home", "space", "down", "space", "delete")
+        screen = await opened_form(driven)
+        assert "this deletes 2 objects at once" in text_of(screen.query_one("#about", StripLine))
+        await driven.press("2", "enter")
+        await driven.until(lambda: bool(fake.live.called("perform")))
+
+
+async def test_without_required_fields_letters_do_not_move_the_focus_from_cancel(
+    console: Open, fake: FakeBackend
+) -> None:
+    async with console() as driven:
+        await driven.select(*KUBE_2)
+        await driven.press("X")
+        screen = await opened_form(driven)
+        await driven.pilot.pause()
+        assert not text_of(screen.query_one("#about", StripLine)).strip(), "no field is being filled in"
+        await driven.press("y", "3", "enter")
+        await back(driven)
+        assert not fake.live.called("perform")

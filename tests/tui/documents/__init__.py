@@ -1,0 +1,1 @@
+"""Documents, drafts and the catalogue in the console."""

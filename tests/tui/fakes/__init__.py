@@ -1,0 +1,1 @@
+"""A backend whose data the tests control."""

@@ -1,0 +1,159 @@
+"""A fake backend with data that tests control."""
+
+from __future__ import annotations
+
+import asyncio
+import builtins
+from collections.abc import AsyncIterator, Sequence
+from dataclasses import dataclass, field
+
+from core.actions import Selection, action
+from core.api.logs import LogRecord
+from core.api.status import EndpointStatus, EnvironmentStatus
+from core.catalogue import entries
+from core.model.catalogue.composition import Order
+from core.model.catalogue.entry import Entry
+from core.support.errors import Refusal, Trouble
+from tests.tui.fakes.changes import FakeChanges
+from tests.tui.fakes.comparison import FakeComparison, FakeSearch
+from tests.tui.fakes.contexts import FakeContexts
+from tests.tui.fakes.debugging import FakeDebugging, FakeIncidents
+from tests.tui.fakes.diagnosis import FakeDiagnosis
+from tests.tui.fakes.documents import FakeDocuments
+from tests.tui.fakes.environments import FakeEnvironments
+from tests.tui.fakes.live import FakeGuards, FakeLive
+from tests.tui.fakes.releases import FakeReleases
+from tests.tui.fakes.runs import FakeRuns
+
+Call = tuple[object, ...]
+
+
+@dataclass
+class FakeBackend:
+    """Implements `core.api.backend.BackendApi`: records calls and streams items from queues.
+
+    `failures` maps method names to the errors that they raise; `changed` feeds the streams of statuses, which raise
+    exceptions from it. Small parts of the interface are implemented by the object itself.
+    """
+
+    live: FakeLive = field(default_factory=FakeLive)
+    contexts: FakeContexts = field(default_factory=FakeContexts)
+    documents: FakeDocuments = field(default_factory=FakeDocuments)
+    runs: FakeRuns = field(default_factory=FakeRuns)
+    search: FakeSearch = field(default_factory=FakeSearch)
+    comparison: FakeComparison = field(default_factory=FakeComparison)
+    releases: FakeReleases = field(default_factory=FakeReleases)
+    debugging: FakeDebugging = field(default_factory=FakeDebugging)
+    incidents: FakeIncidents = field(default_factory=FakeIncidents)
+    changes: FakeChanges = field(default_factory=FakeChanges)
+    diagnosis: FakeDiagnosis = field(default_factory=FakeDiagnosis)
+    statuses: dict[str, EnvironmentStatus] = field(default_factory=dict)
+    endpoint_list: dict[str, builtins.list[EndpointStatus]] = field(default_factory=dict)
+    catalogue_trouble_list: builtins.list[str] = field(default_factory=builtins.list)
+    records: builtins.list[LogRecord] = field(default_factory=builtins.list)
+    coming: asyncio.Queue[Sequence[LogRecord]] = field(default_factory=asyncio.Queue)
+    orders: builtins.list[Order] = field(default_factory=builtins.list)
+    failures: dict[str, Trouble] = field(default_factory=dict)
+    calls: builtins.list[Call] = field(default_factory=builtins.list)
+    changed: dict[str, asyncio.Queue[EnvironmentStatus | Trouble]] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        self.runs.calls, self.runs.failures = self.calls, self.failures
+        self.documents.calls, self.documents.failures = self.calls, self.failures
+        self.diagnosis.calls = self.calls
+        self.runs.guard = self._guard
+        self.guards = FakeGuards(self.live)
+
+    @property
+    def environments(self) -> FakeEnvironments:
+        return FakeEnvironments(self)
+
+    @property
+    def applications(self) -> FakeBackend:
+        return self
+
+    @property
+    def catalogue(self) -> FakeBackend:
+        return self
+
+    @property
+    def tables(self) -> FakeLive:
+        return self.live
+
+    async def finish_opening(self) -> None:
+        self._call("finish_opening")
+
+    async def close(self) -> None:
+        await self.live.close()
+
+    async def connect(self) -> FakeBackend:
+        self._call("connect")
+        return self
+
+    async def list(self) -> builtins.list[EnvironmentStatus]:
+        self._call("environments")
+        return [*self.statuses.values()]
+
+    async def status(self, environment: str) -> EnvironmentStatus:
+        self._call("status", environment)
+        return self.statuses[environment]
+
+    async def endpoints(self, environment: str) -> builtins.list[EndpointStatus]:
+        self._call("endpoints", environment)
+        return self.endpoint_list.get(environment, [])
+
+    async def host_logs(
+        self, environment: str, host: str, application: str, *, since: float | None = None, tail: int | None = None
+    ) -> AsyncIterator[Sequence[LogRecord]]:
+        self._call("host_logs", environment, host, application, str(since))
+        yield self.records
+        while True:
+            yield await self.coming.get()
+
+    def entries(
+        self, category: str | None = None, tag: str | None = None, text: str | None = None
+    ) -> builtins.list[Entry]:
+        self._call("catalogue")
+        return entries(category, tag, text)
+
+    def troubles(self) -> builtins.list[str]:
+        return self.catalogue_trouble_list
+
+    async def add(self, environment: str, order: Order) -> str:
+        self._call("add", environment)
+        self.orders.append(order)
+        return f"{environment}: {order.name} is in the draft"
+
+    async def follow(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
+        self._call("changes", environment)
+        yield self.statuses[environment]
+        queue = self.queue(environment)
+        while True:
+            change = await queue.get()
+            if isinstance(change, Trouble):
+                raise change
+            self.statuses[environment] = change
+            yield change
+
+    def look_again(self) -> None:
+        self._call("look_again")
+
+    def queue(self, environment: str) -> asyncio.Queue[EnvironmentStatus | Trouble]:
+        """The queue with the next results of `follow` for this environment."""
+        return self.changed.setdefault(environment, asyncio.Queue())
+
+    def called(self, name: str) -> builtins.list[Call]:
+        """All calls of this method, in order."""
+        return [call for call in self.calls if call[0] == name]
+
+    def _call(self, *call: str) -> None:
+        self.calls.append(call)
+        if call[0] in self.failures:
+            raise self.failures[call[0]]
+
+    def _guard(self, environment: str, component: str, name: str) -> None:
+        status = self.statuses[environment]
+        found = next(one for one in status.components if one.name == component)
+        reason = action(name).guard(Selection(status, found))
+        if reason is not None:
+            raise Refusal(reason)

@@ -1,0 +1,62 @@
+"""What the arguments of `gondolier` open."""
+
+from __future__ import annotations
+
+import pytest
+
+from core.cli.main import main
+from core.kube.tables.kinds import TYPED, UNTYPED
+from tests.tui.main.test_contexts import PROD
+from tui.state.command_line import parse_command
+from tui.state.opening import KINDS, Opening, parse_opening
+
+Clusters = list[str]
+
+
+@pytest.mark.parametrize(
+    ("line", "opening"),
+    [
+        ("", Opening()),
+        ("pods", Opening(words=("pods",))),
+        ("deployments -l app=web", Opening(words=("deployments", "-l", "app=web"))),
+        ("-n shop svc", Opening(namespace="shop", words=("svc",))),
+        ("--context=prod -A", Opening(place="prod", namespace="all")),
+        ("--kubeconfig k --namespace shop", Opening(kubeconfig="k", namespace="shop")),
+        ("@prod/payments certificates", Opening(place="prod/payments", words=("certificates",))),
+        ("@prod", Opening(place="prod")),
+        ("status lab", None),
+        ("--help", None),
+        ("-n", None),
+        ("depoly lab", None),
+        ("endpoints lab", None),
+        ("deploy lab", None),
+    ],
+)
+def test_arguments(line: str, opening: Opening | None) -> None:
+    assert parse_opening(line.split()) == opening
+
+
+def test_every_built_in_kind_is_a_word_unless_it_is_a_command() -> None:
+    known = {
+        name
+        for kind in (*(typed.kind for typed in TYPED), *UNTYPED)
+        for name in {kind.id, *(name for name in kind.names if "." not in name)}
+    }
+    assert known - set(main.commands) == KINDS
+    assert not KINDS & set(main.commands)
+
+
+@pytest.mark.parametrize(
+    ("text", "clusters", "namespaces"),
+    [
+        ("pods @prod", (PROD,), None),
+        ("pods @@prod", (PROD,), None),
+        ("pods @prod/payments", (PROD,), ("payments",)),
+        ("pods shop @prod", (PROD,), ("shop",)),
+    ],
+)
+def test_a_place_is_a_context_with_a_namespace(
+    text: str, clusters: tuple[object, ...], namespaces: tuple[str, ...] | None
+) -> None:
+    command = parse_command(text, [PROD])
+    assert (command.clusters, command.namespaces) == (clusters, namespaces)

@@ -1,0 +1,1 @@
+"""The terminal, the editor and the browser."""

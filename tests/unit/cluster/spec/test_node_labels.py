@@ -1,0 +1,73 @@
+"""The declared labels and taints of a node are added and removed; those of others stay."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from core.cluster.spec.layout import Node
+from core.cluster.spec.node_labels import ROLE_TAINTS, label_changes, registration_arguments
+from core.model.schema.cluster import KubernetesCluster
+
+GPU = {"key": "gpu", "value": "true", "effect": "NoSchedule"}
+NOT_READY = {"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}
+POOL, CONTROL = Node("gpu-1", "worker", 1, pool="gpu"), Node("kube-1", "control-plane", 1)
+
+
+def cluster(**control_plane: Any) -> KubernetesCluster:
+    labels = {"tier": "fast", "topology.kubernetes.io/zone": "b"}
+    pool = {"name": "gpu", "labels": labels, "taints": ["gpu=true:NoSchedule"]}
+    given = {"name": "alpha", "version": "1.36", "pools": [pool], "control_plane": control_plane}
+    return KubernetesCluster.model_validate(given)
+
+
+def live(node: Node, labels: dict[str, str], *taints: dict[str, str]) -> dict[str, Any]:
+    """A Node object."""
+    metadata = {"resourceVersion": "7", "labels": labels | {f"node-role.kubernetes.io/{node.role}": ""}}
+    return {"metadata": metadata, "spec": {"taints": list(taints)}}
+
+
+def merged(found: dict[str, Any], patch: dict[str, Any]) -> dict[str, Any]:
+    """The object after a merge patch (RFC 7386)."""
+    new = found | {
+        key: merged(found.get(key, {}), value) if isinstance(value, dict) else value for key, value in patch.items()
+    }
+    return {key: value for key, value in new.items() if value is not None}
+
+
+def test_the_kubelet_registers_a_node_with_what_it_may_set() -> None:
+    assert (
+        registration_arguments(cluster(), POOL) == "--node-labels=tier=fast --register-with-taints=gpu=true:NoSchedule"
+    )
+    assert registration_arguments(cluster(), CONTROL) == ""
+    assert registration_arguments(cluster(taints=[]), CONTROL) == "--register-with-taints="
+
+
+def test_only_what_was_declared_before_is_removed() -> None:
+    node = live(POOL, {"mine": "1", "tier": "slow"}, NOT_READY, {"key": "mine", "effect": "NoExecute"})
+    changes, patch = label_changes(cluster(), POOL, node)
+    assert [change.after for change in changes] == [
+        "label tier=fast", "label topology.kubernetes.io/zone=b",
+        "taints: node.kubernetes.io/not-ready:NoSchedule, mine:NoExecute, gpu=true:NoSchedule",
+    ]  # fmt: skip
+    after = merged(node, patch)
+    assert label_changes(cluster(), POOL, after) == ([], {})
+    plain = cluster().model_copy(
+        update={"pools": (cluster().pools[0].model_copy(update={"labels": {}, "taints": None}),)}
+    )
+    _, patch = label_changes(plain, POOL, after)
+    last = merged(after, patch)
+    assert last["metadata"]["labels"] == {"mine": "1", "node-role.kubernetes.io/worker": ""}
+    assert [taint["key"] for taint in last["spec"]["taints"]] == ["node.kubernetes.io/not-ready", "mine"]
+    assert label_changes(plain, POOL, last) == ([], {})
+
+
+def test_the_taint_of_a_control_plane_is_removed_only_by_an_empty_list() -> None:
+    [own] = ROLE_TAINTS["control-plane"]
+    deployed, untainted = live(CONTROL, {}, dict(own)), live(CONTROL, {})
+    assert label_changes(cluster(), CONTROL, deployed) == ([], {})
+    assert label_changes(cluster(), CONTROL, untainted) == ([], {}), "somebody removed it with kubectl"
+    more = merged(deployed, label_changes(cluster(taints=["gpu=true:NoSchedule"]), CONTROL, deployed)[1])
+    assert more["spec"]["taints"] == [own, GPU]
+    none = merged(more, label_changes(cluster(taints=[]), CONTROL, more)[1])
+    assert none["spec"]["taints"] == []
+    assert merged(none, label_changes(cluster(), CONTROL, none)[1])["spec"]["taints"] == [own]

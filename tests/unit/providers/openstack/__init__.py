@@ -1,0 +1,1 @@
+"""Tests of the provider `openstack`, against a stand-in cloud."""

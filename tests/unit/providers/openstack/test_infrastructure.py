@@ -1,0 +1,91 @@
+"""Creating the infrastructure takes as many calls for many machines as for one."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from typing import Any, cast
+
+import pytest
+
+from core.model.schema.providers import OpenStack
+from core.providers.openstack.client.calls import Calls
+from core.providers.openstack.compute.infrastructure import InfrastructureManager
+from core.providers.openstack.compute.server_groups import ServerGroups
+from core.providers.openstack.networking.networks import Networks
+from core.providers.openstack.networking.security_groups import Groups, RoleSpec
+from core.providers.openstack.objects.creation import Creator
+from core.providers.openstack.objects.records import Infrastructure, ServerGroup
+from core.providers.openstack.provider import OpenStackCloud
+from tests.unit.providers.openstack.cloud import StandIn
+from tests.unit.providers.openstack.fakes import MARKS, FakeCalls, Report
+
+WORKER = RoleSpec("alpha", "worker")
+
+
+class SlowCalls(FakeCalls):
+    """Calls that yield to other tasks."""
+
+    async def do(self, work: Callable[[Any], Any]) -> Any:
+        await asyncio.sleep(0)
+        return await super().do(work)
+
+
+async def based(project: StandIn, machines: int) -> int:
+    """The number of calls for so many machines that request their placement concurrently."""
+    fake = SlowCalls(project)
+    calls, wanted = cast("Calls", fake), OpenStack(cloud="c", access=("192.0.2.0/24",))
+    creator = Creator(calls, MARKS)
+    manager = InfrastructureManager(
+        calls,
+        MARKS,
+        wanted,
+        networks=Networks(calls, creator, MARKS, wanted),
+        groups=Groups(calls, creator, MARKS, wanted),
+        server_groups=ServerGroups(calls, MARKS, wanted.model_copy(update={"anti_affinity": "none"})),
+    )
+    bases = await asyncio.gather(*(manager.placement(WORKER, Report()) for _ in range(machines)))
+    assert len({placement.location.network for placement in bases}) == 1
+    return fake.done
+
+
+async def cost(machines: int, laid: bool) -> tuple[int, dict[str, int]]:
+    """The number of calls for so many machines, and the number of resulting objects by kind."""
+    project = StandIn()
+    if laid:
+        await based(project, 1)
+    calls = await based(project, machines)
+    return calls, {kind: len(rows) for kind, rows in project.rows.items()}
+
+
+@pytest.mark.parametrize("laid", [True, False], ids=["laid", "not laid"])
+async def test_machines_at_one_time_share_what_is_looked_at_and_laid(laid: bool) -> None:
+    alone, together = await cost(1, laid), await cost(8, laid)
+    assert together == alone
+    assert together[1]["network"] == 1
+
+
+async def planned(hosts: int) -> int:
+    """The number of calls for the published ports of so many Docker hosts on an existing network."""
+    project = StandIn()
+    project.add_subnet(network_id=project.add_network(name="net").id, cidr="10.0.0.0/24")
+    fake = SlowCalls(project)
+    cloud = OpenStackCloud(MARKS, OpenStack(cloud="c", network="net"), cast("Calls", fake))
+    await asyncio.gather(*(cloud.port_changes(f"host-{number}", []) for number in range(hosts)))
+    return fake.done
+
+
+async def test_a_plan_asks_as_much_for_many_components_as_for_one() -> None:
+    assert await planned(8) == await planned(1)
+
+
+def test_voters_of_all_roles_are_in_one_server_group() -> None:
+    wanted = OpenStack(cloud="c", access=("192.0.2.0/24",))
+    groups = ServerGroups(cast("Calls", FakeCalls(None)), MARKS, wanted)
+    roles = [RoleSpec("alpha", "control-plane"), WORKER, RoleSpec("alpha", "gateway"), RoleSpec("beta", "worker")]
+    assert [change.subject for change in groups.changes(roles, Infrastructure())] == [
+        f"server group {groups.name_of(component)}" for component in ("alpha", "beta")
+    ]
+    mine = ServerGroup("g", groups.name_of("alpha"), "soft-anti-affinity")
+    assert groups.of("alpha", Infrastructure(server_groups=(mine,))) == [mine]
+    assert groups.of("beta", Infrastructure(server_groups=(mine,))) == []

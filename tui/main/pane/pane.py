@@ -1,0 +1,235 @@
+"""The right pane: tabs with details of the selected line."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING
+
+from textual.app import ComposeResult
+from textual.message import Message
+from textual.widget import Widget
+
+from core.api.objects import ClusterRef, Target
+from core.api.status import EndpointStatus, EnvironmentStatus
+from tui.dialogs.pane_tab import PaneTab
+from tui.main.pane.context_overview import context_overview, group_overview
+from tui.main.pane.overview import overview_lines, start_lines, title_of
+from tui.main.pane.tab_line import TabLine
+from tui.objects.reason_line import ReasonLine
+from tui.state.context import Context, describe_error
+from tui.state.live_targets import ailing_target
+from tui.state.pane_tabs import TABS, Tab, title_of_tab
+from tui.state.tree import TreeLine
+from tui.widgets.background_work import start_worker
+from tui.widgets.containers import Stack
+from tui.widgets.foreign_text import plain_title
+from tui.widgets.line_view import LineView
+from tui.widgets.messages import Notice
+from tui.widgets.text import Line
+
+if TYPE_CHECKING:
+    from tui.objects.object_view import ObjectView
+    from tui.objects.objects_tab import ObjectsTab
+
+
+class Pane(Stack):
+    """Shows the selected line in the open tab; each tab is created when it is first opened."""
+
+    DEFAULT_CSS = """
+    Pane {
+        border: round $border-resting; border-title-color: $tone-strong; border-title-style: bold;
+        &:focus-within { border: round $border-focused; }
+        & > #overview { padding: 0 1; }
+    }
+    """
+
+    @dataclass
+    class TabOpened(Message):
+        """Another tab was opened."""
+
+        tab: Tab
+
+    def __init__(self, context: Context) -> None:
+        super().__init__(id="pane")
+        self._shared = context
+        self._line: TreeLine | None = None
+        self._loaded = False
+        self._endpoints: dict[str, Sequence[EndpointStatus]] = {}
+        self._endpoints_status: EnvironmentStatus | None = None
+        self.tab: Tab = "overview"
+        self._title = ""
+
+    def compose(self) -> ComposeResult:
+        yield TabLine([title_of_tab(tab) for tab in TABS], self._shared.glyphs)
+        yield ReasonLine(self._shared)
+        yield LineView(self._shared.glyphs, id="overview")
+
+    def on_mount(self) -> None:
+        self.query_one(TabLine).show_tabs(0)
+        self._fill()
+
+    @property
+    def content(self) -> Widget:
+        """The widget of the open tab."""
+        return self.query_one(f"#{self.tab}")
+
+    def tick(self) -> None:
+        """Update times once a second, in the visible tab only."""
+        for tab in self._tabs:
+            if tab.display:
+                tab.tick()
+
+    def show_line(self, line: TreeLine | None, loaded: bool, again: bool = False) -> None:
+        """Show this line; `again` restarts a stream that may have ended."""
+        self._line, self._loaded = line, loaded
+        self._set_title(title_of(line) if line is not None else "Overview")
+        has_document = line is None or line.has_document
+        self.query_one(TabLine).rename([title_of_tab(tab, has_document=has_document) for tab in TABS])
+        self._read_endpoints()
+        self._fill(again)
+
+    def _set_title(self, title: str) -> None:
+        # Setting a title repaints the whole pane, and this is called with every update of the environments.
+        if title != self._title:
+            self._title, self.border_title = title, plain_title(title)
+
+    async def open_tab(self, tab: Tab, again: bool = False) -> None:
+        """Switch to a tab."""
+        if not self.query(f"#{tab}"):
+            await self.mount(self._create_tab(tab))
+        for name in TABS:
+            for widget in self.query(f"#{name}"):
+                widget.display = name == tab
+        self.tab = tab
+        self.query_one(TabLine).show_tabs(TABS.index(tab))
+        self._fill(again)
+        self.tick()
+        self.post_message(self.TabOpened(tab))
+
+    def focus_content(self) -> None:
+        """Focus the scrollable widget of the open tab."""
+        content = self.content
+        (content.target if isinstance(content, PaneTab) else content).focus()
+
+    async def on_tab_line_tab_clicked(self, event: TabLine.TabClicked) -> None:
+        event.stop()
+        # Like its key, because another view may replace the tab.
+        await self.run_action(f"screen.tab('{TABS[event.number]}')")
+        if self.tab == TABS[event.number]:
+            self.focus_content()
+
+    # Live objects
+
+    @property
+    def chosen(self) -> Sequence[Target] | None:
+        """The live objects that actions in the open tab apply to; None if they apply to the selected line."""
+        content = self.content
+        return content.chosen if isinstance(content, PaneTab) else None
+
+    @property
+    def view(self) -> ObjectView | None:
+        """The table of live objects that is displayed."""
+        return getattr(self.content, "view", None)
+
+    @property
+    def filled(self) -> bool:
+        """Whether the open tab shows what it was asked for, as far as it is known."""
+        content = self.content
+        return not isinstance(content, PaneTab) or content.filled
+
+    @property
+    def filling(self) -> bool:
+        """Whether the open tab shows a part of it, and more is coming."""
+        content = self.content
+        return isinstance(content, PaneTab) and content.filling
+
+    @property
+    def clusters(self) -> Sequence[ClusterRef]:
+        """The clusters whose objects are displayed."""
+        content = self.content
+        return content.clusters if isinstance(content, PaneTab) else ()
+
+    @property
+    def keys(self) -> Sequence[tuple[str, str]]:
+        """The open tab's own keys with their descriptions."""
+        content = self.content
+        return content.KEYS if isinstance(content, PaneTab) else ()
+
+    def open_objects(self, view: ObjectView) -> None:
+        """Show these live objects in the objects tab."""
+        self._objects().open(view)
+
+    def show_namespaces(self, names: tuple[str, ...]) -> None:
+        """Show the objects of these namespaces; an empty tuple means all."""
+        self._objects().show_namespaces(names)
+
+    def forget(self) -> None:
+        """Have all tabs read their lines anew, because a context leads to another cluster now."""
+        for tab in self._tabs:
+            tab.forget()
+
+    def usage_changed(self) -> None:
+        """Update the tabs after a new measurement of a cluster."""
+        for tab in self._tabs:
+            tab.usage_changed()
+
+    @property
+    def _tabs(self) -> Sequence[PaneTab]:
+        """The opened tabs, without those that are still being mounted or already being removed."""
+        return [tab for tab in self.children if isinstance(tab, PaneTab) and tab.is_mounted and tab.children]
+
+    def _objects(self) -> ObjectsTab:
+        from tui.objects.objects_tab import ObjectsTab
+
+        return self.query_one("#objects", ObjectsTab)
+
+    def _create_tab(self, tab: Tab) -> Widget:
+        if tab == "overview":
+            return LineView(self._shared.glyphs, id=tab)
+        # Imported on first use, to keep the first paint fast.
+        from tui.main.pane.tabs import make_tab
+
+        return make_tab(tab, self._shared)
+
+    def _fill(self, again: bool = False) -> None:
+        content = self.content
+        broken = self.tab == "overview" and self._line is not None and self._line.state in ("degraded", "failed")
+        self.query_one(ReasonLine).explain(ailing_target(self._line) if broken else None)
+        if isinstance(content, LineView):
+            content.show(self._overview)
+        elif isinstance(content, PaneTab):
+            content.show_line(self._line, again)
+
+    def _overview(self, width: int) -> list[Line]:
+        if self._line is None:
+            return start_lines(self._loaded, width)
+        context = self._shared.contexts.get(self._line.cluster) if self._line.cluster is not None else None
+        if context is not None:
+            return context_overview(context, width, self._shared.glyphs)
+        if self._line.kind == "group":
+            return group_overview(self._line.name, self._shared.contexts, width, self._shared.glyphs)
+        endpoints = self._endpoints.get(self._line.environment.environment)
+        return overview_lines(self._line, endpoints, width, self._shared.clock(), self._shared.glyphs)
+
+    def _read_endpoints(self) -> None:
+        """Read the endpoints again if the selected environment or its status changed."""
+        if (
+            self._line is None
+            or not self._line.has_document
+            or self._line.environment is self._endpoints_status
+            or self._shared.api is None
+        ):
+            return
+        self._endpoints_status = self._line.environment
+        start_worker(self, partial(self._fetch_endpoints, self._endpoints_status.environment), "endpoints")
+
+    async def _fetch_endpoints(self, environment: str) -> None:
+        try:
+            self._endpoints[environment] = await self._shared.ask().environments.endpoints(environment)
+        except Exception as error:
+            self.post_message(Notice(f"cannot read the endpoints of {environment}: {describe_error(error)}"))
+            return
+        if self.tab == "overview":
+            self._fill()
