@@ -48,7 +48,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 @pytest.fixture(scope="module")
 def secured(folder: Path) -> Iterator[dict[str, Any]]:
     """A cluster whose API server has every setting but the issuer, which comes later."""
-    page = Path(__file__).parents[2].joinpath("docs/api.md").read_text(encoding="utf-8")
+    page = Path(__file__).parents[2].joinpath("docs/guides/kubernetes-settings.md").read_text(encoding="utf-8")
     example = yaml.safe_load(page[page.index("      admission:\n") :].partition("```")[0])
     api = Api.model_validate({"pod_security": "baseline"} | example)
     with running(folder, flags=write(api, folder)) as config:

@@ -1,4 +1,4 @@
-"""Reads the metrics of a cluster's daemons with the rights that `docs/metrics.md` gives to Prometheus."""
+"""Reads the metrics of a cluster's daemons with the rights that `docs/guides/metrics.md` gives to Prometheus."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 
 from tests.kubernetes.lab import Lab, current_kubectl
 
-DOCS = Path(__file__).parents[2] / "docs/metrics.md"
+DOCS = Path(__file__).parents[2] / "docs/guides/metrics.md"
 
 AUTHENTICATED = {6443: "apiserver_request_total", 10250: "kubelet_node_name", 10257: "workqueue_adds_total",
                  10259: "scheduler_pod_scheduling_attempts"}  # fmt: skip

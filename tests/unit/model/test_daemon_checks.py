@@ -36,7 +36,7 @@ def found(version: str = "1.36", **fields: Any) -> list[str]:
 
 
 def test_the_example_of_the_docs_is_accepted_by_every_version() -> None:
-    page = Path(__file__).parents[3].joinpath("docs/api.md").read_text(encoding="utf-8")
+    page = Path(__file__).parents[3].joinpath("docs/guides/kubernetes-settings.md").read_text(encoding="utf-8")
     example = yaml.safe_load(page[page.index("    daemons:") :].partition("```")[0])
     for version in VERSIONS:
         assert found(version, **example) == []

@@ -36,7 +36,7 @@ from core.model.schema.providers import InventoryMachine, Kubeconfig, Nspawn, Op
 from core.model.schema.registry import Registry
 from core.simulator.faults import KINDS
 from tests.kubernetes.lab import document
-from tests.readme_keys import BEGIN, END, key_table
+from tests.manual.key_table import BEGIN, END, key_table
 
 ROOT = Path(__file__).parents[2]
 README = (ROOT / "README.md").read_text(encoding="utf-8")
@@ -44,7 +44,7 @@ PAGES = {
     path: path.read_text(encoding="utf-8") for path in (ROOT / "CONTRIBUTING.md", *sorted(ROOT.glob("docs/**/*.md")))
 }
 MANUAL = "\n".join((README, *PAGES.values()))
-KEYS = PAGES[ROOT / "docs/keys.md"]
+KEYS = PAGES[ROOT / "docs/reference/keys.md"]
 
 _FIELDS: tuple[tuple[str, str, type[BaseModel]], ...] = (
     ("Environment", "", Declaration),
@@ -106,7 +106,7 @@ def _without_code() -> str:
 def test_the_table_of_keys_is_the_consoles_own() -> None:
     assert KEYS.count(BEGIN) == KEYS.count(END) == 1
     between = KEYS.partition(BEGIN)[2].partition(END)[0]
-    assert between.strip("\n") == key_table(), "python -m tests.readme_keys prints the right one"
+    assert between.strip("\n") == key_table(), "python -m tests.manual.key_table prints the right one"
 
 
 def test_the_first_document_is_the_one_that_the_real_tests_deploy() -> None:
@@ -130,7 +130,7 @@ def test_every_field_of_all_node_groups_is_named() -> None:
 
 
 def test_every_daemon_has_its_example() -> None:
-    page = (ROOT / "docs/api.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/guides/kubernetes-settings.md").read_text(encoding="utf-8")
     assert [name for name in Daemons.model_fields if f"      {name}: {{" not in page] == []
 
 

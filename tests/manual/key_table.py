@@ -1,6 +1,6 @@
-"""The table of keys in docs/keys.md, made from the registry of actions and the console's bindings.
+"""The table of keys in docs/reference/keys.md, made from the registry of actions and the console's bindings.
 
-`python -m tests.readme_keys` prints it; the page holds it between the two marks.
+`python -m tests.manual.key_table` prints it; the page holds it between the two marks.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from core.actions import Action
 from tui.keymap import classes_with_bindings
 from tui.state.console_actions import KEYED_ACTIONS, SUBJECT_NAMES
 
-BEGIN = "<!-- python -m tests.readme_keys -->"
+BEGIN = "<!-- python -m tests.manual.key_table -->"
 END = "<!-- end of keys -->"
 
 _HEAD = ("Where", "Keys")
