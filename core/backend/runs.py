@@ -30,7 +30,7 @@ from core.model.environment import Environment
 from core.store.documents import parsed
 from core.store.home import private_directory
 from core.support.errors import NotFound, Refusal
-from gondolier import module_command
+from core.support.startup import module_command
 
 _PAUSE = 0.1
 """Seconds between two checks whether a started run is recorded."""

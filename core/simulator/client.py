@@ -26,7 +26,7 @@ from core.simulator.messages import (
 )
 from core.store.home import private_directory, socket_address
 from core.support.errors import Refusal, Transient, Trouble
-from gondolier import module_command
+from core.support.startup import module_command
 
 DAEMON_TIMEOUT = 20.0
 """Seconds that a daemon may take to start or to stop."""

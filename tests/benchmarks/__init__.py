@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 
-from tui.__main__ import FRAME_RATE
+from tui.start import FRAME_RATE
 
 # Textual reads it when it is imported, which the console's command does later.
 os.environ.setdefault(*FRAME_RATE)

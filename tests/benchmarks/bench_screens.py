@@ -29,10 +29,10 @@ from tests.tui.driving import Driven, settled
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import NOON, X2, alpha, lab, landscape, record
 from tests.tui.fakes.live_data import listing, listings, pod
-from tui.__main__ import _PRELOADED, GC_THRESHOLDS
 from tui.app import GondolierApp
 from tui.logs.log_lines import LogLines
 from tui.objects.objects_tab import ObjectsTab
+from tui.start import _PRELOADED, GC_THRESHOLDS
 from tui.state.context import Context
 from tui.widgets.glyphs import UNICODE
 
@@ -134,7 +134,7 @@ def crowded() -> FakeBackend:
 
 async def main() -> None:
     """Print every figure."""
-    # The collector is set as `tui.__main__` sets it.
+    # The collector is set as `tui.start` sets it.
     gc.set_threshold(*GC_THRESHOLDS)
     for name in _PRELOADED:
         import_module(name)

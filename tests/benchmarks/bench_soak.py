@@ -26,9 +26,9 @@ from tests.benchmarks.calibration import calibrate
 from tests.simulator.live.world import SingleConnection
 from tests.tui.driving import Driven, settled
 from tests.tui.fakes.data import NOON, landscape
-from tui.__main__ import _PRELOADED, GC_THRESHOLDS
 from tui.app import GondolierApp
 from tui.logs.log_lines import LogLines
+from tui.start import _PRELOADED, GC_THRESHOLDS
 from tui.state.context import Context
 from tui.widgets.glyphs import UNICODE
 

@@ -11,8 +11,8 @@ import sys
 from pathlib import Path
 
 from tests.tui.driving import until
-from tui.__main__ import connect
 from tui.app import GondolierApp
+from tui.start import connect
 
 _FONT_FACE = re.compile(r"@font-face \{.*?\}\s*", re.DOTALL)
 """Fonts that the picture would fetch from elsewhere; the reader's own monospace font does as well."""

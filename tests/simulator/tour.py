@@ -21,8 +21,8 @@ from pathlib import Path
 from textual.pilot import Pilot
 
 from tests.tui.snapshots import screen_text
-from tui.__main__ import connect
 from tui.app import GondolierApp
+from tui.start import connect
 
 _DEADLINE = 180.0
 """The timeout for an expected screen in seconds."""

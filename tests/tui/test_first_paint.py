@@ -104,7 +104,7 @@ def test_without_a_terminal_the_command_suggests_alternatives() -> None:
 def test_arguments_run_the_command_line_including_serve(monkeypatch: pytest.MonkeyPatch) -> None:
     import types
 
-    from tui.__main__ import main
+    from tui.start import main
 
     class CommandLine:
         """Replaces the command line: records added commands and exits with 7."""

@@ -108,7 +108,9 @@ def test_a_user_without_a_home_directory_needs_one_variable(variables: dict[str,
 
 
 def test_programs_of_the_system_are_found_after_su(variables: dict[str, str], tmp_path: Path) -> None:
-    script = "from gondolier import settle_in; import os; settle_in(); print(os.environ['PATH'])"
+    script = (
+        "from core.support.startup import prepare_process as prepare; import os; prepare(); print(os.environ['PATH'])"
+    )
     command = f"PATH=/usr/bin:/bin PYTHONPATH='{PROGRAM.parent}' '{sys.executable}' -c \"{script}\""
     assert shell(command, variables, tmp_path) == (0, "/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin\n")
 

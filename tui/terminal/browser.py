@@ -6,7 +6,7 @@ import asyncio
 import subprocess
 import webbrowser
 
-from gondolier import module_command
+from core.support.startup import module_command
 
 
 async def open_browser(url: str) -> bool:

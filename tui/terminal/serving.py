@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 import click
 
 from core.cli.output import say
-from gondolier import module_command
+from core.support.startup import module_command
 
 if TYPE_CHECKING:
     import asyncio

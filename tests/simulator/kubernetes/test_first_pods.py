@@ -31,7 +31,7 @@ class Witness:
             self.blocking.append(name)
 
 sys.meta_path.insert(0, Witness())
-from tui.__main__ import connect
+from tui.start import connect
 from tui.app import GondolierApp
 from tui.main import contexts
 from tui.state.opening import Opening

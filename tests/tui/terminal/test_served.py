@@ -14,7 +14,7 @@ import psutil  # type: ignore[import-untyped]
 import pytest
 from yarl import URL
 
-from gondolier import module_command
+from core.support.startup import module_command
 from tests.foreign import foreign_modules
 
 LIMIT = 60
