@@ -1,13 +1,11 @@
-# The commands that people type; `sh tests/run` is what CI runs.
+# The commands that people type; `.ci/run` is what CI runs.
 
 python = .venv/bin/python
 
-.PHONY: check test demo real bench
+.PHONY: check test demo bench
 
 $(python):
-	python3 -m venv .venv
-	$(python) -m pip install --quiet -r requirements.txt
-	$(python) -m pip install --quiet --no-deps --editable .
+	sh tests/install
 
 check: $(python)
 	$(python) -m ruff check .
@@ -20,9 +18,6 @@ test:
 
 demo: $(python)
 	.venv/bin/gondolier demo
-
-real: $(python)
-	$(python) -m pytest tests/apiserver tests/machines tests/kubernetes tests/docker tests/openstack -o addopts= -v -rs --timeout=900
 
 bench: $(python)
 	$(python) -m tests.benchmarks

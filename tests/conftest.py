@@ -16,6 +16,7 @@ settings.register_profile(
 settings.register_profile("sweep", settings.get_profile("default"), max_examples=200)
 settings.register_profile("unseeded", settings.get_profile("sweep"), derandomize=False)
 settings.load_profile("default")
+pytest_plugins = ["tests.skips"]
 pytest.register_assert_rewrite("tests.outliving", "tests.writers")
 
 

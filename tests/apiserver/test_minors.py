@@ -18,6 +18,8 @@ from tests.apiserver.servers import running
 from tests.mirror.build import programs_of
 from tests.mirror.components import OTHER_MINORS
 
+pytestmark = pytest.mark.long
+
 MINORS = ("", *OTHER_MINORS)
 """The one that everything else is tested with, and its neighbours."""
 

@@ -22,6 +22,8 @@ from tests.kubernetes.applications import ECHO, SIDE, catalogued, declared, ever
 from tests.kubernetes.lab import Lab, document
 from tests.kubernetes.test_1_deployed import eventually, fetch
 
+pytestmark = pytest.mark.long
+
 DATA = (
     pod("cache", catalogued("redis", "redis")),
     pod("sql", catalogued("postgresql", "postgresql")),

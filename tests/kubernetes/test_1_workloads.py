@@ -22,6 +22,8 @@ from tests.kubernetes.asking import Requests
 from tests.kubernetes.lab import Lab, document, public_url
 from tests.kubernetes.test_1_deployed import eventually, fetch
 
+pytestmark = pytest.mark.long
+
 HOST = "shop.example.org"
 SHARED = "10.77.0.5"
 BUSY = {

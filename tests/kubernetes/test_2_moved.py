@@ -5,8 +5,12 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+import pytest
+
 from tests.kubernetes.lab import Lab
 from tests.kubernetes.test_1_deployed import eventually
+
+pytestmark = pytest.mark.long
 
 _CONTAINER = {"name": "main", "image": "busybox:1.36", "command": ["sleep", "3600"]}
 _POD = {"terminationGracePeriodSeconds": 1, "securityContext": {"runAsUser": 70, "runAsGroup": 71}}

@@ -6,8 +6,12 @@ import json
 import re
 import time
 
+import pytest
+
 from tests.kubernetes.asking import Requests
 from tests.kubernetes.lab import Lab, public_url
+
+pytestmark = pytest.mark.long
 
 NODES = ["kube-1", "kube-2", "kube-3", "gateway-1"]
 

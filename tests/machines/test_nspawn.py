@@ -107,7 +107,7 @@ async def test_a_machine_can_do_what_kubernetes_needs(box: Box) -> None:
 
 
 @pytest.mark.skipif(
-    bool(cgroups.missing_controllers(cgroups.Limits(memory=1))), reason="no memory cgroup controller here"
+    bool(cgroups.missing_controllers(cgroups.Limits(memory=1))), reason="not applicable: no memory cgroup controller"
 )
 async def test_memory_is_limited_as_declared_or_as_wished(box: Box) -> None:
     cloud = box.cloud(memory="3G")

@@ -1,6 +1,6 @@
 """The deploying process is killed at every boundary of its steps and inside them; the next run makes all good.
 
-By default a few points by a seeded chance; `-m sweep` takes every point. One world sees them all: a
+By default a few points by a seeded chance; `-m long` takes every point. One world sees them all: a
 deployment is forgotten after its point, scaling up and down take turns.
 """
 
@@ -98,14 +98,14 @@ SHARES = 4
 """Into how many worlds a deployment's points are dealt out, so that processes can take them side by side."""
 
 
-@pytest.mark.sweep
+@pytest.mark.long
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("share", range(SHARES))
 async def test_a_deployment_that_is_killed_anywhere(lab: CrashLab, chance: random.Random, share: int) -> None:
     await _deployments(lab, every_point(lab.turns, chance)[share::SHARES])
 
 
-@pytest.mark.sweep
+@pytest.mark.long
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("machine", ["kube-1", "kube-2"])
 async def test_a_replacement_that_is_killed_anywhere(lab: CrashLab, chance: random.Random, machine: str) -> None:
@@ -114,7 +114,7 @@ async def test_a_replacement_that_is_killed_anywhere(lab: CrashLab, chance: rand
         await lab.recover(action, point, 1, VOTERS[1], frozenset())
 
 
-@pytest.mark.sweep
+@pytest.mark.long
 @pytest.mark.timeout(3600)
 async def test_a_restore_that_is_killed_anywhere(lab: CrashLab, chance: random.Random) -> None:
     for point in every_point(await lab.counted("restore"), chance):
@@ -123,13 +123,13 @@ async def test_a_restore_that_is_killed_anywhere(lab: CrashLab, chance: random.R
         await lab.check(await lab.deploy(), VOTERS[1])
 
 
-@pytest.mark.sweep
+@pytest.mark.long
 @pytest.mark.timeout(3600)
 async def test_a_scaling_that_is_killed_anywhere(lab: CrashLab, chance: random.Random) -> None:
     await _scalings(lab, lambda turns: every_point(turns, chance))
 
 
-@pytest.mark.sweep
+@pytest.mark.long
 @pytest.mark.timeout(3600)
 async def test_a_rolling_change_that_is_killed_anywhere(lab: CrashLab, chance: random.Random) -> None:
     await _rolling_changes(lab, lambda turns: every_point(turns, chance))

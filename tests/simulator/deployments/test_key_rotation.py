@@ -14,7 +14,7 @@ from tests.simulator.home import document
 from tests.simulator.lab import Lines, deployed
 from tests.simulator.operated import OperatedLab
 
-pytestmark = [pytest.mark.sweep, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
 
 TEXT = document(workers=1, gateways=1, replicas=1).replace("workers:", "control_plane: {count: 3}\n    workers:")
 

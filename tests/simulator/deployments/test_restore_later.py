@@ -17,7 +17,7 @@ from core.support.errors import Refusal
 from tests.simulator.lab import deployed
 from tests.simulator.story import Story
 
-pytestmark = pytest.mark.sweep
+pytestmark = pytest.mark.long
 
 EMPTY = "environment: lab\nprovider: {kind: simulated}\n"
 

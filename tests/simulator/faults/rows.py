@@ -14,7 +14,7 @@ ENGINE, UNIT, AGENT = "unit/engine/test_", "unit/machines/test_", "unit/agent/te
 CLUSTER, SPEC = "unit/cluster/test_", "unit/cluster/spec/test_"
 ARRIVAL = "unit/providers/test_provisioning.py::test_"
 UNSTEADY, REFUSED, BEHIND = (
-    f"openstack/test_{part}.py::test_" for part in ("5_unsteady", "3_refused", "4_behind_our_back")
+    f"openstack/test_{part}.py::test_" for part in ("unsteady_api", "refusals", "outside_changes")
 )
 
 
@@ -70,8 +70,8 @@ ROWS: tuple[Row, ...] = (
         "noticed; its etcd member is removed before the successor joins",
         (
             WHOLE + "a_vanished_machine_is_recreated",
-            "kubernetes/test_4_killed.py::test_a_machine_that_dies_is_made_again_and_joins_again",
-            "kubernetes/test_4_killed.py::test_a_control_plane_that_dies_comes_back_with_its_state",
+            "kubernetes/test_killed.py::test_a_machine_that_dies_is_made_again_and_joins_again",
+            "kubernetes/test_killed.py::test_a_control_plane_that_dies_comes_back_with_its_state",
             BEHIND + "a_server_that_was_deleted_comes_back_with_its_addresses",
         ),
     ),
@@ -117,8 +117,8 @@ ROWS: tuple[Row, ...] = (
             KILLED + "a_deployment_that_is_killed_anywhere",
             KILLED + "a_scaling_that_is_killed_anywhere",
             ENGINE + "killed.py::test_the_next_run_reports_interrupted_steps_and_continues",
-            "kubernetes/test_4_killed.py::test_the_next_run_converges_and_the_one_after_plans_nothing",
-            "openstack/test_2_killed.py::test_killed_after_every_single_write",
+            "kubernetes/test_killed.py::test_the_next_run_converges_and_the_one_after_plans_nothing",
+            "openstack/test_killed.py::test_killed_after_every_single_write",
         ),
     ),
     Row(
@@ -233,7 +233,7 @@ ROWS: tuple[Row, ...] = (
         "a hard stop for that machine; keys are ours, pinned before it exists",
         (
             WHOLE + "a_wrong_host_key_stops_the_run",
-            "kubernetes/test_5_inventory.py::test_a_wrong_host_key_is_a_hard_stop",
+            "kubernetes/test_inventory.py::test_a_wrong_host_key_is_a_hard_stop",
             UNIT + "connection.py::test_a_wrong_host_key_is_refused_with_both_fingerprints",
         ),
     ),
@@ -347,7 +347,7 @@ ROWS: tuple[Row, ...] = (
         (
             WHOLE + "a_wrong_host_key_stops_the_run",
             BEHIND + "two_servers_that_claim_one_machine_stop_everything",
-            "openstack/test_1_life.py::test_everything_carries_the_mark_and_machines_know_who_they_are",
+            "openstack/test_lifecycle.py::test_everything_carries_the_mark_and_machines_know_who_they_are",
         ),
     ),
 )

@@ -48,7 +48,7 @@ def test_some_histories(begin: Begin) -> None:
     try_histories(begin, "default", histories=4, steps=6)
 
 
-@pytest.mark.sweep
+@pytest.mark.long
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize("part", range(20))
 def test_many_histories(begin: Begin, part: int) -> None:

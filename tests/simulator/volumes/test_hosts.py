@@ -77,7 +77,7 @@ async def test_a_move_that_is_killed(home: Path, chance: random.Random) -> None:
     await _killed(home, None, chance)
 
 
-@pytest.mark.sweep
+@pytest.mark.long
 @pytest.mark.timeout(3600)
 async def test_a_move_that_is_killed_anywhere(home: Path, chance: random.Random) -> None:
     await _killed(home, slice(None, None, 3), chance)

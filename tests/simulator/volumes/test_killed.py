@@ -66,7 +66,7 @@ async def test_a_move_that_is_killed(crashing: CrashLab, chance: random.Random) 
     await _survives(crashing, "remove-node", [chance.randrange(waits // 4, waits), waits * 4 // 5])
 
 
-@pytest.mark.sweep
+@pytest.mark.long
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("action", ["remove-node", "replace-node"])
 async def test_a_move_that_is_killed_anywhere(crashing: CrashLab, action: str) -> None:

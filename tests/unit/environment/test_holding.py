@@ -73,12 +73,10 @@ def until(condition: Callable[[], object]) -> None:
 @pytest.fixture(params=HIERARCHIES)
 def writer(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Writer]:
     root = next((file.parent for file in HIERARCHIES[request.param] if file.exists()), None)
-    if (
-        root is None
-        or not os.access(root, os.W_OK)
-        or subprocess.run(["unshare", "-m", "true"], check=False).returncode
-    ):
-        pytest.skip(f"needs root, mount namespaces and control groups {request.param}")
+    if root is None:
+        pytest.skip(f"not applicable: this kernel has no control groups {request.param}")
+    if not os.access(root, os.W_OK) or subprocess.run(["unshare", "-m", "true"], check=False).returncode:
+        pytest.skip("needs root and mount namespaces")
     uid = str(uuid.uuid4())
     pod = root / f"gondolier-test-{uid[:8]}" / f"kubepods-pod{uid.replace('-', '_')}.slice"
     for directory in (pod, tmp_path / "data", tmp_path / "groups"):

@@ -203,7 +203,7 @@ def test_combined_states_keep_all_reads() -> None:
 
 async def test_a_machine_without_systemd_is_reported(connections: Connections) -> None:
     if Path("/run/systemd/system").exists():
-        pytest.skip("this box has systemd as init")
+        pytest.skip("not applicable: this computer has systemd as init")
     with pytest.raises(Trouble, match="m1: its facts cannot be read"):
         await gather(await connections.get("m1"), DesiredState(units=(Unit("x.service"),)))
 

@@ -27,7 +27,7 @@ from core.providers.openstack.client.errors import Conflict, NotFound
 from core.support.errors import Refusal
 
 _TOKEN = SimpleNamespace(service_catalog=SimpleNamespace(get_endpoints=lambda region_name: {}))
-"""Of a cloud without services for clusters; `tests/openstack/test_9_services.py` has one with them."""
+"""Of a cloud without services for clusters; `tests/openstack/test_cluster_services.py` has one with them."""
 
 MANY = {
     "server": "servers",

@@ -14,8 +14,8 @@ import yaml
 
 from tests.openstack.documents import environment
 from tests.openstack.project import Project
-from tests.openstack.test_3_refused import gondolier
-from tests.openstack.test_7_orphans import listed
+from tests.openstack.test_orphans import listed
+from tests.openstack.test_refusals import gondolier
 
 
 @pytest.fixture

@@ -13,6 +13,8 @@ from tests.kubernetes.lab import Lab, Wire, document, public_url
 from tests.kubernetes.someone import machines
 from tests.kubernetes.test_1_deployed import fetch
 
+pytestmark = pytest.mark.long
+
 SUBNET, INSIDE = "10.81.0.0/24", "10.82.0"
 NAMES = ("one", "two", "three")
 

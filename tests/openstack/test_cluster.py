@@ -26,6 +26,8 @@ from tests.openstack.inventory import inventory
 from tests.openstack.testbed.place import kept
 from tests.openstack.testbed.services import Testbed
 
+pytestmark = pytest.mark.long
+
 SUBNET = "10.76.0.0/24"
 NAME = "whole"
 

@@ -12,7 +12,7 @@ import pytest
 from core.store.store import Store
 from tests.openstack.inventory import inventory
 from tests.openstack.project import Project
-from tests.openstack.test_3_refused import gondolier
+from tests.openstack.test_refusals import gondolier
 
 
 def listed(*arguments: str) -> list[dict[str, Any]]:

@@ -15,6 +15,8 @@ from tests.kubernetes.metrics import check_metrics
 from tests.kubernetes.someone import Entry, machines
 from tests.kubernetes.test_1_deployed import fetch
 
+pytestmark = pytest.mark.long
+
 SUBNET = "10.82.0.0/24"
 PASSWORD, PASSPHRASE = "Käse 'n' $wine", "open sesame"
 
