@@ -22,7 +22,7 @@ from core.api.search import SearchApi
 from core.api.status import EndpointStatus, EnvironmentStatus
 
 if TYPE_CHECKING:
-    from core.model.catalogue.composition import Order
+    from core.model.catalogue.composition import AdditionRequest
     from core.model.catalogue.entry import Entry
 
 
@@ -138,7 +138,7 @@ class CatalogueApi(Protocol):
         """A message for each part of the catalogue that could not be read."""
         ...
 
-    async def add(self, environment: str, order: Order) -> str:
+    async def add(self, environment: str, order: AdditionRequest) -> str:
         """Add an entry to an environment's draft; returns a message for the user.
 
         Raises:

@@ -9,8 +9,8 @@ from core.backend.records import Records
 from core.environment.context import EnvironmentContext
 from core.environment.plan.volumes import nodes_with_data
 from core.environment.runs import FEWER_WORKERS, LIVE, REPLACE, SCALINGS
-from core.model.counts import Limit, without_a_worker
 from core.model.environment import Environment
+from core.model.scaling import ScalingLimit, without_a_worker
 from core.store.machines import MachineRecord
 from core.support.errors import Refusal
 
@@ -39,7 +39,7 @@ async def action_context(
 def _document_after(declared: Environment, place: str, name: str) -> Environment:
     try:
         return declared if name in LIVE else SCALINGS[name](declared, place)
-    except Limit as limit:
+    except ScalingLimit as limit:
         raise Refusal(str(limit), where=declared.name) from None
 
 

@@ -7,14 +7,14 @@ from typing import Any
 
 from core.catalogue import library
 from core.environment.checks.document import find_mistakes
-from core.model.catalogue.composition import Addition, NotSupported, Order, append_components, build_addition
+from core.model.catalogue.composition import Addition, AdditionRequest, NotSupported, append_components, build_addition
 from core.model.catalogue.entry import Entry
 from core.model.document import dump, parse
 from core.model.environment import Environment
-from core.model.parsing.plain import plain, to_yaml
-from core.model.parsing.scalars import document_scalar
+from core.model.parsing.yaml_scalars import document_scalar
+from core.model.parsing.yaml_writer import to_plain_data, to_yaml
 from core.model.schema.declaration import Declaration
-from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.docker_host import DockerStandaloneHost
 from core.support.errors import Refusal
 
 
@@ -65,7 +65,7 @@ def typed(entry: Entry, name: str, text: str) -> Any:
     return text
 
 
-def with_entry(text: str, environment: Environment, order: Order) -> str:
+def with_entry(text: str, environment: Environment, order: AdditionRequest) -> str:
     """The document with the ordered entry; its text is kept where possible, and it is checked again as a whole.
 
     Raises:
@@ -77,13 +77,13 @@ def with_entry(text: str, environment: Environment, order: Order) -> str:
     except NotSupported as error:
         raise Refusal(str(error), where=environment.name) from None
     wanted = to_yaml(_merged(environment, order, added))
-    checked = parse(wanted, f"{environment.name} with {order.entry.id}", further=find_mistakes)
+    checked = parse(wanted, f"{environment.name} with {order.entry.id}", extra_check=find_mistakes)
     kept = append_components(text, added.components) if not added.applications else None
     return kept if kept is not None and _same(kept, checked) else dump(checked)
 
 
-def _merged(environment: Environment, order: Order, added: Addition) -> Mapping[str, Any]:
-    said: dict[str, Any] = plain(environment)
+def _merged(environment: Environment, order: AdditionRequest, added: Addition) -> Mapping[str, Any]:
+    said: dict[str, Any] = to_plain_data(environment)
     said["components"] = [*said.get("components", []), *added.components]
     if order.host is not None:
         _host(said, environment, order.host)["applications"] += added.applications
@@ -101,4 +101,4 @@ def _host(said: dict[str, Any], environment: Declaration, name: str) -> dict[str
 
 
 def _same(text: str, wanted: Environment) -> bool:
-    return parse(text, further=find_mistakes) == wanted
+    return parse(text, extra_check=find_mistakes) == wanted

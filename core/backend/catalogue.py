@@ -9,7 +9,7 @@ from core.backend.documents import Documents
 from core.backend.records import Records
 from core.catalogue import entries as known_entries
 from core.catalogue import library
-from core.model.catalogue.composition import Order
+from core.model.catalogue.composition import AdditionRequest
 from core.model.catalogue.entry import Entry
 
 
@@ -28,7 +28,7 @@ class Catalogue:
         """What could not be read of the catalogue, a sentence each."""
         return list(library().troubles)
 
-    async def add(self, environment: str, order: Order) -> str:
+    async def add(self, environment: str, order: AdditionRequest) -> str:
         """Add an entry of the catalogue to an environment's draft."""
         declared, text, draft = self._records.wanted(environment)
         if order.cluster is None and order.host is None:

@@ -27,19 +27,19 @@ async def cloud_choices(cloud: str, region: str | None = None, project: str | No
     await asyncio.to_thread(_import_library)
     from core.providers.openstack.client.calls import Calls
     from core.providers.openstack.client.login import Login
-    from core.providers.openstack.objects.catalogue import Catalogue
     from core.providers.openstack.objects.listing import network_row
+    from core.providers.openstack.objects.offerings import Offerings
     from core.providers.openstack.preflight.quotas import quotas
 
     calls = Calls(Login(cloud, region, project, TIMEOUT), patience=PATIENCE)
-    catalogue = Catalogue(calls)
+    catalogue = Offerings(calls)
     try:
         flavors, images, key_pairs, zones, networks, limits = await asyncio.gather(
             catalogue.flavors(),
             catalogue.images(),
             catalogue.key_pairs(),
             catalogue.zones(),
-            calls.ask(lambda connection: [network_row(one) for one in connection.network.networks()]),
+            calls.query(lambda connection: [network_row(one) for one in connection.network.networks()]),
             quotas(calls),
         )
     finally:

@@ -18,7 +18,7 @@ from core.environment.checks.document import find_mistakes
 from core.model.catalogue.expansion import expand
 from core.model.document import DocumentError, Problem, dump, parse
 from core.model.parsing.encoding import EncodingError, decode_text
-from core.model.parsing.nodes import LONGEST
+from core.model.parsing.yaml_nodes import MAX_LENGTH
 from core.store.drafts import Draft
 from core.store.export_file import NAME as EXPORT
 from core.store.own_draft import draft_of
@@ -56,7 +56,7 @@ class Documents:
 
     async def apply(self, text: str, file: str, base: int | None = None) -> str:
         """Save a document as a draft that is based on `base`, by default on what is deployed; mistakes are refused."""
-        environment = parse(text, file, further=find_mistakes)
+        environment = parse(text, file, extra_check=find_mistakes)
         record = self.store.environments.get(environment.name)
         self.store.drafts.save(environment.name, text, current_user(), base)
         if record is not None and record.document == text:
@@ -101,7 +101,7 @@ class Documents:
 
     async def problems(self, text: str, file: str = "document") -> Sequence[Problem]:
         try:
-            parse(text, file, further=find_mistakes)
+            parse(text, file, extra_check=find_mistakes)
         except DocumentError as error:
             return error.problems
         return ()
@@ -187,7 +187,7 @@ def document_text(file: BinaryIO) -> str:
         EncodingError: it is not text.
         Refusal: it is an environment that was exported.
     """
-    content = file.read(4 * LONGEST + 4)
+    content = file.read(4 * MAX_LENGTH + 4)
     if content.startswith(f"{EXPORT} ".encode()):
         raise Refusal("this is an exported environment, not a document", fix="use `gondolier import`")
     return decode_text(content)
@@ -227,6 +227,6 @@ def _name_of(text: str) -> str:
         Refusal: it has mistakes.
     """
     try:
-        return parse(text, "document", further=find_mistakes).name
+        return parse(text, "document", extra_check=find_mistakes).name
     except DocumentError as error:
         raise Refusal("; ".join(str(problem) for problem in error.problems)) from error

@@ -110,7 +110,7 @@ async def remove_orphan(store: Store, orphan: Orphan, report: Report) -> None:
 
 
 async def _remains(calls: Calls) -> Any:
-    from core.providers.openstack.marked_objects import list_marked_objects
+    from core.providers.openstack.orphans import list_marked_objects
 
     return await list_marked_objects(calls)
 

@@ -10,7 +10,7 @@ from core.backend.plan_steps import plan_steps
 from core.cluster.spec.membership import cluster_voters, tolerance
 from core.engine.plan import PlannedStep
 from core.model.environment import Environment
-from core.model.schema.naming import machines
+from core.model.schema.machine_names import machines
 
 
 def preview_of(

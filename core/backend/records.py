@@ -15,7 +15,7 @@ from core.environment.context import EnvironmentContext
 from core.environment.status.summary import declared_status
 from core.model.environment import Environment
 from core.model.ports.connections import ApplicationHost, application_hosts
-from core.model.schema.naming import machines
+from core.model.schema.machine_names import machines
 from core.operations.guards import READ_ONLY, read_guardrails
 from core.operations.journal import Journal, OpenEntry
 from core.store.documents import parsed

@@ -10,7 +10,7 @@ from core.backend.records import Records
 from core.engine.lock import acquire
 from core.environment.access.existing_cluster import place_of_objects
 from core.environment.trash.discarding import snapshots_of, trash_environment, whereabouts
-from core.providers.files import assignments_file
+from core.providers.state_files import assignments_file
 from core.store.keys import delete_keys, discard_directory
 from core.store.store import Store
 from core.store.trash import DAYS, Trash

@@ -10,8 +10,8 @@ from core.model.base import suggestion
 from core.model.catalogue.entry import Entry, Parameter
 from core.model.catalogue.entry_checks import entry_contradictions
 from core.model.parsing.encoding import EncodingError, decode_text
-from core.model.parsing.syntax import Tree, Unreadable, read
-from core.model.parsing.validation import mistake_to_problem, problem_at, validate
+from core.model.parsing.validation import problem_at, to_problem, validate
+from core.model.parsing.yaml_reader import Tree, UnreadableYaml, read
 from core.model.problem import DocumentError, Problem
 
 
@@ -48,9 +48,9 @@ def _tree(data: bytes, file: str) -> Tree:
     try:
         return read(decode_text(data))
     except EncodingError as error:
-        raise DocumentError([Problem(file, error.line, "document", error.found, f"UTF-8; {error.cure}")]) from None
-    except Unreadable as error:
-        raise DocumentError([mistake_to_problem(error.mistake, file)]) from None
+        raise DocumentError([Problem(file, error.line, "document", error.found, f"UTF-8; {error.fix}")]) from None
+    except UnreadableYaml as error:
+        raise DocumentError([to_problem(error.mistake, file)]) from None
 
 
 def _complete(written: _EntryFile, shared: Mapping[str, Parameter]) -> Entry:

@@ -15,7 +15,7 @@ from pydantic import ValidationError
 from core.catalogue.classes.application import DockerApplication
 from core.catalogue.classes.class_entry import ClassEntry
 from core.catalogue.entry_file import read_entry
-from core.model.base import SENTENCE, dotted_path
+from core.model.base import CUSTOM_ERROR, dotted_path
 from core.model.catalogue.entry import Entry, EntryFailed, Parameter
 from core.model.catalogue.entry_checks import entry_contradictions
 from core.model.catalogue.expansion import expand, expand_pod, expansion_contradictions
@@ -23,7 +23,7 @@ from core.model.checks.declaration import contradictions
 from core.model.contradiction import Contradiction
 from core.model.environment import Environment
 from core.model.parsing.schema_lookup import look_up
-from core.model.parsing.syntax import read
+from core.model.parsing.yaml_reader import read
 from core.model.ports.connections import connection_contradictions
 from core.model.problem import DocumentError
 from core.model.schema.declaration import Declaration
@@ -85,7 +85,7 @@ def _explain(error: ValidationError) -> str:
     where = dotted_path(path) or "entry"
     if first["type"] == "extra_forbidden":
         return f"{where}: unknown field"
-    allowed = first["msg"] if first["type"] == SENTENCE else look_up(Entry, None, path).allowed
+    allowed = first["msg"] if first["type"] == CUSTOM_ERROR else look_up(Entry, None, path).allowed
     return f"{where}: wrong or missing; allowed: {allowed}"
 
 

@@ -22,10 +22,10 @@ def component_warnings(holder: ApplicationHost) -> list[str]:
 
 
 def _shared_claims(pod: KubernetesPod) -> list[str]:
-    if not pod.writable_claims or pod.most_replicas < 2:
+    if not pod.writable_claims or pod.max_replicas < 2:
         return []
     return [
-        f"pod {pod.name}: {pod.most_replicas} replicas would write to the same files in claim "
+        f"pod {pod.name}: {pod.max_replicas} replicas would write to the same files in claim "
         f"{', '.join(sorted(pod.writable_claims))}, which corrupts a database – "
         "set `replicas: 1` unless the program is made to share its files"
     ]

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 def _image_names(_context: click.Context, _option: click.Parameter, names: tuple[str, ...]) -> tuple[str, ...]:
     from pydantic import TypeAdapter, ValidationError
 
-    from core.model.schema.image import ImageReference
+    from core.model.schema.image_reference import ImageReference
 
     try:
         return TypeAdapter(tuple[ImageReference, ...]).validate_python(names)

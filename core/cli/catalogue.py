@@ -75,11 +75,11 @@ def add(environment: str, entry: str, given: tuple[str, ...], name: str | None, 
 
     async def work(backend: Backend) -> str:
         from core.backend.adding import entry_of, typed
-        from core.model.catalogue.composition import Order
+        from core.model.catalogue.composition import AdditionRequest
 
         found = entry_of(entry)
         parameters = {key: typed(found, key, value) for key, value in map(_pair, given)}
-        order = Order(found, name or entry, parameters=parameters, **where)
+        order = AdditionRequest(found, name or entry, parameters=parameters, **where)
         return await backend.catalogue.add(environment, order)
 
     say(run(work))
@@ -93,9 +93,9 @@ def _pair(text: str) -> tuple[str, str]:
 
 
 def _plain(found: Any) -> Any:
-    from core.model.parsing.plain import plain
+    from core.model.parsing.yaml_writer import to_plain_data
 
-    return plain(found)
+    return to_plain_data(found)
 
 
 def _lines(entry: Entry) -> Iterator[str]:

@@ -24,7 +24,7 @@ from core.support.errors import Refusal, Trouble
 if TYPE_CHECKING:
     from core.backend import Backend
     from core.backend.orphans import Orphan
-    from core.providers.openstack.image.build import Baked
+    from core.providers.openstack.image.build import ImageBuild
 
 
 @click.command(name="orphans")
@@ -127,7 +127,7 @@ def _lines(found: Sequence[Orphan]) -> list[str]:
 def image(directory: Path, minors: Sequence[str], *, arch: str, system: str, build: bool) -> None:
     """Write to DIRECTORY the files from which diskimage-builder builds a cloud image that includes Kubernetes."""
 
-    async def work(backend: Backend) -> Baked:
+    async def work(backend: Backend) -> ImageBuild:
         from core.environment.context import open_artifacts
         from core.machines.artifacts import known_table
         from core.providers.openstack.image.build import bake

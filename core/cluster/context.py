@@ -15,7 +15,7 @@ from core.kube.client.api import Cluster
 from core.machines.connection import Connection
 from core.machines.facts import HostFacts
 from core.providers.base import CloudMachine
-from core.providers.machines import MachineContext, Node, single_change
+from core.providers.machine_context import MachineContext, Node, single_change
 from core.support.errors import Transient, Trouble
 
 __all__ = ["ETCD_ROSTER", "ETCD_STARTED", "ClusterContext", "single_change"]

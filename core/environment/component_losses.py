@@ -12,7 +12,7 @@ from core.environment.docker_hosts.volume_handover import heirs_of
 from core.kube.client import paths
 from core.machines.steps import Unknown
 from core.model.environment import Environment
-from core.model.schema.naming import declared_machines
+from core.model.schema.declaration import declared_machines
 from core.store.documents import parsed
 from core.support.errors import Trouble
 from core.workloads.docker.engine import open_engine

@@ -34,14 +34,15 @@ from core.machines.connections import Connections
 from core.machines.facts import HostFacts, gather_host
 from core.model.environment import Environment
 from core.model.schema.cluster import KubernetesCluster
-from core.model.schema.host import DockerStandaloneHost
-from core.model.schema.naming import MachineName, declared_machines
-from core.model.schema.naming import machines as machine_names
+from core.model.schema.declaration import declared_machines
+from core.model.schema.docker_host import DockerStandaloneHost
+from core.model.schema.machine_names import MachineName
+from core.model.schema.machine_names import machines as machine_names
 from core.model.schema.providers import Kubeconfig
 from core.providers.base import Cloud, CloudMachine, MachineSpec
-from core.providers.machines import MachineContext
+from core.providers.factory import ProviderContext, open_provider
+from core.providers.machine_context import MachineContext
 from core.providers.nspawn.image import cache_root
-from core.providers.opening import ProviderContext, open_provider
 from core.store.home import expand_path
 from core.store.keys import host_key_file, keys_directory
 from core.store.machines import MachineRecord
@@ -220,7 +221,7 @@ class EnvironmentContext:
                 *((("instead_of", replaced[0]),) if (replaced := unwanted.get(node.name)) and replaced[0] else ()),
                 *((("address", node.address),) if node.address else ()),
                 *self.environment.provider.machine_options(
-                    self.environment, component, MachineName(node.name, node.role, node.index, node.pool)
+                    self.environment.components, component, MachineName(node.name, node.role, node.index, node.pool)
                 ),
             ),
         )

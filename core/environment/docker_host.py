@@ -16,12 +16,12 @@ from core.engine.step import Step
 from core.machines.facts import HostFacts
 from core.machines.state import DesiredState, Directory, File, Unit
 from core.machines.steps import Unknown
-from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.registry import Registry
 from core.providers.base import MachineSpec
-from core.providers.machines import MachineContext, Node
+from core.providers.http_proxy import APT_PROXY, behind_proxy, proxy_settings
+from core.providers.machine_context import MachineContext, Node
 from core.providers.provisioning import create_step, ssh_step
-from core.providers.proxy import APT_PROXY, behind_proxy, proxy_settings
 from core.support.errors import Refusal
 from core.workloads.docker import agent
 

@@ -18,8 +18,8 @@ from core.environment.access.addresses import host_way
 from core.environment.access.logins import refuse_unusable_keys
 from core.machines.connections import Connections
 from core.machines.observed import HostFacts
-from core.providers.base import MachineSpec
-from core.providers.inventory.provider import InventoryHost, require_own_address
+from core.providers.base import InventoryHost, MachineSpec
+from core.providers.inventory.provider import require_own_address
 from core.providers.marks import OF_THIS_HOME, Mark, fingerprint, is_same_machine, read_mark
 from core.providers.ownership import AlreadyOwned, Ownership
 from core.providers.provisioning import inspect_host

@@ -15,9 +15,9 @@ from core.environment.plan.graph import deployment_graph
 from core.environment.plan.removal import destroy_graph
 from core.environment.plan.replacements import replaced_places, replacement_graph
 from core.environment.variables import variables_of
-from core.model.counts import with_gateway_count, with_replicas, with_worker_count, without_machine
 from core.model.document import dump
 from core.model.environment import Environment
+from core.model.scaling import with_gateway_count, with_replicas, with_worker_count, without_machine
 from core.model.schema.pod import KubernetesPod
 from core.store.drafts import Draft
 from core.store.environments import EnvironmentRecord
@@ -55,7 +55,7 @@ def _gateways(by: int) -> Scaled:
 
 def _replicas(by: int) -> Scaled:
     def scaled(environment: Environment, name: str) -> Environment:
-        replicas = next(with_known_replicas(pod).fewest_replicas for pod in environment.pods() if pod.name == name)
+        replicas = next(with_known_replicas(pod).min_replicas for pod in environment.pods() if pod.name == name)
         return with_replicas(environment, name, replicas + by)
 
     return scaled

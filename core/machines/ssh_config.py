@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import lru_cache
 
-from core.model.schema.login import Login
+from core.model.schema.ssh_login import Login
 from core.store.home import expand_path
 from core.support.errors import Refusal
 

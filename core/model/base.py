@@ -9,7 +9,7 @@ from typing import Annotated, TypeVar
 from pydantic import AfterValidator, BaseModel, ConfigDict, Strict
 from pydantic_core import PydanticCustomError
 
-SENTENCE = "sentence"
+CUSTOM_ERROR = "sentence"
 
 Path = tuple[str | int, ...]
 Item = TypeVar("Item")
@@ -24,13 +24,13 @@ class Declared(BaseModel):
     model_config = ConfigDict(extra="forbid", frozen=True, validate_default=False)
 
 
-Whole = Annotated[int, Strict()]
+Integer = Annotated[int, Strict()]
 """An integer; texts and booleans are not converted."""
 
-Decimal = Annotated[float, Strict()]
+Number = Annotated[float, Strict()]
 """A number."""
 
-Flag = Annotated[bool, Strict()]
+Boolean = Annotated[bool, Strict()]
 """A boolean; words and numbers are not converted."""
 
 
@@ -43,14 +43,14 @@ def invisible_character(text: str) -> str:
     return next((letter for letter in text if not letter.isprintable() and letter not in _JOINERS), "")
 
 
-def refusal(allowed: str) -> PydanticCustomError:
+def invalid_value(allowed: str) -> PydanticCustomError:
     """The error for a validator to raise, with a description of the allowed values."""
-    return PydanticCustomError(SENTENCE, "{allowed}", {"allowed": allowed})
+    return PydanticCustomError(CUSTOM_ERROR, "{allowed}", {"allowed": allowed})
 
 
 def _not_empty(items: tuple[Item, ...]) -> tuple[Item, ...]:
     if not items:
-        raise refusal("a list with at least one item")
+        raise invalid_value("a list with at least one item")
     return items
 
 

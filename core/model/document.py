@@ -11,27 +11,27 @@ from typing import Any
 from core.model.checks.declaration import contradictions
 from core.model.contradiction import Contradiction
 from core.model.environment import Environment
-from core.model.parsing.plain import plain, to_yaml
-from core.model.parsing.syntax import Tree, Unreadable, read
-from core.model.parsing.validation import mistake_to_problem, problem_at, validate
-from core.model.parsing.wrong_files import identify_wrong_file
+from core.model.error_recovery import remaining_contradictions
+from core.model.parsing.foreign_formats import identify_wrong_file
+from core.model.parsing.validation import problem_at, to_problem, validate
+from core.model.parsing.yaml_reader import Tree, UnreadableYaml, read
+from core.model.parsing.yaml_writer import to_plain_data, to_yaml
 from core.model.problem import DocumentError, Problem
-from core.model.salvage import remaining_contradictions
 from core.model.schema.declaration import Declaration
 
 __all__ = ["DocumentError", "Problem", "dump", "parse"]
 
-Further = Callable[[Declaration], Iterable[Contradiction]]
+ExtraCheck = Callable[[Declaration], Iterable[Contradiction]]
 """An additional check for a valid document."""
 
 
-def parse(text: str, file: str = "<document>", *, further: Further = lambda _: ()) -> Environment:
+def parse(text: str, file: str = "<document>", *, extra_check: ExtraCheck = lambda _: ()) -> Environment:
     """Parse a document.
 
     Args:
         text: YAML.
         file: the name of the document in problems.
-        further: an additional check, which runs if no mistakes have been found.
+        extra_check: an additional check, which runs if no mistakes have been found.
 
     Raises:
         DocumentError: contains all mistakes, sorted by line.
@@ -41,7 +41,7 @@ def parse(text: str, file: str = "<document>", *, further: Further = lambda _: (
     found = remaining_contradictions(tree) if declaration is None else contradictions(declaration)
     problems += _problems(found, tree, file)
     if declaration is not None and not problems:
-        problems = _problems(further(declaration), tree, file)
+        problems = _problems(extra_check(declaration), tree, file)
     if problems or declaration is None:
         raise DocumentError(problems)
     return Environment(**dict(declaration))
@@ -49,7 +49,7 @@ def parse(text: str, file: str = "<document>", *, further: Further = lambda _: (
 
 def dump(environment: Environment) -> str:
     """Write the canonical document: fields in the models' order, without defaults; it parses to an equal one."""
-    return to_yaml(plain(environment))
+    return to_yaml(to_plain_data(environment))
 
 
 def _read(text: str, file: str) -> Tree:
@@ -61,9 +61,9 @@ def _read(text: str, file: str) -> Tree:
     """
     try:
         tree = read(text)
-    except Unreadable as error:
+    except UnreadableYaml as error:
         foreign = None if error.data is None else _identify(error.data, file)
-        raise DocumentError([foreign or mistake_to_problem(error.mistake, file)]) from None
+        raise DocumentError([foreign or to_problem(error.mistake, file)]) from None
     if foreign := _identify(tree.data, file):
         raise DocumentError([foreign])
     return tree

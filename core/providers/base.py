@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Protocol, runtime_checkable
 
 from core.engine.step import Change, Report
 from core.machines.artifacts import Artifacts
-from core.model.ports.allocation import PortRoom
+from core.machines.observed import HostFacts
+from core.model.ports.allocation import AvailablePorts
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,6 +69,30 @@ class OpenPort:
     public: bool
 
 
+@dataclass(frozen=True, slots=True)
+class InventoryHost:
+    """An existing machine; without `roles` it can be used for any role.
+
+    SSH answers at `address`. The other machines reach it at `node_address`, None if that is the same. `jump` names the
+    host through which it is reached.
+    """
+
+    name: str
+    address: str
+    roles: tuple[str, ...] = ()
+    user: str = "root"
+    port: int = 22
+    jump: str | None = None
+    node_address: str | None = None
+
+
+InspectHost = Callable[[InventoryHost, MachineSpec, float], Awaitable[HostFacts]]
+"""Gathers the facts of a host for a machine's spec, with a timeout in seconds.
+
+Raises `Refusal` if it cannot be used, `AlreadyOwned` if it belongs to somebody else.
+"""
+
+
 class Cloud(Protocol):
     """Creates, lists and deletes the machines of one environment; never touches anything else.
 
@@ -81,7 +106,7 @@ class Cloud(Protocol):
     kind: str
     simulated: bool
     keeps_machines: bool
-    gateway_ports: PortRoom
+    gateway_ports: AvailablePorts
     artifacts: Artifacts | None
 
     async def preflight(self, specs: Sequence[MachineSpec]) -> list[Obstacle]: ...

@@ -10,7 +10,7 @@ from core.machines.connection import Connection
 from core.machines.facts import HostFacts, gather_host
 from core.machines.outcome import LoginRefused
 from core.providers.base import MachineSpec, ManagesNetwork
-from core.providers.machines import MachineContext, Node, single_change
+from core.providers.machine_context import MachineContext, Node, single_change
 from core.support.errors import Refusal, Trouble, Unreachable
 
 MAX_CLOCK_SKEW = 60.0

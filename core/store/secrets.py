@@ -24,7 +24,7 @@ def read_secret(reference: SecretReference) -> str:
     try:
         text = decode_text(data).rstrip("\n")
     except EncodingError as error:
-        raise Refusal(f"the secret in {place} cannot be read: {error.found}", fix=error.cure) from None
+        raise Refusal(f"the secret in {place} cannot be read: {error.found}", fix=error.fix) from None
     if not text.strip():
         raise Refusal(f"the secret in {place} is empty", fix="store the secret there and try again")
     return text

@@ -13,8 +13,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from core.model.schema.env_values import GeneratedValue
 from core.model.schema.secret import SecretReference
-from core.model.schema.value import GeneratedValue
 from core.store.keys import read_private, write_private
 from core.store.secrets import read_secret
 from core.support.redact.known import KnownSecrets

@@ -11,8 +11,8 @@ from dataclasses import dataclass
 from core.model.ports.connections import ApplicationHost, application_hosts, scope_id
 from core.model.schema.container import Application
 from core.model.schema.declaration import Declaration
-from core.model.schema.host import DockerStandaloneHost
-from core.model.schema.value import GeneratedValue
+from core.model.schema.docker_host import DockerStandaloneHost
+from core.model.schema.env_values import GeneratedValue
 from core.store.vault import MarkedSecret, Vault
 
 FormerDocuments = Callable[[], Iterable[Declaration]]

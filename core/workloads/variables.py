@@ -10,8 +10,8 @@ from core.model.ports.connections import ApplicationHost, find_target, required_
 from core.model.ports.endpoint import LOOPBACK, Endpoint, nearest
 from core.model.schema.container import Application
 from core.model.schema.declaration import Declaration
+from core.model.schema.env_values import ConnectionValue, EnvValue, GeneratedValue, SecretValue, SharedValue
 from core.model.schema.pod import KubernetesPod
-from core.model.schema.value import ConnectionValue, EnvValue, GeneratedValue, SecretValue, SharedValue
 from core.store.vault import UNMARKED, MarkedSecret, Vault
 from core.workloads.credentials import Credential, FormerDocuments
 

@@ -15,7 +15,7 @@ from pathlib import Path
 from statistics import median
 
 from core.catalogue import library
-from core.model.catalogue.composition import Order, build_addition
+from core.model.catalogue.composition import AdditionRequest, build_addition
 from core.model.ports.allocation import PortKey, allocate, published_ports
 from core.model.ports.endpoint import GatewayAddress, PublishedPort, endpoints
 from core.model.schema.container import Application, ApplicationPort
@@ -114,7 +114,7 @@ def _document(*parts: object) -> str:
 def _parts(entry: str) -> tuple[dict[str, list[object]], ...]:
     entries = library().entries
     return build_addition(
-        Order(entries[entry], entry, cluster="alpha", parameters=REQUIRED.get(entry, {})), entries
+        AdditionRequest(entries[entry], entry, cluster="alpha", parameters=REQUIRED.get(entry, {})), entries
     ).components
 
 

@@ -26,7 +26,7 @@ from unittest.mock import patch
 from keystoneauth1.session import Session
 
 from core.model.environment import Environment
-from core.model.schema.naming import machines
+from core.model.schema.machine_names import machines
 from core.model.schema.providers import OpenStack
 from core.providers.base import MachineSpec
 from core.providers.openstack.objects.names import Marks

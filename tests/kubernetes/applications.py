@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from core.catalogue import expand_applications, find_mistakes, library
-from core.model.catalogue.composition import Order, build_addition
+from core.model.catalogue.composition import AdditionRequest, build_addition
 from core.model.document import parse
 from core.model.environment import Environment
 from core.model.ports.endpoint import Endpoint
@@ -96,11 +96,11 @@ def _everything() -> Environment:
     parts: list[Part] = [{"kind": "KubernetesCluster", "name": "alpha", "version": "1.36"}]
     for entry in entries.values():
         if entry.listed:
-            order = Order(entry, entry.id, cluster="alpha", parameters=REQUIRED.get(entry.id, {}))
+            order = AdditionRequest(entry, entry.id, cluster="alpha", parameters=REQUIRED.get(entry.id, {}))
             parts += build_addition(order, entries).components
     provider = {"kind": "nspawn"}
     text = json.dumps({"environment": "all", "provider": provider, "components": parts})
-    return parse(text, further=find_mistakes)
+    return parse(text, extra_check=find_mistakes)
 
 
 def _endpoints(environment: Environment, name: str) -> list[Endpoint]:

@@ -28,7 +28,7 @@ from core.model.schema.cluster import Etcd, KubernetesCluster
 from core.model.schema.container import Application, ApplicationPort
 from core.model.schema.daemons import Daemons
 from core.model.schema.declaration import Declaration
-from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.node_groups import ControlPlane, Gateways, NodeGroup, Pool, Workers
 from core.model.schema.pod import KubernetesPod

@@ -33,7 +33,7 @@ from core.environment.plan.removal import abandoned_steps, destroy_graph
 from core.model.document import dump, parse
 from core.model.environment import Environment
 from core.providers.base import OpenPort
-from core.providers.machines import MachineContext, Node
+from core.providers.machine_context import MachineContext, Node
 from core.providers.openstack.client.calls import Calls
 from core.providers.provisioning import create_step
 from core.store.store import Store
@@ -136,9 +136,9 @@ async def _run(store: Store, context: EnvironmentContext, order: Order, stage: C
 def kill_after(writes: int) -> None:
     """Kill this process with SIGKILL right after a number of writes to the cloud, before anything is recorded."""
     counter = itertools.count(1)
-    doing, asking = Calls.do, Calls.ask
+    doing, asking = Calls.execute, Calls.query
 
-    async def do(self: Calls, work: Any) -> Any:
+    async def execute(self: Calls, work: Any) -> Any:
         def counted(cloud: Any) -> Any:
             found = work(cloud)
             if not getattr(work, "asked", False) and next(counter) >= writes:
@@ -147,15 +147,15 @@ def kill_after(writes: int) -> None:
 
         return await doing(self, counted)
 
-    async def ask(self: Calls, work: Any) -> Any:
+    async def query(self: Calls, work: Any) -> Any:
         def marked(cloud: Any) -> Any:
             return work(cloud)
 
         marked.asked = True  # type: ignore[attr-defined]
         return await asking(self, marked)
 
-    Calls.do = do  # type: ignore[method-assign]
-    Calls.ask = ask  # type: ignore[method-assign]
+    Calls.execute = execute  # type: ignore[method-assign]
+    Calls.query = query  # type: ignore[method-assign]
 
 
 def port(text: str) -> OpenPort:

@@ -12,7 +12,7 @@ from core.engine.step import Level
 from core.environment.access.ssh_keys import host_key, login_key
 from core.environment.context import EnvironmentContext
 from core.model.environment import Environment
-from core.model.schema.naming import machines
+from core.model.schema.machine_names import machines
 from core.providers.base import MachineSpec, OpenPort
 from core.providers.openstack.provider import OpenStackCloud
 from core.store.keys import keys_directory
@@ -40,7 +40,7 @@ def spec(environment: Environment, keys: Path, name: str) -> MachineSpec:
     cluster = environment.clusters()[0]
     entry = next(one for one in machines(cluster) if one.name == name)
     host_key(keys, name)
-    options = environment.provider.machine_options(environment, cluster, entry)
+    options = environment.provider.machine_options(environment.components, cluster, entry)
     return MachineSpec("lab", "alpha", entry.role, name, keys / "hosts" / name, login_key(keys), options=options)
 
 

@@ -68,7 +68,7 @@ def test_an_api_that_stays_away_is_told_at_last(standing: Project, proxy: Proxy)
         from core.support.errors import Transient
 
         assert isinstance(cloud, OpenStackCloud)
-        await cloud._calls.do(lambda connection: connection.auth_token)
+        await cloud._calls.execute(lambda connection: connection.auth_token)
         cloud._calls._patience = 3
         with pytest.raises(Transient) as caught:
             await cloud.machines()
@@ -87,7 +87,7 @@ def test_a_token_that_ends_in_a_run_is_renewed_silently(standing: Project, proxy
 
     async def work(cloud: OpenStackCloud) -> None:
         await cloud.create_network([spec], lines)
-        token = await cloud._calls.do(lambda connection: connection.auth_token)
+        token = await cloud._calls.execute(lambda connection: connection.auth_token)
         standing.admin.session.delete(
             f"{standing.bed.place.url('keystone')}/v3/auth/tokens", headers={"X-Subject-Token": token}
         )

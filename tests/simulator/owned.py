@@ -10,7 +10,7 @@ import pytest
 
 from core.cluster.daemons.gateway import STATUS
 from core.environment import context
-from core.providers.simulated.artifacts import StandInArtifacts
+from core.providers.simulated.artifacts import FakeArtifacts
 from core.simulator.addresses import SSH_PORT
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
@@ -90,4 +90,4 @@ def seen(machines: Sequence[Machine]) -> list[dict[str, object]]:
 
 def with_stand_ins(monkeypatch: pytest.MonkeyPatch, folder: Path) -> None:
     """Install simulated programs on machines of an inventory, so that nothing is downloaded."""
-    monkeypatch.setattr(context, "open_artifacts", lambda *_: StandInArtifacts(folder / "stand-ins"))
+    monkeypatch.setattr(context, "open_artifacts", lambda *_: FakeArtifacts(folder / "stand-ins"))

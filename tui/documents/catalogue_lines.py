@@ -117,7 +117,9 @@ def _facts(entry: Entry) -> Iterator[tuple[str, str]]:
 def _companions(entry: Entry, width: int, glyphs: Glyphs) -> Iterator[Line]:
     """The pods that the entry consists of, and the applications that it needs."""
     texts = [f"{pod.name}: {format_count(pod.replicas, 'replica')} of {pod.entry}" for pod in entry.pods]
-    texts += [f"{other}, unless the parameter {name} names an existing one" for name, other in entry.needed.items()]
+    texts += [
+        f"{other}, unless the parameter {name} names an existing one" for name, other in entry.required_entries.items()
+    ]
     if texts:
         yield EMPTY
         yield (Span("Includes", "strong"),)

@@ -16,7 +16,7 @@ from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
 from core.model.base import Path, dotted_path
-from core.model.parsing.plain import on_one_line, to_yaml
+from core.model.parsing.yaml_writer import to_inline_yaml, to_yaml
 from core.model.problem import Problem
 from core.model.schema.declaration import Declaration
 from core.model.schema.instance import Instance
@@ -104,7 +104,7 @@ class DocumentForm:
         if entry.sort == "flag":
             return "yes" if found is True else "no" if found is False else str(found)
         if isinstance(found, Mapping | list):
-            return on_one_line(found)
+            return to_inline_yaml(found)
         return str(found)
 
     def set(self, entry: Entry, text: str) -> None:
@@ -303,11 +303,11 @@ def _default_text(found: Any) -> str:
 
 def _read(text: str) -> tuple[Any, bool]:
     """The document's data, and whether it is complete."""
-    from core.model.parsing.syntax import Unreadable, read
+    from core.model.parsing.yaml_reader import UnreadableYaml, read
 
     try:
         tree = read(text)
-    except Unreadable:
+    except UnreadableYaml:
         # The form cannot show anything; the user has to correct the text in the editor.
         return {}, False
     return tree.data, not tree.mistakes
@@ -324,12 +324,12 @@ def _parse_value(entry: Entry, text: str) -> Any:
 
 def _typed(text: str, path: Path) -> Any:
     """The value that this text has at this path of a document."""
-    from core.model.parsing.scalars import document_scalar
-    from core.model.parsing.syntax import Unreadable, read
+    from core.model.parsing.yaml_reader import UnreadableYaml, read
+    from core.model.parsing.yaml_scalars import document_scalar
 
     try:
         tree = read(text, lambda scalar, inner: document_scalar(scalar, (*path, *inner)))
-    except Unreadable:
+    except UnreadableYaml:
         return text
     # Incomplete or invalid text is kept; the validation reports the problem.
     return text if tree.mistakes else tree.data

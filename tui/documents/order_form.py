@@ -9,12 +9,12 @@ from pydantic import TypeAdapter, ValidationError
 
 from core.backend.adding import typed
 from core.model.base import Path
-from core.model.catalogue.composition import Order
+from core.model.catalogue.composition import AdditionRequest
 from core.model.catalogue.entry import Entry, Parameter
 from core.model.catalogue.expansion import accepts, describe_allowed
 from core.model.schema.declaration import Declaration
 from core.model.schema.secret import SecretReference
-from core.model.schema.text import DnsLabel
+from core.model.schema.strings import DnsLabel
 from tui.documents.document_form import REQUIRED, Sort
 from tui.documents.document_form import Entry as FormLine
 
@@ -94,7 +94,7 @@ class OrderForm:
         return sum(bool(self.problem(line)) for line in self.lines)
 
     @property
-    def order(self) -> Order:
+    def order(self) -> AdditionRequest:
         """The order; all fields must be valid."""
         place, on_host = self._texts[PLACE], self._on_host
         given = {
@@ -102,7 +102,7 @@ class OrderForm:
             for line in self.lines
             if line.path[0] == "parameters" and self.value(line)
         }
-        return Order(
+        return AdditionRequest(
             self.entry,
             self._texts[NAME],
             cluster=None if on_host else "" if self._declared.provider.HAS_CLUSTER else place,

@@ -23,8 +23,8 @@ from core.model.schema.container import (
     TcpProbe,
     TemporaryVolume,
 )
+from core.model.schema.env_values import ConnectionValue, GeneratedValue, SecretValue, SharedValue
 from core.model.schema.scope import Protocol, Scope
-from core.model.schema.value import ConnectionValue, GeneratedValue, SecretValue, SharedValue
 
 __all__ = [
     "ApplicationPort",

@@ -12,8 +12,8 @@ from core.catalogue.classes.host import DockerContainerHost
 from core.engine.step import Report
 from core.model.ports.endpoint import Endpoint
 from core.model.schema.container import Application
+from core.model.schema.env_values import ConnectionPart, ConnectionValue
 from core.model.schema.scope import Protocol
-from core.model.schema.value import ConnectionPart, ConnectionValue
 from core.store.vault import MarkedSecret
 
 

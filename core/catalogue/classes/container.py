@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, fields
 from typing import Any
 
 from core.model.schema.container import ApplicationPort, DockerVolume, Probe, Resources
-from core.model.schema.value import ConnectionValue, GeneratedValue, SecretValue, SharedValue
+from core.model.schema.env_values import ConnectionValue, GeneratedValue, SecretValue, SharedValue
 
 Variable = str | SecretValue | GeneratedValue | SharedValue | ConnectionValue
 

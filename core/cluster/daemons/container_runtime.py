@@ -11,7 +11,7 @@ from core.cluster.spec.trusted_authorities import authority_host, read_authoriti
 from core.machines.state import Binary, DesiredState, Directory, File, Unit
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.registry import MirrorLogin
-from core.providers.proxy import proxy_settings
+from core.providers.http_proxy import proxy_settings
 from core.store.secrets import read_secret
 
 SOCKET = "unix:///run/containerd/containerd.sock"

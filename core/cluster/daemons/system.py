@@ -5,7 +5,7 @@ from __future__ import annotations
 from core.cluster.spec.blueprint import Blueprint, Quirks, drop_in_file
 from core.cluster.spec.layout import Node
 from core.machines.state import DesiredState, Directory
-from core.providers.proxy import APT_PROXY
+from core.providers.http_proxy import APT_PROXY
 
 PACKAGES = ("conntrack", "iptables", "ipset", "nftables", "socat", "ethtool", "iproute2", "kmod", "procps")
 

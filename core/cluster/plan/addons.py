@@ -19,7 +19,7 @@ from core.kube.client.api import Cluster
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_ready, pod_summary
 from core.machines.steps import Unknown
-from core.model.checks.addons import CLOUD_SERVICES, wanted_addons
+from core.model.checks.addons import CLOUD_SERVICES, enabled_addons
 from core.model.schema.declaration import Declaration
 from core.providers.cloud_services import ServesClusters
 from core.support.errors import Refusal, Trouble
@@ -52,7 +52,7 @@ async def addon_steps(context: ClusterContext, declaration: Declaration) -> list
 async def installed_addons(context: ClusterContext, declaration: Declaration) -> frozenset[str]:
     """The names of the add-ons that a cluster gets in its cloud. Raises `Refusal` if that lacks a chosen service."""
     offered = await context.cloud.services.offered() if isinstance(context.cloud, ServesClusters) else frozenset[str]()
-    wanted = wanted_addons(declaration, context.name, offered)
+    wanted = enabled_addons(declaration, context.name, offered)
     for name in sorted(wanted & CLOUD_SERVICES - offered):
         raise Refusal(f"the cloud has no {name.capitalize()}", where=context.name, fix=f"remove `addons.{name}`")
     return wanted

@@ -22,7 +22,7 @@ from core.engine.step import Step
 from core.providers import provisioning
 from core.providers.base import MachineSpec
 from core.providers.cloud_services import ServesClusters
-from core.providers.proxy import behind_proxy
+from core.providers.http_proxy import behind_proxy
 
 
 def cluster_steps(

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 
 from core.model.schema.role import Role
-from core.providers.machines import Node
+from core.providers.machine_context import Node
 
 __all__ = ["Layout", "Node", "Role", "assign_addresses", "free_addresses"]
 

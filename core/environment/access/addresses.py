@@ -10,7 +10,7 @@ from core.environment.access.ssh_keys import host_key
 from core.machines.access import Access
 from core.machines.routes import BASTION, Route, route
 from core.model.environment import Environment
-from core.model.schema.login import Login
+from core.model.schema.ssh_login import Login
 from core.store.machines import MachineRecord
 from core.support.errors import Trouble
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 
-from core.model.schema.login import Login
+from core.model.schema.ssh_login import Login
 from core.providers.base import CloudMachine
 from core.store.documents import parsed
 from core.store.machines import MachineRecord

@@ -8,8 +8,8 @@ from dataclasses import replace
 from core.machines.access import Access
 from core.machines.ssh_config import declared_place
 from core.model.environment import Environment
-from core.model.schema.login import Login
 from core.model.schema.secret import SecretReference
+from core.model.schema.ssh_login import Login
 from core.store.home import expand_path
 from core.store.secrets import read_secret
 from core.support.errors import Refusal

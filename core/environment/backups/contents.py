@@ -20,7 +20,7 @@ from core.environment.backups.exporting import SNAPSHOTS
 from core.environment.backups.importing import Carried
 from core.environment.backups.volumes.saved import Volume, saved_volumes
 from core.environment.context import EnvironmentContext
-from core.providers.files import assignments_file
+from core.providers.state_files import assignments_file
 from core.store.keys import discard_directory, keys_directory, private_draft, read_private, write_private
 from core.store.store import Store
 from core.support.errors import NotFound, Refusal

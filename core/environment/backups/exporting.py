@@ -15,7 +15,7 @@ from zipfile import ZipFile
 from core.cluster.etcd.snapshots import cluster_of
 from core.engine.lock import acquire
 from core.environment.machine_ownership import EXPORTED, place_of
-from core.providers.files import assignments_file
+from core.providers.state_files import assignments_file
 from core.store.documents import is_simulated
 from core.store.export_file import FORMAT, Label, new_archive
 from core.store.home import home_identity

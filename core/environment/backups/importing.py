@@ -13,8 +13,8 @@ from zipfile import BadZipFile
 
 from core.environment.backups.exporting import HOSTS, KEYS, MANIFEST, ROWS, SNAPSHOTS
 from core.environment.machine_ownership import EXPORTED, TERM
-from core.providers.files import assignments_file
 from core.providers.openstack.objects.names import MADE_IN
+from core.providers.state_files import assignments_file
 from core.store.export_file import ExportFile, unlock, whole
 from core.store.home import home_identity
 from core.store.keys import keys_directory, private_draft, write_private

@@ -15,7 +15,7 @@ from core.environment.context import EnvironmentContext
 from core.machines.artifacts.table import ARCHITECTURES
 from core.machines.bundle.archive import Bundle, Engine, image_member, package_member, program_member
 from core.machines.bundle.repository import check_system
-from core.model.checks.addons import wanted_addons
+from core.model.checks.addons import enabled_addons
 from core.model.schema.image_names import full_name
 from core.model.schema.registry import Registry
 from core.support.errors import Refusal
@@ -63,7 +63,7 @@ def pod_images(context: EnvironmentContext, cluster: ClusterContext, further: tu
     declared = context.environment
     containers = [{"image": one.image} for pod in declared.pods(cluster.name) for one in pod.applications]
     containers += [one for part in declared.manifests(cluster.name) for one in containers_in(part.manifests)]
-    own = cluster_needs.pod_images(cluster.blueprint, wanted_addons(declared, cluster.name))
+    own = cluster_needs.pod_images(cluster.blueprint, enabled_addons(declared, cluster.name))
     return list(dict.fromkeys((*own, *map(_loadable_image, containers), *further)))
 
 

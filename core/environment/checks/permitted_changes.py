@@ -8,7 +8,7 @@ from core.cluster.fixed_options import forbidden_changes
 from core.cluster.spec.versions import DOWNGRADE, way_back
 from core.model.environment import Environment
 from core.model.schema.cluster import KubernetesCluster
-from core.model.schema.naming import declared_machines
+from core.model.schema.declaration import declared_machines
 from core.model.schema.providers import Provider
 from core.store.documents import parsed
 from core.store.store import Store

@@ -16,8 +16,8 @@ from core.environment.endpoints import record_endpoints
 from core.environment.network_steps import ports_steps, published_ports
 from core.environment.variables import surroundings
 from core.model.ports.endpoint import GatewayAddress
-from core.model.schema.host import DockerStandaloneHost
-from core.providers.machines import Node
+from core.model.schema.docker_host import DockerStandaloneHost
+from core.providers.machine_context import Node
 from core.support.errors import Trouble
 from core.workloads.docker.context import HostSite
 from core.workloads.docker.engine import Container, open_engine

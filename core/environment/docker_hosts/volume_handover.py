@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from core.catalogue import expand_applications
 from core.environment.context import EnvironmentContext
-from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.docker_host import DockerStandaloneHost
 from core.store.documents import parsed
 from core.support.errors import Trouble
 

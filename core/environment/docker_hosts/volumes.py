@@ -23,7 +23,7 @@ from core.machines import trees
 from core.machines.connection import Connection
 from core.machines.trees import Tree
 from core.model.schema.container import ClaimVolume
-from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.docker_host import DockerStandaloneHost
 from core.store.machines import MachineRecord
 from core.support.errors import Refusal, Trouble, Unreachable
 from core.workloads.docker.engine import Container, open_engine

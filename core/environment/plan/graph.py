@@ -44,7 +44,7 @@ from core.environment.plan.replacements import has_unwanted, refuse_replacements
 from core.environment.plan.volumes import refuse_stranded_volumes, with_volume_steps
 from core.environment.pods import pod_site
 from core.model.checks.addons import ingress_ports
-from core.model.schema.naming import declared_machines
+from core.model.schema.declaration import declared_machines
 from core.providers.base import Obstacle
 from core.providers.ownership import AlreadyOwned
 from core.support.errors import Refusal, Trouble

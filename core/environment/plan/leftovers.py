@@ -9,7 +9,7 @@ from core.environment.component_losses import last_document
 from core.environment.context import EnvironmentContext
 from core.environment.trash.discarding import trash_cluster, whereabouts
 from core.model.ports.connections import application_hosts
-from core.model.schema.naming import declared_machines
+from core.model.schema.declaration import declared_machines
 from core.store.trash import DAYS
 
 

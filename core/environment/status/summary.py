@@ -21,7 +21,7 @@ from core.kube.rows.status_text import age_seconds, pod_ready, pod_summary, seco
 from core.machines.steps import Unknown
 from core.model.environment import Environment
 from core.model.schema.cluster import KubernetesCluster
-from core.model.schema.declaration import Component
+from core.model.schema.components import Component
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 from core.store.environments import EnvironmentRecord
@@ -138,7 +138,7 @@ async def _replicas(cluster: Cluster, place: Place, pod: KubernetesPod) -> Seque
 
 
 def _pod_condition(pod: KubernetesPod, instances: Sequence[InstanceStatus]) -> ConditionStatus:
-    wanted = max(1, pod.replicas_near(len(instances))) if pod.applications else 0
+    wanted = max(1, pod.clamp_replicas(len(instances))) if pod.applications else 0
     ready = sum(instance.ready for instance in instances)
     if ready == wanted and len(instances) == wanted:
         return ConditionStatus("Ready", "True", "ReplicasReady", f"{ready} of {wanted} replicas are ready")
@@ -173,7 +173,7 @@ def _pod_status(
         conditions=tuple(conditions),
         cluster=pod.cluster,
         workload=pod.effective_workload,
-        replicas=pod.replicas_near(len(instances)),
+        replicas=pod.clamp_replicas(len(instances)),
         ready_replicas=sum(instance.ready for instance in instances),
         instances=tuple(instances),
     )

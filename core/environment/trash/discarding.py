@@ -9,7 +9,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from core.cluster.etcd.snapshots import cluster_of
-from core.providers.files import assignments_file
+from core.providers.state_files import assignments_file
 from core.store.keys import discard_directory, keys_directory
 from core.store.store import Store
 from core.store.trash import DAYS, Entry, Reason, Trash, files_below

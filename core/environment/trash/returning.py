@@ -14,8 +14,8 @@ from core.environment.trash.discarding import DOCUMENT, HOSTS, KEYS, ROWS, SNAPS
 from core.model.document import DocumentError, dump, parse
 from core.model.environment import Environment
 from core.model.schema.cluster import KubernetesCluster
-from core.model.schema.naming import machines
-from core.providers.files import assignments_file
+from core.model.schema.machine_names import machines
+from core.providers.state_files import assignments_file
 from core.store.documents import parsed
 from core.store.keys import keys_directory
 from core.store.own_draft import draft_of

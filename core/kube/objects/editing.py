@@ -15,10 +15,10 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.client.errors import Conflict, Forbidden
 from core.kube.objects.merge import align_server_fields, merge_edits
-from core.model.parsing.plain import represent_text
-from core.model.parsing.scalars import object_scalar
-from core.model.parsing.syntax import Mistake, Unreadable
-from core.model.parsing.syntax import read as read_tree
+from core.model.parsing.yaml_reader import SyntaxProblem, UnreadableYaml
+from core.model.parsing.yaml_reader import read as read_tree
+from core.model.parsing.yaml_scalars import object_scalar
+from core.model.parsing.yaml_writer import represent_text
 from core.support.errors import NotFound, Refusal
 from core.support.redact.objects import has_marks, hide_secret_data, restore_hidden
 
@@ -133,7 +133,7 @@ _Dumper.add_representer(str, _block)
 def _manifest(text: str) -> Object:
     try:
         tree = read_tree(text, object_scalar)
-    except Unreadable as error:
+    except UnreadableYaml as error:
         raise Refusal(_sentence(error.mistake)) from None
     if tree.mistakes:
         raise Refusal("; ".join(map(_sentence, tree.mistakes)))
@@ -143,7 +143,7 @@ def _manifest(text: str) -> Object:
     return found
 
 
-def _sentence(mistake: Mistake) -> str:
+def _sentence(mistake: SyntaxProblem) -> str:
     return f"line {mistake.line}: found {mistake.found}; allowed: {mistake.allowed}"
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from core.model.parsing.merge import merge
+from core.model.parsing.three_way_merge import merge
 
 _SERVERS = ("resourceVersion", "generation", "managedFields", "creationTimestamp")
 """The metadata fields that the server sets; like the status, they are never edits of a user."""

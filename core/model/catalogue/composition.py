@@ -9,7 +9,7 @@ from typing import Any
 
 from core.model.catalogue.entry import Entry
 from core.model.catalogue.template import fill_template
-from core.model.parsing.plain import to_yaml
+from core.model.parsing.yaml_writer import to_yaml
 
 Component = dict[str, Any]
 Values = Mapping[str, Any]
@@ -23,7 +23,7 @@ class NotSupported(ValueError):
 
 
 @dataclass(frozen=True, slots=True)
-class Order:
+class AdditionRequest:
     """An entry to be added as `name`: in a new pod of `cluster`, or on the Docker host `host`.
 
     `cluster` is "" if the provider is the cluster.
@@ -45,7 +45,7 @@ class Addition:
     applications: tuple[Component, ...] = ()
 
 
-def build_addition(order: Order, entries: Mapping[str, Entry]) -> Addition:
+def build_addition(order: AdditionRequest, entries: Mapping[str, Entry]) -> Addition:
     """Build the additions for an order.
 
     Raises:
@@ -60,11 +60,11 @@ def build_addition(order: Order, entries: Mapping[str, Entry]) -> Addition:
     return Addition(components=tuple(_pods(order, entries)))
 
 
-def _pods(order: Order, entries: Mapping[str, Entry]) -> Iterator[Component]:
+def _pods(order: AdditionRequest, entries: Mapping[str, Entry]) -> Iterator[Component]:
     given = dict(order.parameters)
     for parameter, entry in _required_applications(order):
         companion = f"{order.name}-{parameter}"
-        inside = Order(
+        inside = AdditionRequest(
             entries[entry], companion, cluster=order.cluster, parameters=_companion_parameters(entries[entry])
         )
         yield from _pods(inside, entries)
@@ -72,19 +72,21 @@ def _pods(order: Order, entries: Mapping[str, Entry]) -> Iterator[Component]:
     yield _pod(order.name, order, _application(order.entry.id, order.name, given))
 
 
-def _host_applications(order: Order, entries: Mapping[str, Entry]) -> Iterator[Component]:
+def _host_applications(order: AdditionRequest, entries: Mapping[str, Entry]) -> Iterator[Component]:
     given = dict(order.parameters)
     for parameter, entry in _required_applications(order):
         companion = f"{order.name}-{parameter}"
-        inside = Order(entries[entry], companion, host=order.host, parameters=_companion_parameters(entries[entry]))
+        inside = AdditionRequest(
+            entries[entry], companion, host=order.host, parameters=_companion_parameters(entries[entry])
+        )
         yield from _host_applications(inside, entries)
         given[parameter] = companion
     yield _application(order.entry.id, order.name, given)
 
 
-def _required_applications(order: Order) -> list[tuple[str, str]]:
+def _required_applications(order: AdditionRequest) -> list[tuple[str, str]]:
     """The unset parameters that refer to another application, with the entries that they require."""
-    return [(name, entry) for name, entry in order.entry.needed.items() if name not in order.parameters]
+    return [(name, entry) for name, entry in order.entry.required_entries.items() if name not in order.parameters]
 
 
 def _companion_parameters(entry: Entry) -> dict[str, str]:
@@ -92,7 +94,7 @@ def _companion_parameters(entry: Entry) -> dict[str, str]:
     return {"scope": "internal"} if "scope" in entry.parameters else {}
 
 
-def _bundle(order: Order) -> Iterator[Component]:
+def _bundle(order: AdditionRequest) -> Iterator[Component]:
     defaults = {name: parameter.default for name, parameter in order.entry.parameters.items()}
     siblings = {pod.name: f"{order.name}-{pod.name}/{pod.name}" for pod in order.entry.pods}
     values = {**defaults, **order.parameters, **siblings}
@@ -102,7 +104,7 @@ def _bundle(order: Order) -> Iterator[Component]:
         yield component | {"replicas": pod.replicas} | ({"labels": pod.labels} if pod.labels else {})
 
 
-def _pod(name: str, order: Order, application: Component) -> Component:
+def _pod(name: str, order: AdditionRequest, application: Component) -> Component:
     return {
         "kind": "KubernetesPod",
         "name": name,

@@ -6,12 +6,12 @@ from typing import Any, Literal
 
 from pydantic import Field, model_validator
 
-from core.model.base import Declared, Flag, Whole, refusal
+from core.model.base import Boolean, Declared, Integer, invalid_value
 from core.model.catalogue.template import Values, fill_template
 from core.model.schema.container import ParameterValue
 from core.model.schema.container_port import PortNumber
-from core.model.schema.image import ImageReference
-from core.model.schema.text import DnsLabel, Line
+from core.model.schema.image_reference import ImageReference
+from core.model.schema.strings import DnsLabel, Line
 
 ParameterKind = Literal["text", "number", "flag", "choice", "secret", "application"]
 ParameterName = DnsLabel
@@ -35,14 +35,14 @@ class Parameter(Declared):
     default: ParameterValue | None = Field(None, description="the value where none is given")
     pattern: str | None = Field(None, description="a regular expression")
     choices: tuple[str, ...] = Field((), description="a list of texts")
-    least: Whole = Field(0, description="a whole number")
-    most: Whole = Field(2**31, description="a whole number")
+    least: Integer = Field(0, description="a whole number")
+    most: Integer = Field(2**31, description="a whole number")
     entry: DnsLabel | None = None
 
     @model_validator(mode="after")
     def _check_choices(self) -> Parameter:
         if self.kind == "choice" and not self.choices:
-            raise refusal("a choice with its `choices`")
+            raise invalid_value("a choice with its `choices`")
         return self
 
     @property
@@ -62,7 +62,7 @@ class BundledPod(Declared):
     """A pod of an entry with several pods; its name is appended to that of the whole."""
 
     name: DnsLabel
-    replicas: Whole = Field(1, ge=0, le=10000, description="a whole number from 0 to 10000")
+    replicas: Integer = Field(1, ge=0, le=10000, description="a whole number from 0 to 10000")
     labels: dict[str, str] = Field(default_factory=dict, description="a mapping of label to text")
     entry: DnsLabel
     parameters: dict[ParameterName, ParameterValue] = Field(
@@ -94,8 +94,8 @@ class Entry(Declared):
     application: dict[str, Any] = Field(default_factory=dict, description="the fields of an application")
     reports: tuple[Report, ...] = Field((), description="a list of `{port: PORT, text: TEXT}`")
     pods: tuple[BundledPod, ...] = Field((), description="a list of pods")
-    without_login: Flag = Field(False, description="true or false")
-    listed: Flag = Field(True, description="true or false")
+    without_login: Boolean = Field(False, description="true or false")
+    listed: Boolean = Field(True, description="true or false")
 
     def template(self, values: Values) -> dict[str, Any]:
         """The fields of an application for these parameter values, which must be complete.
@@ -107,7 +107,7 @@ class Entry(Declared):
         return found
 
     @property
-    def needed(self) -> dict[str, str]:
+    def required_entries(self) -> dict[str, str]:
         """The entries of the other applications that this one requires, by parameter."""
         return {
             name: parameter.entry

@@ -8,19 +8,20 @@ from typing import Any, TypeVar
 
 from pydantic import ValidationError
 
-from core.model.base import SENTENCE, Path, suggestion
+from core.model.base import CUSTOM_ERROR, Path, suggestion
 from core.model.catalogue.applications import with_application
 from core.model.catalogue.entry import Entry, EntryFailed, Parameter
 from core.model.catalogue.template import Values
 from core.model.contradiction import Contradiction
-from core.model.ports.connections import ApplicationHost, find_needs, find_target, required_scope
+from core.model.ports.connections import ApplicationHost, find_dependencies, find_target, required_scope
+from core.model.schema.components import Component
 from core.model.schema.container import Application, ParameterValue
-from core.model.schema.declaration import Component, Declaration
-from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.declaration import Declaration
+from core.model.schema.docker_host import DockerStandaloneHost
+from core.model.schema.env_values import ConnectionValue
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
 from core.model.schema.secret import SecretReference
-from core.model.schema.value import ConnectionValue
 
 _MERGED = ("env", "volumes")
 
@@ -51,7 +52,7 @@ def _needed_from_outside(
     declaration: Declaration, expanded: Declaration, entries: Mapping[str, Entry]
 ) -> Iterator[tuple[ApplicationHost, Application]]:
     """Applications without a login and without a given scope, to which another cluster or host connects."""
-    for need in find_needs(expanded):
+    for need in find_dependencies(expanded):
         target = find_target(declaration, need.holder, need.value)
         if target is None or not isinstance(need.value, ConnectionValue):
             continue
@@ -200,6 +201,6 @@ def _check_result(
         yield Contradiction((*here, "catalogue"), found, "an entry that can describe its container")
     except ValidationError as error:
         first = error.errors(include_url=False, include_input=False)[0]
-        allowed = str(first["ctx"]["allowed"]) if first["type"] == SENTENCE else first["msg"]
+        allowed = str(first["ctx"]["allowed"]) if first["type"] == CUSTOM_ERROR else first["msg"]
         where = ".".join(str(part) for part in first["loc"])
         yield Contradiction((*here, "parameters"), f"parameters that result in an invalid {where}", allowed)

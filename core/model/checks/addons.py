@@ -14,7 +14,7 @@ CLOUD_SERVICES = frozenset({"cinder", "octavia"})
 """The add-ons that use a service of the cloud."""
 
 
-def wanted_addons(declaration: Declaration, cluster: str, offered: Collection[str] = CLOUD_SERVICES) -> frozenset[str]:
+def enabled_addons(declaration: Declaration, cluster: str, offered: Collection[str] = CLOUD_SERVICES) -> frozenset[str]:
     """The names of a cluster's add-ons in a cloud with the `offered` services.
 
     By default, a port's host name brings the ingress controller, and storage brings Cinder where there is one.
@@ -39,4 +39,4 @@ def addon_contradictions(declaration: Declaration) -> Iterator[Contradiction]:
 
 def ingress_ports(declaration: Declaration, cluster: str) -> tuple[int, ...]:
     """The TCP ports of the gateways that the cluster's ingress controller needs."""
-    return INGRESS_PORTS if "ingress" in wanted_addons(declaration, cluster) else ()
+    return INGRESS_PORTS if "ingress" in enabled_addons(declaration, cluster) else ()

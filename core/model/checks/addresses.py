@@ -15,9 +15,9 @@ from core.model.base import Path
 from core.model.contradiction import Contradiction
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.declaration import Declaration
-from core.model.schema.host import DockerStandaloneHost
-from core.model.schema.login import Login
-from core.model.schema.text import is_address
+from core.model.schema.docker_host import DockerStandaloneHost
+from core.model.schema.ssh_login import Login
+from core.model.schema.strings import is_address
 
 _NUMERIC = re.compile(r"(.*\.)?([0-9]+|0x[0-9a-f]*)", re.IGNORECASE)
 

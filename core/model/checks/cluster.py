@@ -10,7 +10,8 @@ from core.model.base import Path, dotted_path
 from core.model.checks.daemons import daemon_contradictions
 from core.model.contradiction import Contradiction, repeated
 from core.model.schema.cluster import SERVICE_NETWORKS, KubernetesCluster, Network
-from core.model.schema.naming import name_collision, potential_machines
+from core.model.schema.machine_names import potential_machines
+from core.model.schema.name_patterns import name_collision
 from core.model.schema.providers import ProviderModel
 from core.model.schema.registry import registry_contradictions
 

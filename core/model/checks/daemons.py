@@ -10,7 +10,7 @@ from pathlib import Path as File
 from typing import Any
 
 from core.model.base import Path, suggestion
-from core.model.checks.reserved_options import TAKEN
+from core.model.checks.reserved_options import RESERVED_OPTIONS
 from core.model.contradiction import Contradiction
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.versions import minor_of
@@ -42,8 +42,10 @@ def daemon_contradictions(cluster: KubernetesCluster, here: Path) -> Iterator[Co
         for name, value in getattr(getattr(cluster, part), section).items():
             options = _options(minor_of(cluster.version)).get(section, {})
             path, about = (*here, part, section, name), ((*here, "version"),)
-            if name in TAKEN.get(section, {}):
-                yield Contradiction(path, f"`{name}`, which Gondolier sets itself", _instead(TAKEN[section][name]))
+            if name in RESERVED_OPTIONS.get(section, {}):
+                yield Contradiction(
+                    path, f"`{name}`, which Gondolier sets itself", _instead(RESERVED_OPTIONS[section][name])
+                )
             elif options and name not in options:
                 allowed = _OPEN_GATES if section == "feature_gates" else "a name that it knows"
                 found = f"`{name}`, which {program} {cluster.version} does not have"

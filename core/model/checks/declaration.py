@@ -6,16 +6,16 @@ from collections.abc import Iterator
 
 from core.model.base import Path, suggestion
 from core.model.checks.addons import addon_contradictions
+from core.model.checks.applications import host_contradictions, pod_contradictions
 from core.model.checks.cluster import cluster_contradictions
-from core.model.checks.gateways import shared_address_contradictions
-from core.model.checks.machines import machine_name_contradictions
+from core.model.checks.gateway_address import shared_address_contradictions
+from core.model.checks.ingress_hosts import port_host_contradictions
+from core.model.checks.machine_names import machine_name_contradictions
 from core.model.checks.manifests import manifest_contradictions, repeated_objects
-from core.model.checks.pods import host_contradictions, pod_contradictions
-from core.model.checks.ports import port_host_contradictions
 from core.model.contradiction import Contradiction, repeated
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.declaration import Declaration
-from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
@@ -24,7 +24,7 @@ from core.model.schema.scope import Scope
 def contradictions(declaration: Declaration) -> list[Contradiction]:
     """Find all contradictions, in the document's order."""
     return [
-        *declaration.provider.contradictions(declaration),
+        *declaration.provider.contradictions(declaration.components),
         *_bundle(declaration),
         *machine_name_contradictions(declaration),
         *_component_names(declaration),

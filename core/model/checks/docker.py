@@ -9,15 +9,15 @@ from urllib.parse import urlsplit
 from core.model.base import Path, dotted_path
 from core.model.contradiction import Contradiction
 from core.model.schema.container import Application, ClaimVolume, HostPathVolume
-from core.model.schema.host import FIRST_ADDRESS, DockerStandaloneHost
+from core.model.schema.docker_host import FIRST_ADDRESS, DockerStandaloneHost
 from core.model.schema.providers import ProviderModel
 from core.model.schema.quantities import memory_bytes, nano_processors
-from core.model.schema.text import is_address, is_dns_name
+from core.model.schema.strings import is_address, is_dns_name
 
 _SHORTEST_NAME = 2
 """For names of containers and volumes: `[a-zA-Z0-9][a-zA-Z0-9_.-]+` (daemon/names/names.go)."""
 
-DOCKERS_OWN = "172.17.0.0/16"
+DEFAULT_BRIDGE_CIDR = "172.17.0.0/16"
 """The default range of Docker's bridge, unless it is configured or conflicts with the machine's routes."""
 
 _LEAST_MEMORY = 6 * 2**20
@@ -52,8 +52,8 @@ def _ranges(host: DockerStandaloneHost, here: Path, provider: ProviderModel) -> 
     if room < len(host.applications):
         found = f"{own}, which has room for {room} applications"
         yield Contradiction(containers, found, f"a range with room for {len(host.applications)}")
-    if own.overlaps(IPv4Network(host.bridge_cidr or DOCKERS_OWN)):
-        found = f"{own}, which overlaps the range of Docker's bridge, {host.bridge_cidr or DOCKERS_OWN}"
+    if own.overlaps(IPv4Network(host.bridge_cidr or DEFAULT_BRIDGE_CIDR)):
+        found = f"{own}, which overlaps the range of Docker's bridge, {host.bridge_cidr or DEFAULT_BRIDGE_CIDR}"
         yield Contradiction(containers, found, "a range that does not overlap `bridge_cidr`", (bridge,))
     for path, range in ((containers, host.container_cidr), (bridge, host.bridge_cidr)):
         for other, theirs in provider.machine_networks():

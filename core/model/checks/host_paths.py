@@ -10,7 +10,7 @@ from core.model.base import Path
 from core.model.contradiction import Contradiction
 from core.model.schema.container import HostPathVolume
 from core.model.schema.declaration import Declaration
-from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 

@@ -16,7 +16,7 @@ _CLIENT = _without_field(
     kubeconfig leader-elect profiling requestheader-client-ca-file tls-cert-file tls-private-key-file"""
 ) | {"feature-gates": _GATES}
 
-TAKEN: dict[str, Mapping[str, str]] = {
+RESERVED_OPTIONS: dict[str, Mapping[str, str]] = {
     "api_server": _without_field(
         """advertise-address allow-privileged anonymous-auth authorization-config authorization-mode bind-address
         client-ca-file enable-aggregator-routing encryption-provider-config etcd-cafile etcd-certfile etcd-keyfile

@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any
 
-from core.model.parsing.merge import ABSENT, Collision, merge
-from core.model.parsing.plain import on_one_line, to_yaml
-from core.model.parsing.syntax import Unreadable, read
+from core.model.parsing.three_way_merge import ABSENT, Collision, merge
+from core.model.parsing.yaml_reader import UnreadableYaml, read
+from core.model.parsing.yaml_writer import to_inline_yaml, to_yaml
 
 _IDENTITIES = ("name", "address", "port")
 """Fields that identify the items of lists: components and applications, machines, ports."""
@@ -28,7 +28,7 @@ def merge_documents(base: str, mine: str, theirs: str) -> MergedDocument:
     """
     try:
         before, ours, others = (_data(text) for text in (base, mine, theirs))
-    except Unreadable:
+    except UnreadableYaml:
         return MergedDocument(mine, ("the whole document: one of the versions is not valid YAML",))
     found = merge(before, ours, others, _IDENTITIES)
     collisions = tuple(map(_describe_collision, found.collisions))
@@ -47,4 +47,4 @@ def _describe_collision(collision: Collision) -> str:
 
 def _describe(value: Any) -> str:
     """Format a value on one line."""
-    return "nothing" if value is ABSENT else on_one_line(value)
+    return "nothing" if value is ABSENT else to_inline_yaml(value)

@@ -14,8 +14,8 @@ class EncodingError(ValueError):
         self.line = line
         self.byte = byte
         self.found = f"text that is not valid UTF-8 (byte {byte})"
-        self.cure = "save the file with the encoding UTF-8"
-        super().__init__(f"line {line}: {self.found}; {self.cure}")
+        self.fix = "save the file with the encoding UTF-8"
+        super().__init__(f"line {line}: {self.found}; {self.fix}")
 
 
 def decode_text(data: bytes) -> str:

@@ -7,9 +7,9 @@ from typing import TypeVar
 from pydantic import BaseModel, ValidationError
 
 from core.model.base import Path, dotted_path
-from core.model.parsing.error_text import causes, explain, secret_part, shorten
-from core.model.parsing.mistake import Mistake
-from core.model.parsing.syntax import Tree
+from core.model.parsing.syntax_problems import SyntaxProblem
+from core.model.parsing.validation_messages import causes, explain, secret_part, shorten
+from core.model.parsing.yaml_reader import Tree
 from core.model.problem import Problem
 
 Model = TypeVar("Model", bound=BaseModel)
@@ -20,7 +20,7 @@ _MOST = 1000
 
 def validate(model: type[Model], tree: Tree, file: str) -> tuple[Model | None, list[Problem]]:
     """Validate the data; returns the instance, or None if it is invalid, and all problems of the text and the data."""
-    problems = [mistake_to_problem(mistake, file) for mistake in tree.mistakes]
+    problems = [to_problem(mistake, file) for mistake in tree.mistakes]
     spoilt = {mistake.path for mistake in tree.mistakes}
     try:
         return model.model_validate(tree.data), problems
@@ -37,7 +37,7 @@ def problem_at(tree: Tree, file: str, path: Path, found: str, allowed: str) -> P
     return Problem(file, tree.line(path), _field(path), found, allowed)
 
 
-def mistake_to_problem(mistake: Mistake, file: str) -> Problem:
+def to_problem(mistake: SyntaxProblem, file: str) -> Problem:
     """Convert a mistake in the text to a problem."""
     if (secret := secret_part(mistake.path)) is not None:
         # A text inside a reference to a secret may be the secret itself, so neither `found` nor `field` contain it.

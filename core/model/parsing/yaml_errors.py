@@ -7,8 +7,8 @@ from typing import Any
 
 from yaml.error import MarkedYAMLError
 
-from core.model.parsing.look_alikes import foreign_line, look_alike
-from core.model.parsing.mistake import Unreadable, lines_of
+from core.model.parsing.confusables import foreign_line, look_alike
+from core.model.parsing.syntax_problems import UnreadableYaml, split_lines
 
 _INDENTED = (
     "a line that is indented differently from its neighbours",
@@ -72,20 +72,20 @@ _MISSING_SPACE = re.compile(r"\s*(- +)?[\w.-]+:[^\s:/]")
 """A field without a space after its colon; YAML reads it as text that continues in the next line."""
 
 
-def explain_yaml_error(error: MarkedYAMLError, text: str) -> Unreadable:
+def explain_yaml_error(error: MarkedYAMLError, text: str) -> UnreadableYaml:
     """Explain an error by a character that only looks like YAML syntax if there is one, else by libyaml's message."""
     begins = error.context in _BEGINNINGS and error.context_mark
     mark: Any = begins or error.problem_mark or error.context_mark
-    lines = lines_of(text)
+    lines = split_lines(text)
     line = min(mark.line, len(lines) - 1)
     for number in _suspicious_lines(error, line):
         if odd := foreign_line(lines[number]) or look_alike(lines[number]):
-            return Unreadable(number + 1, *odd)
+            return UnreadableYaml(number + 1, *odd)
     if odd := foreign_line(lines[0]):
-        return Unreadable(1, *odd)
+        return UnreadableYaml(1, *odd)
     if "mapping values" in str(error.problem) and line and _MISSING_SPACE.match(lines[line - 1]):
-        return Unreadable(line, "a `:` without a space after it", "`field: value`")
-    return Unreadable(line + 1, *_explain(f"{error.context} {error.problem}", lines[line], mark.column))
+        return UnreadableYaml(line, "a `:` without a space after it", "`field: value`")
+    return UnreadableYaml(line + 1, *_explain(f"{error.context} {error.problem}", lines[line], mark.column))
 
 
 def _suspicious_lines(error: MarkedYAMLError, line: int) -> list[int]:

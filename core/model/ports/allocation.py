@@ -49,7 +49,7 @@ class NoFreePort(ValueError):
 
 
 @dataclass(frozen=True, slots=True)
-class PortRoom:
+class AvailablePorts:
     """The available ports of a provider's gateways: from `lowest` on, without `taken` and `RESERVED`."""
 
     lowest: int = 1
@@ -60,7 +60,7 @@ class PortRoom:
         return self.lowest <= port <= LAST and port not in RESERVED[protocol] and port not in self.taken
 
 
-EVERY_PORT = PortRoom()
+ALL_PORTS = AvailablePorts()
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +84,9 @@ def published_ports(declaration: Declaration, cluster: str) -> tuple[PortKey, ..
     )
 
 
-def allocate(wanted: Iterable[PortKey], held: Mapping[PortKey, int], room: PortRoom = EVERY_PORT) -> dict[PortKey, int]:
+def allocate(
+    wanted: Iterable[PortKey], held: Mapping[PortKey, int], room: AvailablePorts = ALL_PORTS
+) -> dict[PortKey, int]:
     """Allocate a port to each key: the one that it holds, else its container port, else the first free one from 1025.
 
     A held port is kept unless it is not available or also held by another key. Ports of other keys are released.
@@ -103,7 +105,7 @@ def allocate(wanted: Iterable[PortKey], held: Mapping[PortKey, int], room: PortR
     return {key: allocated[key] for key in keys}
 
 
-def _keep_held(keys: Iterable[PortKey], held: Mapping[PortKey, int], room: PortRoom) -> dict[PortKey, int]:
+def _keep_held(keys: Iterable[PortKey], held: Mapping[PortKey, int], room: AvailablePorts) -> dict[PortKey, int]:
     kept: dict[PortKey, int] = {}
     taken: set[tuple[int, Protocol]] = set()
     for key in keys:
@@ -114,7 +116,7 @@ def _keep_held(keys: Iterable[PortKey], held: Mapping[PortKey, int], room: PortR
     return kept
 
 
-def _pick(key: PortKey, taken: set[tuple[int, Protocol]], spare: Iterator[int], room: PortRoom) -> int:
+def _pick(key: PortKey, taken: set[tuple[int, Protocol]], spare: Iterator[int], room: AvailablePorts) -> int:
     if _usable(key.container_port, key.protocol, taken, room):
         return key.container_port
     port = next(spare, None)
@@ -126,10 +128,10 @@ def _pick(key: PortKey, taken: set[tuple[int, Protocol]], spare: Iterator[int], 
     return port
 
 
-def _free_ports(protocol: Protocol, taken: set[tuple[int, Protocol]], room: PortRoom) -> Iterator[int]:
+def _free_ports(protocol: Protocol, taken: set[tuple[int, Protocol]], room: AvailablePorts) -> Iterator[int]:
     """Yield the usable ports from 1025 on. `taken` may grow during the iteration."""
     return (port for port in range(FIRST_FREE, LAST + 1) if _usable(port, protocol, taken, room))
 
 
-def _usable(port: int, protocol: Protocol, taken: set[tuple[int, Protocol]], room: PortRoom) -> bool:
+def _usable(port: int, protocol: Protocol, taken: set[tuple[int, Protocol]], room: AvailablePorts) -> bool:
     return room.has(port, protocol) and (port, protocol) not in taken

@@ -11,10 +11,10 @@ from core.model.contradiction import Contradiction
 from core.model.ports.endpoint import closest_scope
 from core.model.schema.container import Application
 from core.model.schema.declaration import Declaration
-from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.docker_host import DockerStandaloneHost
+from core.model.schema.env_values import ApplicationReference, ConnectionValue, SharedValue
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
-from core.model.schema.value import ApplicationReference, ConnectionValue, SharedValue
 
 ApplicationHost = KubernetesPod | DockerStandaloneHost
 """A component that contains applications."""
@@ -24,7 +24,7 @@ Unit = tuple[str, str]
 
 
 @dataclass(frozen=True, slots=True)
-class Need:
+class Dependency:
     """A variable of an application that refers to another application; `path` is its path in the document."""
 
     holder: ApplicationHost
@@ -41,7 +41,7 @@ def application_hosts(declaration: Declaration) -> dict[str, ApplicationHost]:
     }
 
 
-def find_needs(declaration: Declaration) -> Iterator[Need]:
+def find_dependencies(declaration: Declaration) -> Iterator[Dependency]:
     """Find all variables that refer to another application, in the document's order."""
     for index, part in enumerate(declaration.components):
         if isinstance(part, KubernetesPod | DockerStandaloneHost):
@@ -49,7 +49,7 @@ def find_needs(declaration: Declaration) -> Iterator[Need]:
                 here: Path = ("components", index, "applications", place, "env")
                 for name, value in application.env.items():
                     if isinstance(value, ConnectionValue | SharedValue):
-                        yield Need(part, application, name, value, (*here, name))
+                        yield Dependency(part, application, name, value, (*here, name))
 
 
 def find_target(
@@ -94,7 +94,7 @@ def required_units(declaration: Declaration) -> dict[Unit, frozenset[Unit]]:
         for holder in application_hosts(declaration).values()
         for application in holder.applications
     }
-    for need in find_needs(declaration):
+    for need in find_dependencies(declaration):
         target = find_target(declaration, need.holder, need.value)
         own = deployment_unit(need.holder, need.application)
         if target and isinstance(need.value, ConnectionValue) and deployment_unit(*target) != own:
@@ -104,7 +104,7 @@ def required_units(declaration: Declaration) -> dict[Unit, frozenset[Unit]]:
 
 def connection_contradictions(declaration: Declaration) -> Iterator[Contradiction]:
     """Find impossible connections and circular dependencies."""
-    for need in find_needs(declaration):
+    for need in find_dependencies(declaration):
         target = find_target(declaration, need.holder, need.value)
         if target is None:
             yield _unknown(declaration, need)
@@ -115,7 +115,7 @@ def connection_contradictions(declaration: Declaration) -> Iterator[Contradictio
     yield from _circular_dependencies(declaration)
 
 
-def _unknown(declaration: Declaration, need: Need) -> Contradiction:
+def _unknown(declaration: Declaration, need: Dependency) -> Contradiction:
     owner = application_hosts(declaration).get(need.value.component or need.holder.name)
     if owner is None:
         names = list(application_hosts(declaration))
@@ -128,7 +128,9 @@ def _unknown(declaration: Declaration, need: Need) -> Contradiction:
     return Contradiction((*need.path, "application"), f'"{wanted}"', allowed)
 
 
-def _shared(need: Need, value: SharedValue, owner: ApplicationHost, target: Application) -> Iterator[Contradiction]:
+def _shared(
+    need: Dependency, value: SharedValue, owner: ApplicationHost, target: Application
+) -> Iterator[Contradiction]:
     found = target.env.get(value.variable)
     if found is None:
         allowed = f"a variable of {owner.name}/{target.name}: {', '.join(target.env) or 'it has none'}"
@@ -141,7 +143,7 @@ def _shared(need: Need, value: SharedValue, owner: ApplicationHost, target: Appl
 
 
 def _reachable(
-    need: Need, value: ConnectionValue, owner: ApplicationHost, target: Application
+    need: Dependency, value: ConnectionValue, owner: ApplicationHost, target: Application
 ) -> Iterator[Contradiction]:
     ports = {(port.port, port.protocol): port for port in target.ports}
     port = ports.get((value.port, value.protocol))

@@ -44,7 +44,7 @@ class Endpoint(msgspec.Struct, frozen=True):
         return f"{scheme}://{self.place}" if scheme and self.scope.includes(Scope.CLOUD) else ""
 
     @property
-    def said(self) -> str:
+    def summary(self) -> str:
         """The endpoint as a line for reports."""
         return f"{self.application} {self.url or f'{self.place}/{self.protocol}'} ({self.scope})"
 

@@ -7,8 +7,8 @@ from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, BeforeValidator, Field
 
-from core.model.base import Declared, Flag, refusal
-from core.model.schema.text import FilePath, Line, is_address, is_dns_name, secure_url
+from core.model.base import Boolean, Declared, invalid_value
+from core.model.schema.strings import FilePath, Line, is_address, is_dns_name, secure_url
 
 PodSecurityLevel = Literal["privileged", "baseline", "restricted"]
 
@@ -21,7 +21,7 @@ def _api_name(text: str) -> str:
     if is_address(text):
         return str(ipaddress.ip_address(text))
     if not is_dns_name(text):
-        raise refusal(_NAME)
+        raise invalid_value(_NAME)
     return text.lower()
 
 
@@ -62,7 +62,7 @@ class Api(Declared):
 
     names: tuple[ApiName, ...] = Field((), description="a list of names at which users reach the API")
     oidc: Oidc | None = Field(None, description="a mapping with issuer, client_id and more")
-    audit_log: Flag = Field(True, description="true or false")
+    audit_log: Boolean = Field(True, description="true or false")
     pod_security: PodSecurityLevel = Field("privileged", description="one of privileged, baseline, restricted")
     admission: dict[str, Configuration] = Field(
         default_factory=dict, description="a mapping of admission plug-in to its configuration, `{}` for none"

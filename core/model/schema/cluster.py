@@ -7,16 +7,16 @@ from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, BeforeValidator, Field
 
-from core.model.base import Declared, Flag, Whole, refusal
+from core.model.base import Boolean, Declared, Integer, invalid_value
 from core.model.schema.api_server import Api
 from core.model.schema.daemons import Daemons
 from core.model.schema.instance import Instance
-from core.model.schema.naming import NamePattern
+from core.model.schema.name_patterns import NamePattern
 from core.model.schema.node_groups import ControlPlane, Gateways, NodeGroup, Pool, Workers
 from core.model.schema.proxy import NoProxy, ProxyUrl
 from core.model.schema.registry import Registry
 from core.model.schema.role import Role
-from core.model.schema.text import Address, DnsLabel, DnsName, PodNetwork, ServiceNetwork
+from core.model.schema.strings import Address, DnsLabel, DnsName, PodNetwork, ServiceNetwork
 from core.model.schema.versions import VERSIONS, is_supported
 
 Network = Literal["calico", "flannel"]
@@ -33,25 +33,25 @@ _FLAG = "true or false"
 
 def _version(text: str) -> str:
     if not is_supported(text):
-        raise refusal(f'{_ALLOWED_VERSIONS}, or a patch version of these, such as "{VERSIONS[-1]}.1"')
+        raise invalid_value(f'{_ALLOWED_VERSIONS}, or a patch version of these, such as "{VERSIONS[-1]}.1"')
     return text
 
 
 def _nameserver(address: str) -> str:
     if IPv4Address(address).is_loopback:
-        raise refusal("an address that pods can reach, not a loopback address")
+        raise invalid_value("an address that pods can reach, not a loopback address")
     return address
 
 
 def _no_dashboard(value: Any) -> Any:
     if value is not False:
-        raise refusal("false: the Kubernetes dashboard was retired upstream – use this console instead")
+        raise invalid_value("false: the Kubernetes dashboard was retired upstream – use this console instead")
     return value
 
 
 def _containerd(value: Any) -> Any:
     if value != "containerd":
-        raise refusal("containerd, the only supported runtime: it runs all Docker images")
+        raise invalid_value("containerd, the only supported runtime: it runs all Docker images")
     return value
 
 
@@ -68,25 +68,25 @@ class Etcd(Declared):
 class Drain(Declared):
     """How long a deployment waits for pods to leave a node, and whether it deletes those that do not."""
 
-    force: Flag = Field(False, description=_FLAG)
-    timeout: Whole = Field(300, ge=1, le=86400, description="a whole number of seconds from 1 to 86400")
+    force: Boolean = Field(False, description=_FLAG)
+    timeout: Integer = Field(300, ge=1, le=86400, description="a whole number of seconds from 1 to 86400")
 
 
 class Updates(Declared):
     """How many of the workers that serve may be changed at once, and how nodes are drained."""
 
-    max_unavailable: Whole = Field(1, ge=1, description="a whole number of at least 1")
+    max_unavailable: Integer = Field(1, ge=1, description="a whole number of at least 1")
     drain: Drain = Field(Drain(), description="a mapping with force, timeout")
 
 
 class Addons(Declared):
     """What a cluster runs for its workloads."""
 
-    metrics: Flag = Field(True, description=_FLAG)
-    storage: Flag = Field(True, description=_FLAG)
-    ingress: Flag | None = Field(None, description=_FLAG)
-    cinder: Flag | None = Field(None, description=_FLAG)
-    octavia: Flag = Field(False, description=_FLAG)
+    metrics: Boolean = Field(True, description=_FLAG)
+    storage: Boolean = Field(True, description=_FLAG)
+    ingress: Boolean | None = Field(None, description=_FLAG)
+    cinder: Boolean | None = Field(None, description=_FLAG)
+    octavia: Boolean = Field(False, description=_FLAG)
 
 
 class KubernetesCluster(Declared):
@@ -105,9 +105,9 @@ class KubernetesCluster(Declared):
     control_plane: ControlPlane = Field(ControlPlane(), description="a mapping with count, labels, taints and more")
     node_pattern: NamePattern = "kube-#"
     gateway_pattern: NamePattern = "gateway-#"
-    expose_metrics: Flag = Field(False, description=_FLAG)
+    expose_metrics: Boolean = Field(False, description=_FLAG)
     network: Network = Field("calico", description="one of calico, flannel")
-    dns: Flag = Field(True, description=_FLAG)
+    dns: Boolean = Field(True, description=_FLAG)
     dns_domain: DnsName = "cluster.local"
     nameservers: tuple[Annotated[Address, AfterValidator(_nameserver)], ...] = Field(
         (), max_length=3, description="a list of at most three IPv4 addresses of DNS servers, as [192.0.2.53]"

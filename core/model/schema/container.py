@@ -6,12 +6,12 @@ from typing import Annotated, Any, Literal
 
 from pydantic import Field, PlainValidator
 
-from core.model.base import Declared, Flag, NonEmpty, Whole, refusal
+from core.model.base import Boolean, Declared, Integer, NonEmpty, invalid_value
 from core.model.schema.container_port import ApplicationPort, PortNumber
-from core.model.schema.image import ImageReference
+from core.model.schema.env_values import EnvValue
+from core.model.schema.image_reference import ImageReference
 from core.model.schema.secret import SecretReference
-from core.model.schema.text import Content, DnsLabel, DnsName, EnvName, MachinePath, MountPath
-from core.model.schema.value import EnvValue
+from core.model.schema.strings import Content, DnsLabel, DnsName, EnvName, MachinePath, MountPath
 
 __all__ = ["Application", "ApplicationPort", "PortNumber"]
 
@@ -47,9 +47,9 @@ class ClaimVolume(Declared):
 
     kind: Literal["claim"] = Field("claim", description="claim")
     claim: DnsLabel = Field(description="the name of a persistent volume claim")
-    read_only: Flag = Field(False, description="true or false")
+    read_only: Boolean = Field(False, description="true or false")
     size: Memory | None = Field(None, description="an amount of storage, such as 8Gi")
-    owner: Whole | None = Field(None, ge=0, le=2**31, description="a user id, such as 1000")
+    owner: Integer | None = Field(None, ge=0, le=2**31, description="a user id, such as 1000")
     storage_class: DnsName | None = Field(
         None, description="the name of a storage class; by default that of the cluster"
     )
@@ -79,10 +79,10 @@ class Resources(Declared):
 
 
 class _Timing(Declared):
-    delay: Whole = Field(0, ge=0, le=3600, description="seconds before the first attempt, from 0 to 3600")
-    period: Whole = Field(10, ge=1, le=3600, description="seconds between attempts, from 1 to 3600")
-    timeout: Whole = Field(1, ge=1, le=600, description="seconds to wait for a response, from 1 to 600")
-    failures: Whole = Field(3, ge=1, le=100, description="consecutive failures that count, from 1 to 100")
+    delay: Integer = Field(0, ge=0, le=3600, description="seconds before the first attempt, from 0 to 3600")
+    period: Integer = Field(10, ge=1, le=3600, description="seconds between attempts, from 1 to 3600")
+    timeout: Integer = Field(1, ge=1, le=600, description="seconds to wait for a response, from 1 to 600")
+    failures: Integer = Field(3, ge=1, le=100, description="consecutive failures that count, from 1 to 100")
 
 
 class HttpProbe(_Timing):
@@ -126,7 +126,7 @@ def _parameter(value: Any) -> str | int | bool | SecretReference:
         return value
     if isinstance(value, dict):
         return SecretReference.model_validate(value)
-    raise refusal(_PARAMETER)
+    raise invalid_value(_PARAMETER)
 
 
 ParameterValue = Annotated[
@@ -160,7 +160,7 @@ class Application(Declared):
     files: dict[MountPath, Content] = Field(
         default_factory=dict, description="a mapping of path in the container to a file's text"
     )
-    privileged: Flag = Field(False, description="true or false")
+    privileged: Boolean = Field(False, description="true or false")
     resources: Resources = Field(Resources(), description="a mapping with requests, limits")
     probe: Probe | None = None
     liveness: Probe | None = None

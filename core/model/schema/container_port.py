@@ -6,11 +6,11 @@ from typing import Annotated
 
 from pydantic import Field
 
-from core.model.base import Declared, Whole
+from core.model.base import Declared, Integer
 from core.model.schema.scope import Protocol, Scope
-from core.model.schema.text import DnsName
+from core.model.schema.strings import DnsName
 
-PortNumber = Annotated[Whole, Field(ge=1, le=65535, description="a whole number from 1 to 65535")]
+PortNumber = Annotated[Integer, Field(ge=1, le=65535, description="a whole number from 1 to 65535")]
 
 
 class ApplicationPort(Declared):

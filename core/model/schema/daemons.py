@@ -6,7 +6,7 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, BeforeValidator, Field
 
-from core.model.base import Declared, Flag, invisible_character, refusal
+from core.model.base import Boolean, Declared, invalid_value, invisible_character
 
 
 def _flag_text(value: Any) -> Any:
@@ -18,7 +18,7 @@ def _flag_text(value: Any) -> Any:
 
 def _one_line(text: str) -> str:
     if invisible_character(text):
-        raise refusal("a text on one line, without control characters and unusual spaces")
+        raise invalid_value("a text on one line, without control characters and unusual spaces")
     return text
 
 
@@ -42,6 +42,6 @@ class Daemons(Declared):
     scheduler: dict[FlagName, FlagText] = Field(default_factory=dict, description=_FLAGS)
     kubelet: dict[str, Any] = Field(default_factory=dict, description=_FIELDS)
     kube_proxy: dict[str, Any] = Field(default_factory=dict, description=_FIELDS)
-    feature_gates: dict[str, Flag] = Field(
+    feature_gates: dict[str, Boolean] = Field(
         default_factory=dict, description="a mapping of feature gates to true or false"
     )

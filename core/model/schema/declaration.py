@@ -6,23 +6,15 @@ from typing import Annotated
 
 from pydantic import Field
 
-from core.model.base import Declared, Flag
+from core.model.base import Boolean, Declared
 from core.model.schema.cluster import KubernetesCluster
-from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.components import Component
+from core.model.schema.docker_host import DockerStandaloneHost
+from core.model.schema.machine_names import machines
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.providers import Provider
-from core.model.schema.text import FilePath
-
-Component = Annotated[
-    KubernetesCluster | KubernetesPod | DockerStandaloneHost | KubernetesManifest,
-    Field(
-        discriminator="kind",
-        description=(
-            "a mapping whose kind is one of KubernetesCluster, KubernetesPod, DockerStandaloneHost, KubernetesManifest"
-        ),
-    ),
-]
+from core.model.schema.strings import FilePath
 
 EnvironmentName = Annotated[
     str,
@@ -38,7 +30,9 @@ class Declaration(Declared):
 
     environment: EnvironmentName
     # Before the provider, so that a written document that is cut off still has it. None leaves the protection as it is.
-    protected: Flag | None = Field(None, description="true to refuse losses, `destroy` and `abandon`; false ends that")
+    protected: Boolean | None = Field(
+        None, description="true to refuse losses, `destroy` and `abandon`; false ends that"
+    )
     provider: Provider
     bundle: FilePath | None = Field(None, description="the path of a file that `gondolier bundle` has written")
     components: tuple[Component, ...] = Field((), max_length=2500, description="a list of at most 2500 components")
@@ -73,3 +67,9 @@ class Declaration(Declared):
             if part.name == name:
                 return part
         raise KeyError(name)
+
+
+def declared_machines(declaration: Declaration) -> dict[str, tuple[str, ...]]:
+    """The names of the declared machines, by component."""
+    nodes = {cluster.name: tuple(machine.name for machine in machines(cluster)) for cluster in declaration.clusters()}
+    return nodes | {host.name: (host.machine,) for host in declaration.hosts()}

@@ -9,7 +9,7 @@ from typing import Annotated
 
 from pydantic import AfterValidator, Field
 
-from core.model.base import refusal
+from core.model.base import invalid_value
 
 _TYPES = ("ssh-ed25519", "ecdsa-sha2-nistp256", "ecdsa-sha2-nistp384", "ecdsa-sha2-nistp521", "ssh-rsa")
 """The types that can be pinned; the first one that a machine has is used."""
@@ -27,7 +27,7 @@ def _host_key(text: str) -> str:
         same = [words for words in found if words[:1] == [name]]
         if same and all(found) and len({words[1] for words in same}) == 1:
             return " ".join(same[0])
-    raise refusal(_ALLOWED)
+    raise invalid_value(_ALLOWED)
 
 
 def _parse_line(words: list[str]) -> list[str]:

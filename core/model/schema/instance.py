@@ -5,7 +5,7 @@ from __future__ import annotations
 from pydantic import Field
 
 from core.model.base import Declared
-from core.model.schema.text import Line
+from core.model.schema.strings import Line
 
 
 class Instance(Declared):

@@ -7,8 +7,8 @@ from typing import Annotated
 
 from pydantic import AfterValidator, Field
 
-from core.model.base import refusal
-from core.model.schema.text import is_dns_name
+from core.model.base import invalid_value
+from core.model.schema.strings import is_dns_name
 
 _KEY = Field(
     pattern=r"^([^/]+/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$",
@@ -30,9 +30,9 @@ def _key(is_reserved: Callable[[str], bool]) -> AfterValidator:
     def checked(text: str) -> str:
         prefix, slash, _ = text.rpartition("/")
         if is_reserved(text):
-            raise refusal("another label: this one is set automatically")
+            raise invalid_value("another label: this one is set automatically")
         if slash and (not is_dns_name(prefix) or prefix != prefix.lower()):
-            raise refusal("a label with a DNS name in lower case as its prefix, such as example.org/tier")
+            raise invalid_value("a label with a DNS name in lower case as its prefix, such as example.org/tier")
         return text
 
     return AfterValidator(checked)

@@ -7,7 +7,7 @@ from typing import Any, Literal
 from pydantic import Field
 
 from core.model.base import Declared
-from core.model.schema.text import DnsLabel
+from core.model.schema.strings import DnsLabel
 
 
 class KubernetesManifest(Declared):

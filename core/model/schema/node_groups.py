@@ -7,15 +7,15 @@ from typing import Annotated
 
 from pydantic import AfterValidator, Field
 
-from core.model.base import Declared, Flag, Whole, refusal
+from core.model.base import Boolean, Declared, Integer, invalid_value
 from core.model.schema.container_port import PortNumber
 from core.model.schema.labels import LabelValue, NodeLabelKey, is_reserved_node_label
-from core.model.schema.naming import MOST_MACHINES, NamePattern
+from core.model.schema.name_patterns import MAX_MACHINES, NamePattern
 from core.model.schema.scope import Protocol
-from core.model.schema.text import Address, DnsLabel, Line
+from core.model.schema.strings import Address, DnsLabel, Line
 
 _COUNT = "a whole number of at least 1"
-_MAX = f"a whole number from 1 to {MOST_MACHINES}"
+_MAX = f"a whole number from 1 to {MAX_MACHINES}"
 _FLAG = "true or false"
 _TAINT = "key=value:EFFECT or key:EFFECT; EFFECT is one of NoSchedule, PreferNoSchedule, NoExecute"
 
@@ -25,13 +25,13 @@ _TAINT_FORM = re.compile(r"(?P<key>[^=:\s]+)(=(?P<value>[^=:\s]*))?:(?P<effect>N
 def _taint(text: str) -> str:
     found = _TAINT_FORM.fullmatch(text)
     if found is None or is_reserved_node_label(found["key"]):
-        raise refusal(_TAINT)
+        raise invalid_value(_TAINT)
     return text
 
 
 def _control_planes(count: int) -> int:
     if count not in (1, 3, 5):
-        raise refusal("1, 3 or 5: etcd survives a failure only with an odd number of at least 3")
+        raise invalid_value("1, 3 or 5: etcd survives a failure only with an odd number of at least 3")
     return count
 
 
@@ -54,7 +54,7 @@ class NodeGroup(Declared):
     gateways have anyway, which only an empty list removes.
     """
 
-    floating_ip: Flag = Field(True, description=_FLAG)
+    floating_ip: Boolean = Field(True, description=_FLAG)
     labels: dict[NodeLabelKey, LabelValue] = Field(default_factory=dict, description="a mapping of key to text")
     taints: tuple[Taint, ...] | None = Field(None, description=f"a list of texts: {_TAINT}")
     flavor: Line | None = Field(None, description="the name of a flavor")
@@ -66,16 +66,16 @@ class NodeGroup(Declared):
 class ControlPlane(NodeGroup):
     """The machines that run the API server. `pattern` names all but the first."""
 
-    count: Annotated[Whole, AfterValidator(_control_planes)] = Field(1, description="1, 3 or 5")
+    count: Annotated[Integer, AfterValidator(_control_planes)] = Field(1, description="1, 3 or 5")
     pattern: NamePattern = "control-#"
 
 
 class Workers(NodeGroup):
     """The number of workers and its maximum."""
 
-    count: Whole = Field(2, ge=1, description=_COUNT)
-    max: Whole = Field(
-        default_factory=lambda known: max(3, known.get("count", 0)), ge=1, le=MOST_MACHINES, description=_MAX
+    count: Integer = Field(2, ge=1, description=_COUNT)
+    max: Integer = Field(
+        default_factory=lambda known: max(3, known.get("count", 0)), ge=1, le=MAX_MACHINES, description=_MAX
     )
 
 
@@ -89,12 +89,12 @@ class GatewayPort(Declared):
 class Gateways(NodeGroup):
     """The number of gateways and its maximum, the `address` that they share, and what they serve."""
 
-    count: Whole = Field(1, ge=1, description=_COUNT)
-    max: Whole = Field(
-        default_factory=lambda known: max(2, known.get("count", 0)), ge=1, le=MOST_MACHINES, description=_MAX
+    count: Integer = Field(1, ge=1, description=_COUNT)
+    max: Integer = Field(
+        default_factory=lambda known: max(2, known.get("count", 0)), ge=1, le=MAX_MACHINES, description=_MAX
     )
     address: Address | None = Field(None, description="an unused IPv4 address in the gateways' network")
-    load_balancers: Flag = Field(True, description=_FLAG)
+    load_balancers: Boolean = Field(True, description=_FLAG)
     open_ports: tuple[GatewayPort, ...] = Field((), description="a list of mappings with port, protocol")
 
 
@@ -102,8 +102,8 @@ class Pool(NodeGroup):
     """A further group of workers, which may be empty."""
 
     name: DnsLabel
-    count: Whole = Field(1, ge=0, description="a whole number of at least 0")
-    max: Whole = Field(
-        default_factory=lambda known: max(3, known.get("count", 0)), ge=1, le=MOST_MACHINES, description=_MAX
+    count: Integer = Field(1, ge=0, description="a whole number of at least 0")
+    max: Integer = Field(
+        default_factory=lambda known: max(3, known.get("count", 0)), ge=1, le=MAX_MACHINES, description=_MAX
     )
     pattern: NamePattern = Field(default_factory=lambda known: f"{known.get('name', 'pool')}-#")

@@ -6,26 +6,28 @@ from typing import Annotated, Literal
 
 from pydantic import Discriminator, Field, Tag
 
-from core.model.base import Declared, Flag, Whole
+from core.model.base import Boolean, Declared, Integer
 from core.model.schema.container import Application
 from core.model.schema.labels import LabelValue, PodLabelKey
-from core.model.schema.text import DnsLabel
+from core.model.schema.strings import DnsLabel
 
 Workload = Literal["Deployment", "ReplicationController", "Pod"]
 
-MOST_REPLICAS = 10000
+MAX_REPLICAS = 10000
 
 
 class Autoscaled(Declared):
     """A number of replicas that keeps their average use of processors at `cpu` percent of what they request."""
 
-    min: Whole = Field(2, ge=1, le=MOST_REPLICAS, description=f"a whole number from 1 to {MOST_REPLICAS}")
-    max: Whole = Field(ge=1, le=MOST_REPLICAS, description=f"a whole number from 1 to {MOST_REPLICAS}")
-    cpu: Whole = Field(70, ge=1, le=10000, description="a percentage of the requested processor time, from 1 to 10000")
+    min: Integer = Field(2, ge=1, le=MAX_REPLICAS, description=f"a whole number from 1 to {MAX_REPLICAS}")
+    max: Integer = Field(ge=1, le=MAX_REPLICAS, description=f"a whole number from 1 to {MAX_REPLICAS}")
+    cpu: Integer = Field(
+        70, ge=1, le=10000, description="a percentage of the requested processor time, from 1 to 10000"
+    )
 
 
 Replicas = Annotated[
-    Annotated[Whole, Field(ge=0, le=MOST_REPLICAS), Tag("<number>")] | Annotated[Autoscaled, Tag("<mapping>")],
+    Annotated[Integer, Field(ge=0, le=MAX_REPLICAS), Tag("<number>")] | Annotated[Autoscaled, Tag("<mapping>")],
     Discriminator(lambda value: "<mapping>" if isinstance(value, dict | Autoscaled) else "<number>"),
 ]
 
@@ -43,18 +45,18 @@ class KubernetesPod(Declared):
     cluster: DnsLabel = Field("", description="the name of a KubernetesCluster of this document")
     labels: dict[PodLabelKey, LabelValue] = Field(default_factory=dict, description="a mapping of key to text")
     replicas: Replicas = Field(
-        2, description=f"a whole number from 0 (a bare pod) to {MOST_REPLICAS}, or a mapping with min, max, cpu"
+        2, description=f"a whole number from 0 (a bare pod) to {MAX_REPLICAS}, or a mapping with min, max, cpu"
     )
-    disruption_budget: Flag = Field(True, description="true or false")
+    disruption_budget: Boolean = Field(True, description="true or false")
     workload: Workload | None = Field(None, description="one of Deployment, ReplicationController, Pod")
     applications: tuple[Application, ...] = Field((), description="a list of applications, each with name, image")
 
     @property
-    def fewest_replicas(self) -> int:
+    def min_replicas(self) -> int:
         return self.replicas.min if isinstance(self.replicas, Autoscaled) else self.replicas
 
     @property
-    def most_replicas(self) -> int:
+    def max_replicas(self) -> int:
         return self.replicas.max if isinstance(self.replicas, Autoscaled) else self.replicas
 
     @property
@@ -73,7 +75,7 @@ class KubernetesPod(Declared):
             return self
         return self.model_copy(update={"replicas": 1})
 
-    def replicas_near(self, present: int) -> int:
+    def clamp_replicas(self, present: int) -> int:
         """The allowed number of replicas that is nearest to the present one."""
         allowed = self.replicas
         return min(max(present, allowed.min), allowed.max) if isinstance(allowed, Autoscaled) else allowed

@@ -10,7 +10,7 @@ from pydantic import Field
 from core.model.base import Declared, Path
 from core.model.contradiction import Contradiction
 from core.model.schema.secret import ALLOWED, Credentials, SecretReference
-from core.model.schema.text import FilePath, MirrorUrl, RegistryHost
+from core.model.schema.strings import FilePath, MirrorUrl, RegistryHost
 
 
 class MirrorLogin(Declared):

@@ -6,8 +6,8 @@ from typing import Self
 
 from pydantic import Field, model_validator
 
-from core.model.base import Declared, refusal
-from core.model.schema.text import EnvName, FilePath
+from core.model.base import Declared, invalid_value
+from core.model.schema.strings import EnvName, FilePath
 
 ALLOWED = "a reference to the secret, `{file: PATH}` or `{env: VARIABLE}`; documents must not contain the secret itself"
 
@@ -21,7 +21,7 @@ class SecretReference(Declared):
     @model_validator(mode="after")
     def _one_place(self) -> Self:
         if (self.file is None) == (self.env is None):
-            raise refusal(f"exactly one location: {ALLOWED}")
+            raise invalid_value(f"exactly one location: {ALLOWED}")
         return self
 
 

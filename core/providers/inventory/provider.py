@@ -5,8 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import socket
-from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 from types import MappingProxyType
 from typing import Any
@@ -15,43 +14,19 @@ from core.engine.step import Report
 from core.machines.artifacts import Artifacts
 from core.machines.observed import HostFacts
 from core.machines.ssh_config import declared_place
-from core.model.ports.allocation import EVERY_PORT
+from core.model.ports.allocation import ALL_PORTS
 from core.model.schema.providers import Inventory
-from core.model.schema.text import is_address
-from core.providers.base import CloudMachine, MachineSpec, Obstacle
-from core.providers.files import assignments_file, write_json
-from core.providers.opening import ProviderContext
+from core.model.schema.strings import is_address
+from core.providers.base import CloudMachine, InspectHost, InventoryHost, MachineSpec, Obstacle
+from core.providers.factory import ProviderContext
 from core.providers.ownership import AlreadyOwned
+from core.providers.state_files import assignments_file, write_json
 from core.support.errors import Refusal, Trouble, Unreachable
 
 _ANY = 99
 
 PREFLIGHT_TIMEOUT, ADOPTION_TIMEOUT = 5.0, 240.0
 """Seconds that a host may take to answer: in the preflight, and when it is adopted."""
-
-
-@dataclass(frozen=True, slots=True)
-class InventoryHost:
-    """An existing machine; without `roles` it can be used for any role.
-
-    SSH answers at `address`. The other machines reach it at `node_address`, None if that is the same. `jump` names the
-    host through which it is reached.
-    """
-
-    name: str
-    address: str
-    roles: tuple[str, ...] = ()
-    user: str = "root"
-    port: int = 22
-    jump: str | None = None
-    node_address: str | None = None
-
-
-InspectHost = Callable[[InventoryHost, MachineSpec, float], Awaitable[HostFacts]]
-"""Gathers the facts of a host for a machine's spec, with a timeout in seconds.
-
-Raises `Refusal` if it cannot be used, `AlreadyOwned` if it belongs to somebody else.
-"""
 
 
 def open_provider(context: ProviderContext) -> InventoryCloud:
@@ -102,7 +77,7 @@ class InventoryCloud:
     kind = "inventory"
     simulated = False
     keeps_machines = True
-    gateway_ports = EVERY_PORT
+    gateway_ports = ALL_PORTS
     artifacts: Artifacts | None = None
 
     def __init__(

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from core.engine.step import Report
-from core.model.ports.allocation import EVERY_PORT, PortRoom
+from core.model.ports.allocation import ALL_PORTS, AvailablePorts
 from core.providers.base import CloudMachine, MachineSpec, Obstacle
-from core.providers.opening import ProviderContext
+from core.providers.factory import ProviderContext
 from core.support.errors import Refusal
 
 
@@ -25,7 +25,7 @@ class ExistingClusterCloud:
     kind = "kubeconfig"
     simulated = False
     keeps_machines = False
-    gateway_ports: PortRoom = EVERY_PORT
+    gateway_ports: AvailablePorts = ALL_PORTS
     artifacts = None
 
     async def preflight(self, specs: Sequence[MachineSpec]) -> list[Obstacle]:

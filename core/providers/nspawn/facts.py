@@ -17,7 +17,7 @@ _CAP_SYS_RESOURCE = 24
 
 
 @dataclass(frozen=True, slots=True)
-class HostFacts:
+class SharedKernelFacts:
     """Properties of a machine that shares its host's kernel.
 
     `cgroup_root` is the value for kubelet's `cgroupRoot`; `cgroup_driver` is "cgroupfs" or "systemd", for kubelet,
@@ -42,10 +42,10 @@ class HostFacts:
         return json.dumps(asdict(self), indent=2, sort_keys=True) + "\n"
 
 
-def gather(artifact_cache: str) -> HostFacts:
+def gather(artifact_cache: str) -> SharedKernelFacts:
     """Gather the facts of this host."""
     version = cgroups.visible_version()
-    return HostFacts(
+    return SharedKernelFacts(
         cgroup_version=version,
         # systemd in the machine manages a version 2 hierarchy, but not all version 1 hierarchies.
         cgroup_driver="systemd" if version == 2 else "cgroupfs",

@@ -15,7 +15,7 @@ from pathlib import Path
 import platformdirs
 
 from core.engine.step import Report
-from core.providers.nspawn import archive, mounts
+from core.providers.nspawn import apt_archive, mounts
 from core.store.home import expand_path
 from core.support.errors import Refusal, Trouble
 from core.support.file_lock import hold
@@ -94,8 +94,8 @@ async def ensure(cache: Path, given: str | None, report: Report) -> Path:
 def image_directory(cache: Path, given: str | None) -> Path:
     """The image's directory in the cache, whether it exists or not."""
     if given is None:
-        made_of = "\n".join((str(_RECIPE), archive.SUITE, os.uname().machine, *PACKAGES))
-        return cache / "images" / f"{archive.SUITE}-{_digest(made_of)}"
+        made_of = "\n".join((str(_RECIPE), apt_archive.SUITE, os.uname().machine, *PACKAGES))
+        return cache / "images" / f"{apt_archive.SUITE}-{_digest(made_of)}"
     source = Path(given)
     if not source.is_file() or not source.name.endswith(_ARCHIVES):
         raise Refusal(f"{given} is neither a directory nor a tar archive", where="provider nspawn, image")
@@ -110,7 +110,7 @@ async def _build(final: Path, given: str | None, held: int, report: Report) -> N
     fresh.mkdir(parents=True)
     fresh.chmod(0o755)
     if given is None:
-        await _bootstrap(fresh, await archive.read(), held, report)
+        await _bootstrap(fresh, await apt_archive.read(), held, report)
     else:
         report(f"base image: unpacking {given}")
         unpack = ("tar", "--numeric-owner", "--xattrs", "-xf", given, "-C", str(fresh))
@@ -120,11 +120,11 @@ async def _build(final: Path, given: str | None, held: int, report: Report) -> N
     report(f"base image: complete in {final}")
 
 
-async def _bootstrap(fresh: Path, source: archive.Archive, held: int, report: Report) -> None:
+async def _bootstrap(fresh: Path, source: apt_archive.Archive, held: int, report: Report) -> None:
     # In a separate mount namespace, the mounts disappear with the processes, however these end.
     private = ("unshare", "--mount", "--propagation", "private")
     include = f"--include={','.join((*PACKAGES, *_OPTIONAL_PACKAGES))}"
-    options = ("--variant=minbase", "--force-check-gpg", f"--keyring={archive.KEYRING}", include)
+    options = ("--variant=minbase", "--force-check-gpg", f"--keyring={apt_archive.KEYRING}", include)
     proxy = {"http_proxy": source.proxy} if source.proxy else {}
     report(f"base image: building Debian {source.suite} once, which takes a minute or two")
     command = (*private, "debootstrap", *options, source.suite, str(fresh), source.mirror)
@@ -136,7 +136,7 @@ async def _bootstrap(fresh: Path, source: archive.Archive, held: int, report: Re
     await _drain(lines(*private, "sh", "-ec", _FINISH, "finish", str(fresh), keep_open=(held,)), report)
 
 
-def _configure_apt(root: Path, source: archive.Archive) -> None:
+def _configure_apt(root: Path, source: apt_archive.Archive) -> None:
     (root / "etc/apt/sources.list").write_text(
         "".join(f"{entry.line()}\n" for entry in source.sources), encoding="utf-8"
     )

@@ -6,9 +6,9 @@ import json
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from core.providers.files import write_json
 from core.providers.nspawn.cgroups import Limits
 from core.providers.nspawn.names import Names
+from core.providers.state_files import write_json
 
 # Plain directories instead of the overlay: the kernel refuses the container runtimes' own overlays on top of an
 # overlay, and etcd's fsync is faster.

@@ -13,9 +13,9 @@ from typing import Any
 
 from core.providers.base import Obstacle
 from core.providers.nspawn import mounts
-from core.providers.nspawn.kernel import raise_settings
 from core.providers.nspawn.machine_paths import MachinePaths
 from core.providers.nspawn.names import Names
+from core.providers.nspawn.sysctls import raise_settings
 from core.support.errors import Refusal
 from core.support.programs import run
 

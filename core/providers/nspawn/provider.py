@@ -12,15 +12,15 @@ from pathlib import Path
 
 from core.engine.step import Report
 from core.machines.artifacts import Artifacts
-from core.model.ports.allocation import EVERY_PORT
+from core.model.ports.allocation import ALL_PORTS
 from core.model.schema.providers import Nspawn
 from core.providers.base import CloudMachine, MachineSpec, Obstacle
-from core.providers.nspawn import cgroups, facts, firewall, host, machine, mounts, network, seed, sizes, state
+from core.providers.factory import ProviderContext
+from core.providers.nspawn import cgroups, facts, firewall, machine, mounts, network, preflight, seed, sizes, state
 from core.providers.nspawn import image as images
 from core.providers.nspawn.machine_paths import MachinePaths, Record, read_record
 from core.providers.nspawn.names import Names, check_hostname
 from core.providers.nspawn.processes import MachineProcesses, find_processes
-from core.providers.opening import ProviderContext
 from core.support.errors import Refusal, Trouble
 from core.support.file_lock import hold
 
@@ -57,7 +57,7 @@ class NspawnCloud:
     kind = "nspawn"
     simulated = False
     keeps_machines = False
-    gateway_ports = EVERY_PORT
+    gateway_ports = ALL_PORTS
     artifacts: Artifacts | None = None
 
     def __init__(
@@ -106,20 +106,23 @@ class NspawnCloud:
 
     async def preflight(self, specs: Sequence[MachineSpec]) -> list[Obstacle]:
         """Check whether these machines can be created, without leaving anything behind."""
-        if not host.is_root():
-            return [host.root_obstacle()]
+        if not preflight.is_root():
+            return [preflight.root_obstacle()]
         builds = self._must_build_image()
         if builds and self._offline:
             fix = "set `provider.image` to a root archive, or deploy once without the bundle"
             return [Obstacle("the base image has to be downloaded, and no bundle has it", fix)]
-        missing = host.missing_programs(builds)
+        missing = preflight.missing_programs(builds)
         if missing:
-            return [host.program_obstacle(missing)]
-        found = await host.kernel_obstacles(self._directory)
-        found += host.overlap_obstacles(self._subnet, await self._used_networks())
+            return [preflight.program_obstacle(missing)]
+        found = await preflight.kernel_obstacles(self._directory)
+        found += preflight.overlap_obstacles(self._subnet, await self._used_networks())
         fewer = [spec for spec in specs if read_record(self._paths(spec.name)) is None]
-        checks = (host.space_obstacle(self._directory, len(fewer), builds), host.keyring_obstacle() if builds else None)
-        found += host.limit_obstacles(self._limits)
+        checks = (
+            preflight.space_obstacle(self._directory, len(fewer), builds),
+            preflight.keyring_obstacle() if builds else None,
+        )
+        found += preflight.limit_obstacles(self._limits)
         found += await network.bridge_obstacles(self._bridge, self._names)
         return [*found, *self._state_obstacles(), *(obstacle for obstacle in checks if obstacle is not None)]
 

@@ -95,7 +95,7 @@ class Seed:
     address: str
     host_key: bytes
     login_key: str
-    facts: facts.HostFacts
+    facts: facts.SharedKernelFacts
     nameservers: tuple[str, ...]
 
 

@@ -8,7 +8,7 @@ from dataclasses import asdict, dataclass, field
 from ipaddress import IPv4Address, IPv4Network
 from pathlib import Path
 
-from core.providers.files import write_json
+from core.providers.state_files import write_json
 from core.support.errors import Refusal
 
 _FILE = "state.json"

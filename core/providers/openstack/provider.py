@@ -9,10 +9,10 @@ from dataclasses import replace
 
 from core.engine.step import Change, Report
 from core.machines.artifacts import Artifacts
-from core.model.ports.allocation import EVERY_PORT
+from core.model.ports.allocation import ALL_PORTS
 from core.model.schema.providers import OpenStack
 from core.providers.base import CloudMachine, MachineSpec, Obstacle, OpenPort
-from core.providers.opening import ProviderContext
+from core.providers.factory import ProviderContext
 from core.providers.openstack.addons.leftovers import ClusterLeftovers
 from core.providers.openstack.addons.services import ClusterServices
 from core.providers.openstack.client.calls import Calls
@@ -33,10 +33,10 @@ from core.providers.openstack.networking.networks import Networks
 from core.providers.openstack.networking.ports import Ports, PortSpec
 from core.providers.openstack.networking.removal import describe_remaining, remove_groups, remove_infrastructure
 from core.providers.openstack.networking.security_groups import Groups, role_spec, role_specs
-from core.providers.openstack.objects.catalogue import Catalogue
 from core.providers.openstack.objects.creation import Creator
 from core.providers.openstack.objects.listing import list_machines, require_all_cells
 from core.providers.openstack.objects.names import MADE_IN, Marks
+from core.providers.openstack.objects.offerings import Offerings
 from core.providers.openstack.objects.records import Floating, Infrastructure, Machines, Port, Server
 from core.providers.openstack.objects.untagged import untagged
 from core.providers.openstack.preflight.queries import Checks
@@ -65,7 +65,7 @@ class OpenStackCloud:
     kind = "openstack"
     simulated = False
     keeps_machines = False
-    gateway_ports = EVERY_PORT
+    gateway_ports = ALL_PORTS
     artifacts: Artifacts | None = None
 
     def __init__(self, marks: Marks, wanted: OpenStack, calls: Calls | None = None) -> None:
@@ -84,7 +84,7 @@ class OpenStackCloud:
             groups=self._groups,
             server_groups=self._server_groups,
         )
-        self._catalogue = Catalogue(self._calls)
+        self._catalogue = Offerings(self._calls)
         self._checks = Checks(self._calls, wanted, self._catalogue, self._networks)
         self.services = ClusterServices(self._calls, marks, self._catalogue, self._networks)
         self._ports = Ports(self._calls, creator, marks)

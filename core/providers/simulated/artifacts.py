@@ -13,10 +13,10 @@ from pathlib import Path
 from core.machines.artifacts import Artifacts, Program, VersionTable, version_table
 from core.machines.artifacts.table import ARCHITECTURES
 from core.machines.state import Binary
-from core.providers.simulated.mirror import publish, stand_in
+from core.providers.simulated.mirror import fake_release, publish
 
 
-class StandInArtifacts(Artifacts):
+class FakeArtifacts(Artifacts):
     """Artifacts below `directory`, each published there on first use."""
 
     def __init__(self, directory: Path, table: VersionTable | None = None) -> None:
@@ -47,5 +47,5 @@ def _pinned(table: VersionTable) -> VersionTable:
         for name in unpublished
         for arch in set(ARCHITECTURES.values())
     ]
-    pins = {(one.name, one.version, one.arch): hashlib.sha256(stand_in(one)).hexdigest() for one in releases}
+    pins = {(one.name, one.version, one.arch): hashlib.sha256(fake_release(one)).hexdigest() for one in releases}
     return replace(table, pins=pins)

@@ -37,7 +37,7 @@ def publish(mirror: Path, releases: Sequence[Release]) -> None:
         return
     by_sums: dict[Path, str] = {}
     for release in releases:
-        content = stand_in(release)
+        content = fake_release(release)
         if release.sums:
             place = (mirror / release.path).parent / release.sums
             line = f"{hashlib.new(release.source.digest, content).hexdigest()}  {release.file}\n"
@@ -46,10 +46,10 @@ def publish(mirror: Path, releases: Sequence[Release]) -> None:
     for place, text in by_sums.items():
         _write(place, text.encode())
     for release in missing:
-        _write(mirror / release.path, stand_in(release))
+        _write(mirror / release.path, fake_release(release))
 
 
-def stand_in(release: Release) -> bytes:
+def fake_release(release: Release) -> bytes:
     """The published file of a release: a program, or an archive of programs."""
     members = _ARCHIVED.get(release.name)
     if members is None:

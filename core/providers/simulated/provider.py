@@ -11,10 +11,10 @@ from pathlib import Path
 
 from core.engine.step import Report
 from core.machines.artifacts import Artifacts, known_table
-from core.model.ports.allocation import PortRoom
+from core.model.ports.allocation import AvailablePorts
 from core.providers.base import CloudMachine, MachineSpec, Obstacle
-from core.providers.opening import ProviderContext
-from core.providers.simulated.artifacts import StandInArtifacts
+from core.providers.factory import ProviderContext
+from core.providers.simulated.artifacts import FakeArtifacts
 from core.simulator.addresses import SSH_PORT
 from core.simulator.client import Client
 from core.simulator.messages import MachineStatus, Quota, simulator_directory
@@ -44,8 +44,8 @@ class SimulatedCloud:
     def __init__(self, environment: str, home: Path) -> None:
         self._environment = environment
         self._world = Client(home)
-        self.artifacts: Artifacts | None = StandInArtifacts(simulator_directory(home), known_table(home))
-        self.gateway_ports = PortRoom(lowest_port(), frozenset({SSH_PORT}))
+        self.artifacts: Artifacts | None = FakeArtifacts(simulator_directory(home), known_table(home))
+        self.gateway_ports = AvailablePorts(lowest_port(), frozenset({SSH_PORT}))
 
     async def preflight(self, specs: Sequence[MachineSpec]) -> list[Obstacle]:
         """Check the quota for these machines."""

@@ -8,10 +8,10 @@ from dataclasses import dataclass
 
 from core.machines.bundle.archive import Bundle
 from core.machines.connection import Connection
-from core.model.ports.allocation import EVERY_PORT, PortRoom
+from core.model.ports.allocation import ALL_PORTS, AvailablePorts
 from core.model.ports.endpoint import Endpoint, GatewayAddress
 from core.model.schema.container import Application
-from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.docker_host import DockerStandaloneHost
 from core.workloads.docker.engine import Engine, open_engine
 from core.workloads.docker.labels import APPLICATION, Owner
 from core.workloads.variables import Resolver, Value, ValueSources
@@ -34,7 +34,7 @@ class HostSite:
     record: Callable[[str, Sequence[Endpoint]], None]
     cgroup_parent: Callable[[], str] = lambda: ""
     mtu: Callable[[], int] = lambda: 0
-    ports: PortRoom = EVERY_PORT
+    ports: AvailablePorts = ALL_PORTS
     bundle: Bundle | None = None
 
     @asynccontextmanager

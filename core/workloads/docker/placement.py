@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from ipaddress import IPv4Address, IPv4Network
 
-from core.model.ports.allocation import PortKey, PortRoom, allocate
+from core.model.ports.allocation import AvailablePorts, PortKey, allocate
 from core.model.schema.container import Application, ApplicationPort
-from core.model.schema.host import FIRST_ADDRESS, DockerStandaloneHost
+from core.model.schema.docker_host import FIRST_ADDRESS, DockerStandaloneHost
 from core.model.schema.scope import Protocol
 from core.workloads.docker import labels
 from core.workloads.docker.configuration import Placement, host_ports
 
 
 def place_applications(
-    host: DockerStandaloneHost, held: Mapping[PortKey, int], addresses: Mapping[str, str], room: PortRoom
+    host: DockerStandaloneHost, held: Mapping[PortKey, int], addresses: Mapping[str, str], room: AvailablePorts
 ) -> dict[str, Placement]:
     """The address and ports of each application, by name.
 

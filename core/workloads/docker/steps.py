@@ -95,7 +95,7 @@ class EndpointsStep:
         others = [endpoint for endpoint in self._site.recorded() if endpoint.application != self._application.name]
         self._site.record(self._site.host.name, [*others, *found])
         for endpoint in found:
-            report(endpoint.said)
+            report(endpoint.summary)
         for line in application_lines(self._application, found):
             report(line)
 

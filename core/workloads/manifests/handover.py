@@ -95,7 +95,7 @@ def _objects_of(pod: KubernetesPod, *, shared: bool) -> Iterator[_PodObject]:
         yield pod.effective_workload, pod.name, {}
     if isinstance(pod.replicas, Autoscaled):
         yield AUTOSCALER, pod.name, {}
-    if pod.disruption_budget and pod.fewest_replicas > 1:
+    if pod.disruption_budget and pod.min_replicas > 1:
         yield BUDGET, pod.name, {}
     for application in pod.applications:
         yield from ((CLAIM, claim, {}) for claim in application.claims)

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows import ServiceRow
-from core.model.ports.allocation import EVERY_PORT, PortRoom
+from core.model.ports.allocation import ALL_PORTS, AvailablePorts
 from core.model.ports.endpoint import Endpoint, GatewayAddress
 from core.model.schema.declaration import Declaration
 from core.model.schema.manifest import KubernetesManifest
@@ -50,7 +50,7 @@ class Site:
     exists: Callable[[], bool]
     gateways: Callable[[], Sequence[GatewayAddress]]
     record: Callable[[str, Sequence[Endpoint]], None]
-    ports: PortRoom = EVERY_PORT
+    ports: AvailablePorts = ALL_PORTS
     place: Place = OWN
     publish: PublicService = "LoadBalancer"
     address_patience: AddressPatience = AddressPatience()

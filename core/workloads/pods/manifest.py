@@ -77,7 +77,7 @@ def workload_manifest(
     if kind != "Pod":
         # Not in the digest, so that pods of former releases run on until their declaration changes.
         template["spec"] = placed(template["spec"], pod, place)
-        manifest["spec"]["replicas"] = pod.replicas_near(present)
+        manifest["spec"]["replicas"] = pod.clamp_replicas(present)
     if kind == "Deployment":
         # Nor is the strategy, which changes without new pods.
         manifest["spec"]["strategy"] = {"type": RECREATE if pod.writable_claims else "RollingUpdate"}

@@ -81,7 +81,7 @@ class Policies:
     def _budget(self, live: Sequence[Manifest]) -> Manifest | None:
         """None beside another one: a pod with two cannot be evicted (kubernetes, pod/storage/eviction.go)."""
         pod = self._pod
-        if not (pod.disruption_budget and pod.fewest_replicas > 1 and self._can_move()):
+        if not (pod.disruption_budget and pod.min_replicas > 1 and self._can_move()):
             return None
         if any(self._is_rival(budget) for budget in live if not self._is_ours(budget)):
             return None

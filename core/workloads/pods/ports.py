@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from core.kube.rows import ServiceRow
 from core.model.checks.addons import ingress_ports
-from core.model.ports.allocation import EVERY_PORT, NoFreePort, PortKey, PortRoom, allocate, published_ports
+from core.model.ports.allocation import ALL_PORTS, AvailablePorts, NoFreePort, PortKey, allocate, published_ports
 from core.model.schema.container import Application, ApplicationPort
 from core.model.schema.declaration import Declaration
 from core.model.schema.pod import KubernetesPod
@@ -50,7 +50,7 @@ def wanted_services(
     cluster: str,
     pod: KubernetesPod,
     live: Sequence[ServiceRow],
-    room: PortRoom = EVERY_PORT,
+    room: AvailablePorts = ALL_PORTS,
     *,
     place: Place = OWN,
 ) -> list[WantedService]:
@@ -99,7 +99,7 @@ def held_ports(live: Iterable[ServiceRow], place: Place = OWN) -> dict[PortKey, 
 
 
 def _allocate_ports(
-    wanted: Sequence[PortKey], cluster: str, live: Sequence[ServiceRow], room: PortRoom, ingress: Sequence[int]
+    wanted: Sequence[PortKey], cluster: str, live: Sequence[ServiceRow], room: AvailablePorts, ingress: Sequence[int]
 ) -> dict[PortKey, int]:
     others = _foreign_ports(live) | {
         PortKey("", "kube-system/gondolier-ingress", port, Protocol.TCP): port for port in ingress

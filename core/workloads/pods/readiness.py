@@ -52,13 +52,13 @@ class Readiness:
         self._digest = ""
         self._refused = ""
         self._kind = pod.effective_workload if pod.applications else ""
-        self._wanted = max(1, pod.fewest_replicas)
+        self._wanted = max(1, pod.min_replicas)
 
     async def probe(self) -> Sequence[Change]:
         if not self._kind:
             return []
         found = await self._rollout()
-        self._wanted = max(1, self._pod.replicas_near(found.wanted))
+        self._wanted = max(1, self._pod.clamp_replicas(found.wanted))
         if found.complete:
             return []
         return [Change("wait", f"pod {self._pod.name}", before=str(found), after=f"{self._wanted} ready")]

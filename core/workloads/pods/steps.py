@@ -158,7 +158,7 @@ class Endpoints:
         found = await self._current()
         self._site.record(self._pod.name, found)
         for endpoint in found:
-            report(endpoint.said)
+            report(endpoint.summary)
         for application in self._pod.applications:
             for line in application_lines(application, found):
                 report(line)

@@ -7,7 +7,7 @@ import socket
 from typing import Any
 
 from core.backend.adding import entry_of
-from core.model.catalogue.composition import Order
+from core.model.catalogue.composition import AdditionRequest
 from tests.simulator.applications.conftest import Applications, first_free
 from tests.simulator.applications.documents import CLUSTER, Part, application, document, host, pod, port
 from tests.simulator.lab import opened
@@ -121,7 +121,7 @@ async def test_at_18_udp_ports_are_published_and_the_volume_is_mounted(lab: Appl
 async def test_at_17_guestbook_has_three_pods_and_a_second_deployment_no_changes(
     lab: Applications,
 ) -> None:
-    await lab.backend.catalogue.add("lab", Order(entry_of("guestbook"), "book", cluster="alpha"))
+    await lab.backend.catalogue.add("lab", AdditionRequest(entry_of("guestbook"), "book", cluster="alpha"))
     outcome = await lab.deploy()
     assert outcome.good, outcome.message
     pods = {name: await lab.component(f"book-{name}") for name in ("redis-master", "redis-slave", "frontend")}

@@ -13,7 +13,7 @@ from core.backend.outcome import Outcome
 from core.engine.lock import live_holder
 from core.environment.context import EnvironmentContext
 from core.model.document import parse
-from core.model.schema.naming import declared_machines
+from core.model.schema.declaration import declared_machines
 from core.simulator.messages import MachineStatus
 from core.store.keys import keys_directory
 from core.store.store import Store

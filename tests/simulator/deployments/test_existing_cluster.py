@@ -15,7 +15,7 @@ from core.catalogue import entries
 from core.environment.access.existing_cluster import AnotherCluster
 from core.kube.client.identity import ClusterIdentity
 from core.kube.tables.kinds import DEPLOYMENT
-from core.model.catalogue.composition import Order
+from core.model.catalogue.composition import AdditionRequest
 from core.store.store import Store
 from core.support.errors import Refusal, Trouble
 from tests.simulator.lab import Lab, deployed, is_ready
@@ -135,7 +135,7 @@ async def test_what_cannot_be_reached_is_said(owner: Lab) -> None:
 
 async def test_every_entry_of_the_catalogue_can_be_planned(shop: Lab) -> None:
     for entry in entries():
-        await shop.backend.catalogue.add("shop", Order(entry, entry.id, parameters=CHOSEN.get(entry.id, {})))
+        await shop.backend.catalogue.add("shop", AdditionRequest(entry, entry.id, parameters=CHOSEN.get(entry.id, {})))
     planned = await shop.plan()
     assert [step["trouble"] for step in planned if step["trouble"]] == []
     assert {entry.id for entry in entries() if not entry.pods} <= {step["component"] for step in planned}

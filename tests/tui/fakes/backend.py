@@ -11,7 +11,7 @@ from core.actions import Selection, action
 from core.api.logs import LogRecord
 from core.api.status import EndpointStatus, EnvironmentStatus
 from core.catalogue import entries
-from core.model.catalogue.composition import Order
+from core.model.catalogue.composition import AdditionRequest
 from core.model.catalogue.entry import Entry
 from core.support.errors import Refusal, Trouble
 from tests.tui.fakes.changes import FakeChanges
@@ -52,7 +52,7 @@ class FakeBackend:
     catalogue_trouble_list: builtins.list[str] = field(default_factory=builtins.list)
     records: builtins.list[LogRecord] = field(default_factory=builtins.list)
     coming: asyncio.Queue[Sequence[LogRecord]] = field(default_factory=asyncio.Queue)
-    orders: builtins.list[Order] = field(default_factory=builtins.list)
+    orders: builtins.list[AdditionRequest] = field(default_factory=builtins.list)
     failures: dict[str, Trouble] = field(default_factory=dict)
     calls: builtins.list[Call] = field(default_factory=builtins.list)
     changed: dict[str, asyncio.Queue[EnvironmentStatus | Trouble]] = field(default_factory=dict)
@@ -119,7 +119,7 @@ class FakeBackend:
     def troubles(self) -> builtins.list[str]:
         return self.catalogue_trouble_list
 
-    async def add(self, environment: str, order: Order) -> str:
+    async def add(self, environment: str, order: AdditionRequest) -> str:
         self._call("add", environment)
         self.orders.append(order)
         return f"{environment}: {order.name} is in the draft"

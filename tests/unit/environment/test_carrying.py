@@ -16,7 +16,7 @@ from core.environment.backups.contents import Source, source_of, taken_in
 from core.environment.backups.exporting import export_to
 from core.environment.backups.importing import Carried, whole
 from core.model.document import parse
-from core.providers.opening import ProviderContext, open_provider
+from core.providers.factory import ProviderContext, open_provider
 from core.providers.openstack.objects.names import Marks
 from core.providers.openstack.provider import OpenStackCloud
 from core.store import migrations, sealed

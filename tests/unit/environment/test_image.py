@@ -16,18 +16,18 @@ from core.cluster.daemons.gateway import gateway_state
 from core.cluster.daemons.system import PACKAGES
 from core.providers.openstack import image as description
 from core.providers.openstack.image.build import bake, releases
-from core.providers.simulated.artifacts import StandInArtifacts
+from core.providers.simulated.artifacts import FakeArtifacts
 from core.support.errors import Refusal
 
 ELEMENT = Path(description.__file__).parent / "elements/gondolier"
 
 
 @pytest.fixture
-def artifacts(tmp_path: Path) -> StandInArtifacts:
-    return StandInArtifacts(tmp_path / "world")
+def artifacts(tmp_path: Path) -> FakeArtifacts:
+    return FakeArtifacts(tmp_path / "world")
 
 
-async def test_every_artifact_of_the_minors_is_baked_and_listed(artifacts: StandInArtifacts, tmp_path: Path) -> None:
+async def test_every_artifact_of_the_minors_is_baked_and_listed(artifacts: FakeArtifacts, tmp_path: Path) -> None:
     baked = await bake(artifacts, tmp_path / "image", ["1.36"], "x86_64", "debian-12")
     assert {"kubelet 1.36.4", "containerd 2.3.7", "etcd 3.6.16", "calicoctl 3.31.7"} <= set(baked.artifacts)
     manifest = json.loads((tmp_path / "image/manifest.json").read_text())
@@ -38,13 +38,11 @@ async def test_every_artifact_of_the_minors_is_baked_and_listed(artifacts: Stand
     await artifacts.close()
 
 
-def test_no_artifact_of_the_table_is_forgotten(artifacts: StandInArtifacts) -> None:
+def test_no_artifact_of_the_table_is_forgotten(artifacts: FakeArtifacts) -> None:
     assert {name for name, _ in releases(artifacts, "1.37")} == artifacts.table.sources.keys()
 
 
-async def test_the_order_to_build_names_everything_the_element_needs(
-    artifacts: StandInArtifacts, tmp_path: Path
-) -> None:
+async def test_the_order_to_build_names_everything_the_element_needs(artifacts: FakeArtifacts, tmp_path: Path) -> None:
     await bake(artifacts, tmp_path / "image", ["1.36"], "aarch64", "ubuntu-24.04")
     script = (tmp_path / "image/build.sh").read_text()
     for line in (
@@ -58,7 +56,7 @@ async def test_the_order_to_build_names_everything_the_element_needs(
     await artifacts.close()
 
 
-async def test_an_architecture_that_there_is_none_of(artifacts: StandInArtifacts, tmp_path: Path) -> None:
+async def test_an_architecture_that_there_is_none_of(artifacts: FakeArtifacts, tmp_path: Path) -> None:
     with pytest.raises(Refusal, match="architecture riscv64 is not supported"):
         await bake(artifacts, tmp_path / "image", ["1.36"], "riscv64", "debian-12")
 

@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from core.backend import Backend
 from core.cli.main import main
 from core.environment.runs import deployment
-from core.model.catalogue.composition import Order
+from core.model.catalogue.composition import AdditionRequest
 from core.model.document import dump, parse
 from core.store.protection import is_protected
 from core.store.store import Store
@@ -66,7 +66,7 @@ async def test_adding_from_the_catalogue_leaves_an_outdated_draft_outdated(store
     await backend.documents.apply(DOCUMENT, "lab.yaml")
     await begin_and_cancel(store, f"{DOCUMENT}# of somebody else\n")
     (entry,) = (entry for entry in backend.catalogue.entries() if entry.id == "redis")
-    await backend.catalogue.add("lab", Order(entry, "cache"))
+    await backend.catalogue.add("lab", AdditionRequest(entry, "cache"))
     assert (await backend.documents.state("lab")).base == 0
 
 

@@ -9,7 +9,7 @@ import pytest
 from core.environment.access.addresses import Ways
 from core.machines.routes import BASTION, Route, route
 from core.model.environment import Environment
-from core.model.schema.naming import MachineName, machines
+from core.model.schema.machine_names import MachineName, machines
 from core.model.schema.node_groups import Pool, Workers
 from core.store.machines import MachineRecord
 from core.support.errors import Trouble, Unreachable
@@ -76,7 +76,11 @@ def test_the_components_choice_goes_before_the_providers_and_zones_are_spread() 
     declared = environment(spread_zones=["a", "b"], key_pair="mine")
     cluster = declared.clusters()[0]
     found = [
-        dict(declared.provider.machine_options(declared, cluster, MachineName(f"kube-{index + 1}", "worker", index)))
+        dict(
+            declared.provider.machine_options(
+                declared.components.components, cluster, MachineName(f"kube-{index + 1}", "worker", index)
+            )
+        )
         for index in (1, 2)
     ]
     assert [one["availability_zone"] for one in found] == ["b", "a"]
@@ -88,14 +92,16 @@ def test_a_pool_has_a_flavor_and_a_zone_of_its_own() -> None:
     declared = environment(spread_zones=["a", "b"])
     pool = Pool(name="gpu", flavor="gpu.large", availability_zone="c", floating_ip=False)
     cluster = declared.clusters()[0].model_copy(update={"pools": (pool,)})
-    found = dict(declared.provider.machine_options(declared, cluster, MachineName("gpu-1", "worker", 1, "gpu")))
+    found = dict(
+        declared.provider.machine_options(declared.components, cluster, MachineName("gpu-1", "worker", 1, "gpu"))
+    )
     assert (found["flavor"], found["availability_zone"], found["floating"]) == ("gpu.large", "c", "false")
 
 
 def test_each_of_three_voters_has_a_zone_of_its_own() -> None:
     declared = environment(spread_zones=["a", "b", "c"])
     cluster = declared.clusters()[0].model_copy(update={"workers": Workers(count=1, max=1)})
-    found = [dict(declared.provider.machine_options(declared, cluster, one)) for one in machines(cluster)]
+    found = [dict(declared.provider.machine_options(declared.components, cluster, one)) for one in machines(cluster)]
     assert [one["availability_zone"] for one in found] == ["a", "b", "c"]
 
 
@@ -104,7 +110,7 @@ def test_docker_hosts_are_spread_over_zones_among_themselves() -> None:
     provider = BASE | {"spread_zones": ["a", "b"]}
     declared = Environment.model_validate({"environment": "lab", "provider": provider, "components": hosts})
     found = [
-        dict(declared.provider.machine_options(declared, host, MachineName(host.name, "docker-host", 1)))
+        dict(declared.provider.machine_options(declared.components, host, MachineName(host.name, "docker-host", 1)))
         for host in declared.hosts()
     ]
     assert [one["availability_zone"] for one in found] == ["a", "b", "a"]
@@ -118,4 +124,9 @@ def test_other_providers_have_no_options() -> None:
             "components": [{"kind": "KubernetesCluster", "name": "alpha", "version": "1.36"}],
         }
     )
-    assert declared.provider.machine_options(declared, declared.clusters()[0], MachineName("kube-2", "worker", 1)) == ()
+    assert (
+        declared.provider.machine_options(
+            declared.components.components, declared.clusters()[0], MachineName("kube-2", "worker", 1)
+        )
+        == ()
+    )

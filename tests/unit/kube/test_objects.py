@@ -12,8 +12,8 @@ from core.api.objects import ClusterRef, Kind, Target
 from core.api.operations import EditConflict
 from core.kube.client.api import Cluster
 from core.kube.objects.editing import read_yaml, replace_yaml, to_yaml
-from core.model.parsing.scalars import object_scalar
-from core.model.parsing.syntax import read
+from core.model.parsing.yaml_reader import read
+from core.model.parsing.yaml_scalars import object_scalar
 from core.support.errors import Refusal
 from tests.unit.kube.fake_api import FakeApi
 

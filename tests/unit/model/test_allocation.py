@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from core.model.document import parse
-from core.model.ports.allocation import LAST, RESERVED, NoFreePort, PortKey, PortRoom, allocate, published_ports
+from core.model.ports.allocation import LAST, RESERVED, AvailablePorts, NoFreePort, PortKey, allocate, published_ports
 from core.model.schema.scope import Protocol
 from tests.unit.model.samples import EXAMPLE
 
@@ -41,7 +41,7 @@ def test_only_available_gateway_ports_are_allocated() -> None:
     wanted = [key(80, "a"), key(2022, "b"), key(8080, "c")]
     held = {key(80, "a"): 80}
 
-    assert list(allocate(wanted, held, PortRoom(1025, frozenset({2022, 1025}))).values()) == [1026, 1027, 8080]
+    assert list(allocate(wanted, held, AvailablePorts(1025, frozenset({2022, 1025}))).values()) == [1026, 1027, 8080]
 
 
 def test_tcp_and_udp_have_ports_of_their_own() -> None:

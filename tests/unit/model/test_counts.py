@@ -6,10 +6,10 @@ from collections.abc import Callable
 
 import pytest
 
-from core.model.counts import Limit, with_gateway_count, with_replicas, with_worker_count, without_machine
 from core.model.document import dump, parse
 from core.model.environment import Environment
-from core.model.schema.naming import machines
+from core.model.scaling import ScalingLimit, with_gateway_count, with_replicas, with_worker_count, without_machine
+from core.model.schema.machine_names import machines
 from tests.unit.model.samples import EXAMPLE, example
 
 Change = Callable[[Environment, str, int], Environment]
@@ -49,7 +49,7 @@ def test_a_count_outside_its_limits_is_refused_with_a_message(
 ) -> None:
     environment = example()
 
-    with pytest.raises(Limit) as caught:
+    with pytest.raises(ScalingLimit) as caught:
         change(environment, name, count)
 
     assert str(caught.value) == sentence
@@ -61,7 +61,7 @@ def test_a_pool_grows_by_itself_and_may_be_empty() -> None:
     assert with_worker_count(environment, "alpha", 0, "gpu").clusters()[0].pools[0].count == 0
     assert with_worker_count(environment, "alpha", 2, "gpu").clusters()[0].workers.count == 2
     for count, sentence in ((-1, "alpha/gpu has no worker"), (3, "alpha/gpu: maximum of 2 workers reached")):
-        with pytest.raises(Limit, match=sentence):
+        with pytest.raises(ScalingLimit, match=sentence):
             with_worker_count(environment, "alpha", count, "gpu")
 
 
@@ -71,7 +71,7 @@ def test_a_chosen_machine_leaves_and_the_others_keep_their_names() -> None:
     assert without_machine(example(), "alpha", "kube-3") == with_worker_count(example(), "alpha", 1), "the last one"
     assert parse(dump(smaller)) == smaller
     for name, sentence in (("gateway-1", "at least one gateway"), ("kube-1", "kube-1 is a control plane")):
-        with pytest.raises(Limit, match=sentence):
+        with pytest.raises(ScalingLimit, match=sentence):
             without_machine(example(), "alpha", name)
 
 
@@ -79,7 +79,7 @@ def test_a_chosen_machine_leaves_and_the_others_keep_their_names() -> None:
 def test_a_bare_pod_is_not_scaled(replicas: int) -> None:
     environment = parse(EXAMPLE.replace("replicas: 2", "replicas: 0"))
 
-    with pytest.raises(Limit, match="bare pod"):
+    with pytest.raises(ScalingLimit, match="bare pod"):
         with_replicas(environment, "web", replicas)
 
 

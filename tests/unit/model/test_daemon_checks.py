@@ -16,7 +16,7 @@ from core.cluster.daemons.control_plane import control_plane_state
 from core.cluster.daemons.kubelet import kubelet_configuration, proxy_configuration
 from core.model.base import dotted_path
 from core.model.checks.daemons import daemon_contradictions
-from core.model.checks.reserved_options import TAKEN
+from core.model.checks.reserved_options import RESERVED_OPTIONS
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.versions import VERSIONS
 from tests.unit.cluster.blueprints import blueprint
@@ -98,7 +98,7 @@ def test_everything_that_gondolier_sets_is_taken(monkeypatch: pytest.MonkeyPatch
     ):
         text = units[f"/etc/systemd/system/kube-{program}.service"]
         flags = {word[2:].partition("=")[0] for word in text.split() if word.startswith("--")}
-        assert flags - TAKEN[daemon].keys() - DEFAULTS == set()
+        assert flags - RESERVED_OPTIONS[daemon].keys() - DEFAULTS == set()
     quirks = plan.quirks_of(head())
-    assert kubelet_configuration(plan, head(), quirks).keys() - TAKEN["kubelet"].keys() - DEFAULTS == set()
-    assert proxy_configuration(plan, head(), quirks).keys() - TAKEN["kube_proxy"].keys() - DEFAULTS == set()
+    assert kubelet_configuration(plan, head(), quirks).keys() - RESERVED_OPTIONS["kubelet"].keys() - DEFAULTS == set()
+    assert proxy_configuration(plan, head(), quirks).keys() - RESERVED_OPTIONS["kube_proxy"].keys() - DEFAULTS == set()

@@ -11,7 +11,7 @@ from hypothesis import HealthCheck, given, settings
 
 from core.model.document import dump, parse
 from core.model.environment import Environment
-from core.model.parsing.plain import to_yaml
+from core.model.parsing.yaml_writer import to_yaml
 from core.model.problem import DocumentError
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.providers import Inventory, Nspawn
@@ -147,7 +147,7 @@ def test_a_reference_to_a_secret_is_kept_and_never_followed() -> None:
 def test_the_model_imports_nothing_heavy() -> None:
     names = "asyncssh, openstack, kubernetes_asyncio, aiodocker, textual, sqlite3, hypothesis"
     program = (
-        "import sys, core.model.document, core.model.counts, core.model.ports.allocation, core.model.ports.endpoint\n"
+        "import sys, core.model.document, core.model.scaling, core.model.ports.allocation, core.model.ports.endpoint\n"
         f"print(sorted(set('{names}'.split(', ')) & set(sys.modules)))"
     )
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)

@@ -145,4 +145,4 @@ def test_the_nearest_endpoint_is_the_same_in_whatever_order_they_come(
     ],
 )
 def test_a_report_contains_a_url_for_web_servers(port: int, protocol: Protocol, scope: Scope, said: str) -> None:
-    assert Endpoint("web", "site", "10.0.0.9", 1025, scope, scope, port, protocol).said == said
+    assert Endpoint("web", "site", "10.0.0.9", 1025, scope, scope, port, protocol).summary == said

@@ -9,8 +9,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 from pydantic import TypeAdapter, ValidationError
 
-from core.model.schema.image import ImageReference
-from core.model.schema.naming import expand, machines, name_collision, potential_machines
+from core.model.schema.image_reference import ImageReference
+from core.model.schema.machine_names import machines, potential_machines
+from core.model.schema.name_patterns import expand_pattern, name_collision
 from core.model.schema.node_groups import ControlPlane, Pool, Workers
 from core.model.schema.providers import InventoryMachine
 from core.model.schema.scope import Scope
@@ -55,13 +56,13 @@ def test_groups_are_named_by_their_patterns_without_the_names_that_must_not_be_u
 
 
 def test_every_number_sign_is_replaced() -> None:
-    assert expand("n#-#", 12) == "n12-12"
+    assert expand_pattern("n#-#", 12) == "n12-12"
 
 
 @given(patterns, patterns)
 def test_patterns_collide_when_any_two_numbers_give_the_same_name(node: str, gateway: str) -> None:
     pairs = itertools.product(range(1, 30), repeat=2)
-    meeting = any(expand(node, a) == expand(gateway, b) for a, b in pairs)
+    meeting = any(expand_pattern(node, a) == expand_pattern(gateway, b) for a, b in pairs)
     name = name_collision(node, gateway)
 
     assert name is not None or not meeting

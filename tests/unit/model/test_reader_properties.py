@@ -12,9 +12,9 @@ from hypothesis import strategies as st
 from core.catalogue.entry_file import read_entry
 from core.model.document import DocumentError, parse
 from core.model.parsing.encoding import EncodingError, decode_text
-from core.model.parsing.mistake import lines_of
-from core.model.parsing.scalars import object_scalar
-from core.model.parsing.syntax import Unreadable, read
+from core.model.parsing.syntax_problems import split_lines
+from core.model.parsing.yaml_reader import UnreadableYaml, read
+from core.model.parsing.yaml_scalars import object_scalar
 from tests.unit.model.samples import EXAMPLE
 from tests.unit.model.test_document_fuzz import yamlish
 
@@ -56,7 +56,7 @@ def test_any_bytes_are_a_document_or_mistakes_with_their_lines(data: bytes) -> N
         assert error.line >= 1
     except DocumentError as error:
         assert error.problems
-        assert all(1 <= one.line <= len(lines_of(text)) and one.found and one.allowed for one in error.problems)
+        assert all(1 <= one.line <= len(split_lines(text)) and one.found and one.allowed for one in error.problems)
 
 
 @given(brought(ENTRY))
@@ -72,9 +72,9 @@ def test_any_bytes_are_an_entry_of_the_catalogue_or_mistakes_with_their_lines(da
 def test_any_text_is_an_objects_data_or_mistakes_with_their_lines(text: str) -> None:
     try:
         mistakes = read(text, object_scalar).mistakes
-    except Unreadable as error:
+    except UnreadableYaml as error:
         mistakes = [error.mistake]
-    assert all(1 <= one.line <= len(lines_of(text)) and one.found and one.allowed for one in mistakes)
+    assert all(1 <= one.line <= len(split_lines(text)) and one.found and one.allowed for one in mistakes)
 
 
 def test_malicious_documents_are_rejected_with_little_memory() -> None:

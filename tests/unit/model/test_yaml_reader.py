@@ -14,10 +14,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from core.model.document import DocumentError, dump, parse
-from core.model.parsing import nodes
-from core.model.parsing.plain import to_yaml
-from core.model.parsing.scalars import object_scalar
-from core.model.parsing.syntax import Unreadable, read
+from core.model.parsing import yaml_nodes
+from core.model.parsing.yaml_reader import UnreadableYaml, read
+from core.model.parsing.yaml_scalars import object_scalar
+from core.model.parsing.yaml_writer import to_yaml
 from tests.unit.model.samples import EXAMPLE
 
 
@@ -208,16 +208,16 @@ def test_files_of_other_programs_are_recognised(text: str, found: str) -> None:
 def test_the_result_is_the_same_without_libyaml(monkeypatch: pytest.MonkeyPatch) -> None:
     def read_again(text: str) -> str:
         try:
-            return str(nodes.compose(text)[0])
-        except Unreadable as error:
+            return str(yaml_nodes.compose(text)[0])
+        except UnreadableYaml as error:
             return str(error.mistake)
 
     texts = (EXAMPLE, 'a: "\\ud83c"', 'a: "\\UFFFFFFFF"', "a: [", "a: 'b", "a:\n  - b\n c: d\n", "a: \x07")
     with_it = [read_again(text) for text in texts]
     with monkeypatch.context() as without:
         without.delattr(yaml._yaml, "CParser")
-        importlib.reload(nodes)
-        assert vars(nodes)["Parser"].__module__ == "core.model.parsing.pure_parser"
+        importlib.reload(yaml_nodes)
+        assert vars(yaml_nodes)["Parser"].__module__ == "core.model.parsing.yaml_fallback"
         found = [read_again(text) for text in texts]
-    importlib.reload(nodes)
+    importlib.reload(yaml_nodes)
     assert found == with_it

@@ -12,8 +12,8 @@ import pytest
 from core.engine.step import Level
 from core.machines.observed import HostFacts
 from core.machines.outcome import LoginRefused
-from core.providers.base import MachineSpec
-from core.providers.inventory.provider import InventoryCloud, InventoryHost, renamed_hosts
+from core.providers.base import InventoryHost, MachineSpec
+from core.providers.inventory.provider import InventoryCloud, renamed_hosts
 from core.providers.ownership import AlreadyOwned
 from core.support.errors import Refusal, Transient, Trouble, Unreachable
 from tests.unit.providers.test_provisioning import host

@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from core.providers.nspawn import NspawnCloud, host
+from core.providers.nspawn import NspawnCloud, preflight
 from core.support.errors import Refusal
 
 
 async def test_another_user_than_root_is_told_so_and_nothing_is_tried(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(host, "is_root", lambda: False)
+    monkeypatch.setattr(preflight, "is_root", lambda: False)
     found = await NspawnCloud("lab", tmp_path, "10.77.0.0/24").preflight([])
     assert [obstacle.what for obstacle in found] == ["machines on this host can be created only by root"]
     assert list(tmp_path.iterdir()) == []
@@ -23,7 +23,7 @@ async def test_another_user_than_root_is_told_so_and_nothing_is_tried(
 async def test_missing_programs_are_named_with_their_debian_packages(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(host, "is_root", lambda: True)
+    monkeypatch.setattr(preflight, "is_root", lambda: True)
     monkeypatch.setenv("PATH", str(tmp_path))
     found = await NspawnCloud("lab", tmp_path, "10.77.0.0/24", cache=tmp_path / "cache").preflight([])
     assert [obstacle.fix for obstacle in found] == [
@@ -36,8 +36,8 @@ def test_debootstrap_is_not_asked_for_where_no_image_is_to_be_made(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
-    assert "debootstrap" in host.missing_programs(builds=True)
-    assert "debootstrap" not in host.missing_programs(builds=False)
+    assert "debootstrap" in preflight.missing_programs(builds=True)
+    assert "debootstrap" not in preflight.missing_programs(builds=False)
 
 
 def test_a_subnet_that_overlaps_is_named_with_what_it_meets() -> None:
@@ -45,15 +45,15 @@ def test_a_subnet_that_overlaps_is_named_with_what_it_meets() -> None:
         "the route 10.77.0.0/16 on eth0": IPv4Network("10.77.0.0/16"),
         "environment prod": IPv4Network("10.78.0.0/24"),
     }
-    found = host.overlap_obstacles(IPv4Network("10.77.3.0/24"), taken)
+    found = preflight.overlap_obstacles(IPv4Network("10.77.3.0/24"), taken)
     assert [obstacle.what for obstacle in found] == [
         "the subnet 10.77.3.0/24 overlaps with the route 10.77.0.0/16 on eth0"
     ]
 
 
 def test_room_is_counted_per_machine(tmp_path: Path) -> None:
-    assert host.space_obstacle(tmp_path / "not" / "yet", 0, builds=False) is None
-    obstacle = host.space_obstacle(tmp_path / "not" / "yet", 1_000_000, builds=False)
+    assert preflight.space_obstacle(tmp_path / "not" / "yet", 0, builds=False) is None
+    obstacle = preflight.space_obstacle(tmp_path / "not" / "yet", 1_000_000, builds=False)
     assert obstacle is not None
     assert "1000000 machines need 2000000 GiB" in obstacle.what
 

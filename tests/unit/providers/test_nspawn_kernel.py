@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from core.providers.nspawn.kernel import MINIMUM_VALUES, raise_settings
+from core.providers.nspawn.sysctls import MINIMUM_VALUES, raise_settings
 from core.support.errors import Trouble
 
 

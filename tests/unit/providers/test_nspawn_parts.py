@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from core.providers.nspawn import (
-    archive,
+    apt_archive,
     cgroups,
     facts,
     firewall,
@@ -21,14 +21,14 @@ from core.providers.nspawn import (
     seed,
     sizes,
 )
-from core.providers.nspawn.archive import Source
+from core.providers.nspawn.apt_archive import Source
 from core.providers.nspawn.cgroups import Hierarchy, Limits
 from core.providers.nspawn.machine_paths import MachinePaths, Record, read_record, write_record
 from core.providers.nspawn.names import Names
 from core.support.errors import Refusal, Trouble
 
 NAMES = Names(Path("/srv/home"), "lab")
-FACTS = facts.HostFacts(1, "cgroupfs", "/", True, True, False, False, True, "/var/cache/gondolier")
+FACTS = facts.SharedKernelFacts(1, "cgroupfs", "/", True, True, False, False, True, "/var/cache/gondolier")
 SEED = seed.Seed("kube-1", "10.77.0.11", b"PRIVATE", "ssh-ed25519 AAAA me\n", FACTS, ("192.0.2.53",))
 MOUNTINFO = """\
 24 1 254:0 / / rw,relatime - ext4 /dev/vda rw
@@ -123,14 +123,14 @@ def test_a_stub_resolver_of_the_host_is_of_no_use_inside_a_machine() -> None:
 
 
 def test_the_archive_is_the_hosts_own_with_updates_and_security() -> None:
-    listed = archive.parse_sources(
+    listed = apt_archive.parse_sources(
         "http://mirror.invalid/debian/ bookworm main\n"
         "http://mirror.invalid/debian/ bookworm contrib\n"
         "http://mirror.invalid/security/ bookworm-security main\n"
         "cdrom://disk/ bookworm main\n"
         "http://other.invalid/ trixie main\n"
     )
-    found = archive.select_archive(
+    found = apt_archive.select_archive(
         listed, 'Acquire::Check-Valid-Until "false";\nDir "/";\nAcquire::http::Proxy "http://p:3142";'
     )
     assert found.mirror == "http://mirror.invalid/debian/"
@@ -145,13 +145,13 @@ def test_the_archive_is_the_hosts_own_with_updates_and_security() -> None:
 
 def test_a_host_without_the_suite_is_told_to_name_an_image() -> None:
     with pytest.raises(Trouble, match="no http or https source of Debian bookworm") as caught:
-        archive.select_archive((Source("http://other.invalid/", "noble", ("main",)),), "")
+        apt_archive.select_archive((Source("http://other.invalid/", "noble", ("main",)),), "")
     assert "set `image`" in caught.value.fix
 
 
 def test_a_password_in_the_archives_address_is_never_put_on_a_command_line() -> None:
     with pytest.raises(Trouble, match="contains a password") as caught:
-        archive.select_archive((Source("http://me:secret@mirror.invalid/", "bookworm", ("main",)),), "")
+        apt_archive.select_archive((Source("http://me:secret@mirror.invalid/", "bookworm", ("main",)),), "")
     assert "secret" not in str(caught.value)
 
 

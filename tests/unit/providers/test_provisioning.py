@@ -9,7 +9,7 @@ import pytest
 
 from core.engine.step import Change, Level
 from core.machines.facts import HostFacts
-from core.providers.machines import MachineContext, Node
+from core.providers.machine_context import MachineContext, Node
 from core.providers.provisioning import MIN_FREE_SPACE, check_host, ssh_step
 from core.support.errors import Refusal, Trouble, Unreachable
 

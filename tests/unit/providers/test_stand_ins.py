@@ -9,7 +9,7 @@ import pytest
 from core.machines.artifacts import version_table
 from core.machines.artifacts.checks import program_architecture
 from core.machines.state import Binary
-from core.providers.simulated.artifacts import StandInArtifacts
+from core.providers.simulated.artifacts import FakeArtifacts
 
 SHARED = {"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl"}
 TABLE = version_table()
@@ -25,7 +25,7 @@ def version_of(artifact: str, minor: str) -> str:
 @pytest.mark.parametrize("minor", TABLE.minors)
 @pytest.mark.parametrize("arch", ["x86_64", "aarch64"])
 async def test_every_artifact_can_be_fetched_without_a_network(minor: str, arch: str, tmp_path: Path) -> None:
-    artifacts = StandInArtifacts(tmp_path)
+    artifacts = FakeArtifacts(tmp_path)
     for artifact in TABLE.sources:
         found = await artifacts.fetch(artifact, version_of(artifact, minor), arch)
         assert found.is_relative_to(tmp_path / "artifacts")
@@ -33,7 +33,7 @@ async def test_every_artifact_can_be_fetched_without_a_network(minor: str, arch:
 
 
 async def test_the_programs_of_an_archive_are_for_the_machines_architecture(tmp_path: Path) -> None:
-    artifacts = StandInArtifacts(tmp_path)
+    artifacts = FakeArtifacts(tmp_path)
     for name, version in (("etcd", "3.6.16"), ("cni-plugins", "1.9.1")):
         member = "etcdctl" if name == "etcd" else "bridge"
         (program,) = await artifacts.programs(Binary("/usr/local/bin/x", name, version, member), "aarch64")
@@ -42,7 +42,7 @@ async def test_the_programs_of_an_archive_are_for_the_machines_architecture(tmp_
 
 
 async def test_looking_publishes_nothing(tmp_path: Path) -> None:
-    artifacts = StandInArtifacts(tmp_path)
+    artifacts = FakeArtifacts(tmp_path)
     assert artifacts.known(Binary("/usr/local/bin/runc", "runc", "1.4.3"), "x86_64") is None
     assert list(tmp_path.iterdir()) == []
     await artifacts.close()

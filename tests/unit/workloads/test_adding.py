@@ -8,7 +8,7 @@ import pytest
 
 from core.backend.adding import entry_of, only_cluster, typed, with_entry
 from core.catalogue import entries, expand_applications, find_mistakes, library
-from core.model.catalogue.composition import Order
+from core.model.catalogue.composition import AdditionRequest
 from core.model.catalogue.entry import Parameter
 from core.model.document import DocumentError, parse
 from core.model.environment import Environment
@@ -39,9 +39,9 @@ components:
 def added(entry: str, name: str = "", text: str = TEXT, **order: Any) -> tuple[str, Environment]:
     where: dict[str, Any] = {"cluster": "alpha"} if "host" not in order else {}
     parameters = CHOSEN.get(entry, {}) | order.pop("parameters", {})
-    wanted = Order(entry_of(entry), name or entry, parameters=parameters, **where, **order)
+    wanted = AdditionRequest(entry_of(entry), name or entry, parameters=parameters, **where, **order)
     found = with_entry(text, parse(text), wanted)
-    return found, parse(found, further=find_mistakes)
+    return found, parse(found, extra_check=find_mistakes)
 
 
 def test_all_original_applications_are_valid_entries() -> None:

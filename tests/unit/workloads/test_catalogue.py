@@ -15,8 +15,8 @@ from core.catalogue.library import Library
 from core.environment.runs import SCALINGS
 from core.model.document import DocumentError, dump, parse
 from core.model.environment import Environment
+from core.model.schema.env_values import GeneratedValue, SecretValue
 from core.model.schema.scope import Scope
-from core.model.schema.value import GeneratedValue, SecretValue
 
 DOCUMENT = """\
 environment: lab
@@ -33,7 +33,7 @@ components:
 
 
 def document(application: str) -> Environment:
-    return parse(DOCUMENT.format(application=application), "lab.yaml", further=find_mistakes)
+    return parse(DOCUMENT.format(application=application), "lab.yaml", extra_check=find_mistakes)
 
 
 @pytest.fixture(autouse=True)

@@ -14,8 +14,8 @@ from core.model.catalogue.expansion import expand_application
 from core.model.document import parse
 from core.model.environment import Environment
 from core.model.schema.container import Application
+from core.model.schema.env_values import GeneratedValue, SharedValue
 from core.model.schema.scope import Scope
-from core.model.schema.value import GeneratedValue, SharedValue
 
 
 def _start_glassfish(home: Path, asadmin: str) -> subprocess.CompletedProcess[str]:
@@ -93,7 +93,7 @@ components:
     cluster: alpha
     applications: [{{name: db, catalogue: crate, parameters: {{{parameters}}}}}]
 {more}"""
-    return expand_applications(parse(text, further=find_mistakes))
+    return expand_applications(parse(text, extra_check=find_mistakes))
 
 
 def test_a_public_application_without_a_login_gets_a_warning() -> None:

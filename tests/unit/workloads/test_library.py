@@ -42,7 +42,7 @@ components:
     applications:
 {lines}
 """
-    return expand_applications(parse(text, "lab.yaml", further=find_mistakes))
+    return expand_applications(parse(text, "lab.yaml", extra_check=find_mistakes))
 
 
 def test_classes_become_entries_and_invalid_ones_are_reported() -> None:

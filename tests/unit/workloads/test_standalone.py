@@ -11,10 +11,10 @@ import pytest
 
 from core.cluster.spec.blueprint import Quirks
 from core.environment.docker_host import DAEMON, daemon_settings, engine_state, smaller_mtu
-from core.model.ports.allocation import EVERY_PORT, PortKey
+from core.model.ports.allocation import ALL_PORTS, PortKey
 from core.model.ports.endpoint import GatewayAddress
 from core.model.schema.container import Application
-from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.quantities import memory_bytes
 from core.model.schema.registry import Registry
 from core.model.schema.scope import Protocol
@@ -42,13 +42,13 @@ def host(*applications: Application) -> DockerStandaloneHost:
 
 
 def body(application: Application, **values: Any) -> Configuration:
-    where = place_applications(host(application), {}, {}, EVERY_PORT)[application.name]
+    where = place_applications(host(application), {}, {}, ALL_PORTS)[application.name]
     return container_configuration(OWNER, application, values, where)
 
 
 def test_applications_with_the_same_port_get_different_ones() -> None:
     ports = [{"port": 80, "scope": "public"}]
-    found = place_applications(host(app("a", ports=ports), app("b", ports=ports)), {}, {}, EVERY_PORT)
+    found = place_applications(host(app("a", ports=ports), app("b", ports=ports)), {}, {}, ALL_PORTS)
     assert [list(each.ports.values()) for each in found.values()] == [[80], [1025]]
     assert len({each.address for each in found.values()}) == 2
 
@@ -59,7 +59,7 @@ def test_the_ssh_port_is_never_allocated_and_protocols_are_separate() -> None:
         {"port": 53, "scope": "cloud", "protocol": "UDP"},
         {"port": 22, "scope": "cloud"},
     ]
-    (found,) = place_applications(host(app(ports=ports)), {}, {}, EVERY_PORT).values()
+    (found,) = place_applications(host(app(ports=ports)), {}, {}, ALL_PORTS).values()
     assert sorted(found.ports.values()) == [53, 53, 1025]
 
 
@@ -69,7 +69,7 @@ def test_allocated_ports_are_kept_regardless_of_the_documents_order() -> None:
     held = held_ports("box", [marks, {"com.example": "other"}])
     assert held == {PortKey("box", "b", 80, Protocol.TCP): 80}
     found = place_applications(
-        host(app("a", ports=ports), app("b", ports=ports)), held, {"b": "172.29.240.10"}, EVERY_PORT
+        host(app("a", ports=ports), app("b", ports=ports)), held, {"b": "172.29.240.10"}, ALL_PORTS
     )
     assert list(found["b"].ports.values()) == [80]
     assert found["b"].address == "172.29.240.10" != found["a"].address
@@ -78,7 +78,7 @@ def test_allocated_ports_are_kept_regardless_of_the_documents_order() -> None:
 @pytest.mark.parametrize("taken", ["10.0.0.1", "10.0.0.31", "10.0.1.12"])
 def test_reserved_addresses_of_a_new_subnet_are_not_kept(taken: str) -> None:
     smaller = DockerStandaloneHost(name="box", container_cidr="10.0.0.0/27", applications=(app("a"), app("b")))
-    found = place_applications(smaller, {}, {"a": taken, "b": "10.0.0.11"}, EVERY_PORT)
+    found = place_applications(smaller, {}, {"a": taken, "b": "10.0.0.11"}, ALL_PORTS)
     assert [each.address for each in found.values()] == ["10.0.0.10", "10.0.0.11"]
 
 

@@ -8,7 +8,7 @@ from core.environment.backups.volumes.order import VolumeOrder
 from core.environment.context import EnvironmentContext
 from core.environment.variables import surroundings
 from core.model.ports.connections import application_hosts, scope_id
-from core.model.schema.value import GeneratedValue
+from core.model.schema.env_values import GeneratedValue
 from core.workloads.place import OWN
 
 

@@ -4,17 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from ipaddress import IPv4Network
-from typing import TYPE_CHECKING, ClassVar, Literal
+from typing import ClassVar, Literal
 
 from core.model.base import Declared, Path
 from core.model.contradiction import Contradiction
-from core.model.schema.login import Login
-
-if TYPE_CHECKING:
-    from core.model.schema.cluster import KubernetesCluster
-    from core.model.schema.declaration import Declaration
-    from core.model.schema.host import DockerStandaloneHost
-    from core.model.schema.naming import MachineName
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.components import Components
+from core.model.schema.docker_host import DockerStandaloneHost
+from core.model.schema.machine_names import MachineName
+from core.model.schema.ssh_login import Login
 
 Reach = Literal["floating", "gateway", "bastion", "direct"]
 """How the operator reaches the machines in a cloud's network."""
@@ -39,7 +37,7 @@ class ProviderModel(Declared):
     FIXED: ClassVar[tuple[str, ...]] = ()
     """Fields that must not change once machines are deployed, as the existing machines would be left behind."""
 
-    def contradictions(self, declaration: Declaration) -> Iterable[Contradiction]:
+    def contradictions(self, components: Components) -> Iterable[Contradiction]:
         """Contradictions within the provider, or between it and the components."""
         return ()
 
@@ -48,7 +46,7 @@ class ProviderModel(Declared):
         yield from ()
 
     def machine_options(
-        self, declaration: Declaration, component: KubernetesCluster | DockerStandaloneHost, machine: MachineName
+        self, components: Components, component: KubernetesCluster | DockerStandaloneHost, machine: MachineName
     ) -> Options:
         """The options of a machine's spec; the component's settings take precedence over the provider's."""
         return ()

@@ -4,19 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from ipaddress import IPv4Address, IPv4Network, ip_address
-from typing import TYPE_CHECKING, ClassVar, Literal
+from typing import ClassVar, Literal
 
 from pydantic import Field
 
 from core.model.base import Declared, NonEmpty, Path
 from core.model.contradiction import Contradiction, repeated
-from core.model.schema.login import Login, login_contradictions, root_unless_configured
+from core.model.schema.components import Components
 from core.model.schema.providers.base import ProviderModel
 from core.model.schema.secret import ALLOWED, SecretReference
-from core.model.schema.text import Address, DnsLabel, Line, is_address
-
-if TYPE_CHECKING:
-    from core.model.schema.declaration import Declaration
+from core.model.schema.ssh_login import Login, login_contradictions, root_unless_configured
+from core.model.schema.strings import Address, DnsLabel, Line, is_address
 
 
 class _Named(Declared):
@@ -77,7 +75,7 @@ class Inventory(ProviderModel):
             if isinstance(address, IPv4Address):
                 yield ("provider", "machines", index, "address"), IPv4Network(address)
 
-    def contradictions(self, declaration: Declaration) -> Iterator[Contradiction]:
+    def contradictions(self, components: Components) -> Iterator[Contradiction]:
         yield from _inventory(self)
 
 

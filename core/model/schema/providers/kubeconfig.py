@@ -3,17 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, ClassVar, Literal
+from typing import ClassVar, Literal
 
 from pydantic import Field
 
-from core.model.base import Flag
+from core.model.base import Boolean
 from core.model.contradiction import Contradiction
+from core.model.schema.components import Components
 from core.model.schema.providers.base import ProviderModel
-from core.model.schema.text import DnsLabel, FilePath, Line
-
-if TYPE_CHECKING:
-    from core.model.schema.declaration import Declaration
+from core.model.schema.strings import DnsLabel, FilePath, Line
 
 _HOSTED = ("KubernetesPod", "KubernetesManifest")
 """The kinds of components that need no machines."""
@@ -36,15 +34,15 @@ class Kubeconfig(ProviderModel):
         None, description="the path of a kubeconfig: absolute, or beginning with `~/`; by default, the one of kubectl"
     )
     namespace: DnsLabel | None = None
-    create_namespace: Flag = Field(False, description="true or false")
+    create_namespace: Boolean = Field(False, description="true or false")
     publish: PublicService = Field("LoadBalancer", description="one of LoadBalancer, NodePort")
 
     @property
     def namespace_of_pods(self) -> str:
         return self.namespace or ""
 
-    def contradictions(self, declaration: Declaration) -> Iterator[Contradiction]:
-        for index, part in enumerate(declaration.components):
+    def contradictions(self, components: Components) -> Iterator[Contradiction]:
+        for index, part in enumerate(components):
             if part.kind not in _HOSTED:
                 allowed = f"{' or '.join(_HOSTED)}: the cluster of the provider kubeconfig exists, and has no machines"
                 yield Contradiction(("components", index, "kind"), part.kind, allowed, (("provider", "kind"),))

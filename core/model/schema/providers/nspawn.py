@@ -4,18 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from ipaddress import IPv4Network
-from typing import TYPE_CHECKING, ClassVar, Literal
+from typing import ClassVar, Literal
 
 from pydantic import Field
 
-from core.model.base import Decimal, Path
+from core.model.base import Number, Path
 from core.model.contradiction import Contradiction
+from core.model.schema.components import Components
 from core.model.schema.providers.base import ProviderModel
 from core.model.schema.providers.subnet import subnet_contradictions
-from core.model.schema.text import FilePath, Subnet
-
-if TYPE_CHECKING:
-    from core.model.schema.declaration import Declaration
+from core.model.schema.strings import FilePath, Subnet
 
 _RESERVED = 3
 """Reserved addresses of a subnet: those of the network and the bridge, and the broadcast address."""
@@ -43,7 +41,7 @@ class Nspawn(ProviderModel):
     memory: str | None = Field(
         None, pattern=r"^[1-9][0-9]{0,11}[KMGT]?$", description="an amount of memory with K, M, G or T, as 2G"
     )
-    cpus: Decimal | None = Field(None, ge=0.1, le=1024, description="a number of processors from 0.1 to 1024")
+    cpus: Number | None = Field(None, ge=0.1, le=1024, description="a number of processors from 0.1 to 1024")
 
     @property
     def assigned_subnet(self) -> str:
@@ -52,5 +50,5 @@ class Nspawn(ProviderModel):
     def machine_networks(self) -> Iterator[tuple[Path, IPv4Network]]:
         yield ("provider", "subnet"), IPv4Network(self.subnet)
 
-    def contradictions(self, declaration: Declaration) -> Iterator[Contradiction]:
-        yield from subnet_contradictions(declaration, self.subnet, _RESERVED)
+    def contradictions(self, components: Components) -> Iterator[Contradiction]:
+        yield from subnet_contradictions(components, self.subnet, _RESERVED)

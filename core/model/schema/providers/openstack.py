@@ -4,22 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from ipaddress import IPv4Network
-from typing import TYPE_CHECKING, ClassVar, Literal
+from typing import ClassVar, Literal
 
 from pydantic import Field
 
-from core.model.base import NonEmpty, Path, Whole
+from core.model.base import Integer, NonEmpty, Path
 from core.model.contradiction import Contradiction
 from core.model.schema.cluster import KubernetesCluster
-from core.model.schema.host import DockerStandaloneHost
-from core.model.schema.login import Login, login_contradictions
-from core.model.schema.naming import MachineName, machines
+from core.model.schema.components import Components
+from core.model.schema.docker_host import DockerStandaloneHost
+from core.model.schema.machine_names import MachineName, machines
 from core.model.schema.providers.base import Options, ProviderModel, Reach
 from core.model.schema.providers.subnet import subnet_contradictions
-from core.model.schema.text import Address, Line, LoginName, Network, Subnet
-
-if TYPE_CHECKING:
-    from core.model.schema.declaration import Declaration
+from core.model.schema.ssh_login import Login, login_contradictions
+from core.model.schema.strings import Address, Line, LoginName, Network, Subnet
 
 _RESERVED = 5
 """Reserved addresses of a subnet: those of the network, the router and the DHCP agents, and the broadcast address."""
@@ -64,7 +62,7 @@ class OpenStack(ProviderModel):
     availability_zone: Line | None = Field(None, description="the name of an availability zone")
     spread_zones: tuple[Line, ...] = Field((), description="a list of names of availability zones, as [az1, az2]")
     anti_affinity: Literal["soft", "hard", "none"] = Field("soft", description="one of soft, hard, none")
-    boot_volume: Whole | None = Field(None, ge=10, le=16384, description="a whole number of GiB from 10 to 16384")
+    boot_volume: Integer | None = Field(None, ge=10, le=16384, description="a whole number of GiB from 10 to 16384")
     volume_type: Line | None = Field(None, description="the name of a volume type")
 
     @property
@@ -83,18 +81,18 @@ class OpenStack(ProviderModel):
         if self.network is None:
             yield ("provider", "subnet"), IPv4Network(self.subnet)
 
-    def contradictions(self, declaration: Declaration) -> Iterator[Contradiction]:
-        yield from _missing_choices(declaration, self)
-        yield from _openstack(declaration, self)
+    def contradictions(self, components: Components) -> Iterator[Contradiction]:
+        yield from _missing_choices(components, self)
+        yield from _openstack(components, self)
 
     def machine_options(
-        self, declaration: Declaration, component: KubernetesCluster | DockerStandaloneHost, machine: MachineName
+        self, components: Components, component: KubernetesCluster | DockerStandaloneHost, machine: MachineName
     ) -> Options:
         group = component.group(machine.role, machine.pool) if isinstance(component, KubernetesCluster) else None
         places = (group, component.instance, self)
         chosen = {name: next(filter(None, (getattr(one, name, None) for one in places)), None) for name in _CHOICES}
         if not chosen["availability_zone"] and self.spread_zones:
-            place = _place(declaration, component, machine)
+            place = _place(components, component, machine)
             chosen["availability_zone"] = self.spread_zones[place % len(self.spread_zones)]
         chosen["floating"] = "true" if _wants_floating(component, machine) else "false"
         if isinstance(component, KubernetesCluster):
@@ -104,12 +102,12 @@ class OpenStack(ProviderModel):
         return tuple((name, value) for name, value in chosen.items() if value)
 
 
-def _place(declaration: Declaration, part: KubernetesCluster | DockerStandaloneHost, machine: MachineName) -> int:
+def _place(components: Components, part: KubernetesCluster | DockerStandaloneHost, machine: MachineName) -> int:
     """A machine's index, from 0, among those that are spread over zones: the machines of a cluster, in the order in
     which etcd's voters are chosen, or all Docker hosts.
     """
     if isinstance(part, DockerStandaloneHost):
-        return [host.name for host in declaration.hosts()].index(part.name)
+        return [host.name for host in components if isinstance(host, DockerStandaloneHost)].index(part.name)
     names = [one.name for one in machines(part)]
     return names.index(machine.name) if machine.name in names else len(names)
 
@@ -121,9 +119,9 @@ def _wants_floating(part: KubernetesCluster | DockerStandaloneHost, machine: Mac
     return part.group(machine.role, machine.pool).floating_ip
 
 
-def _missing_choices(declaration: Declaration, provider: OpenStack) -> Iterator[Contradiction]:
+def _missing_choices(components: Components, provider: OpenStack) -> Iterator[Contradiction]:
     """Every server needs a flavor and an image, either from its component or from the provider."""
-    for index, part in enumerate(declaration.components):
+    for index, part in enumerate(components):
         if not isinstance(part, KubernetesCluster | DockerStandaloneHost):
             continue
         groups = part.groups if isinstance(part, KubernetesCluster) else ()
@@ -135,10 +133,11 @@ def _missing_choices(declaration: Declaration, provider: OpenStack) -> Iterator[
                 yield Contradiction(path, "nothing", allowed, (("provider", field),))
 
 
-def _openstack(declaration: Declaration, provider: OpenStack) -> Iterator[Contradiction]:
+def _openstack(components: Components, provider: OpenStack) -> Iterator[Contradiction]:
     """Checks of the access to the machines, and of their network."""
     here: Path = ("provider",)
-    if not provider.access and (declaration.clusters() or declaration.hosts()):
+    has_machines = any(isinstance(component, KubernetesCluster | DockerStandaloneHost) for component in components)
+    if has_machines and not provider.access:
         allowed = (
             "the networks that may use SSH and the Kubernetes API, as [203.0.113.7/32]; [0.0.0.0/0] means everyone"
         )
@@ -151,4 +150,4 @@ def _openstack(declaration: Declaration, provider: OpenStack) -> Iterator[Contra
         allowed = "no router, because an existing network is used"
         yield Contradiction((*here, "router"), f'"{provider.router}"', allowed, ((*here, "network"),))
     if provider.network is None:
-        yield from subnet_contradictions(declaration, provider.subnet, _RESERVED)
+        yield from subnet_contradictions(components, provider.subnet, _RESERVED)

@@ -37,7 +37,7 @@ class ClusterLeftovers:
     async def balancers(self) -> list[Any]:
         """The SDK's objects; a user who may not list load balancers has not made any."""
         try:
-            listed = await self.calls.ask(lambda cloud: list(cloud.load_balancer.load_balancers()))
+            listed = await self.calls.query(lambda cloud: list(cloud.load_balancer.load_balancers()))
         except Forbidden:
             return []
         return [one for one in listed if self._is_described(one)]
@@ -55,7 +55,7 @@ class ClusterLeftovers:
             # Octavia refuses to change a load balancer while it is working on it.
             for balancer in (one for one in left if not one.provisioning_status.startswith("PENDING")):
                 report(f"removing load balancer {balancer.name}")
-                await self.calls.do(partial(_delete, balancer=balancer))
+                await self.calls.execute(partial(_delete, balancer=balancer))
             await self.pause(_BETWEEN)
         raise Transient(f"still there: load balancer {', '.join(one.name for one in left)}")
 
@@ -66,9 +66,9 @@ class ClusterLeftovers:
         (cloud-provider-openstack, pkg/openstack/loadbalancer.go, `updateFloatingIP`).
         """
         ports = {balancer.vip_port_id for balancer in await self.balancers() if balancer.vip_port_id}
-        addresses = list(filter(self._is_described, await self.calls.ask(lambda cloud: list(cloud.network.ips()))))
+        addresses = list(filter(self._is_described, await self.calls.query(lambda cloud: list(cloud.network.ips()))))
         for address in (address for address in addresses if address.port_id in ports):
-            await self.calls.do(partial(_release, address=address))
+            await self.calls.execute(partial(_release, address=address))
             report(f"floating address {address.floating_ip_address} released")
         if kept := ", ".join(address.floating_ip_address for address in addresses if address.port_id not in ports):
             text = "floating addresses that are on none of the cluster's load balancers are kept"

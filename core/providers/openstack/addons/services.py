@@ -18,8 +18,8 @@ from core.providers.cloud_services import FOLDER, SETTINGS, CloudClient
 from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import Forbidden
 from core.providers.openstack.networking.networks import Networks
-from core.providers.openstack.objects.catalogue import Catalogue
 from core.providers.openstack.objects.names import Marks
+from core.providers.openstack.objects.offerings import Offerings
 from core.support.errors import Refusal
 
 _SERVICE_TYPES = {"cinder": ("block-storage", "volumev3"), "octavia": ("load-balancer",)}
@@ -33,20 +33,20 @@ Sections = Mapping[str, Mapping[str, str | None]]
 class ClusterServices:
     """Implements `CloudServices`. A cluster's login has the environment's mark in its description."""
 
-    def __init__(self, calls: Calls, marks: Marks, catalogue: Catalogue, networks: Networks) -> None:
+    def __init__(self, calls: Calls, marks: Marks, catalogue: Offerings, networks: Networks) -> None:
         self._calls = calls
         self._marks = marks
         self._catalogue = catalogue
         self._networks = networks
 
     async def offered(self) -> frozenset[str]:
-        return await self._calls.ask(_offered)
+        return await self._calls.query(_offered)
 
     async def shares_login(self) -> bool:
-        return await self._calls.ask(lambda cloud: _own_credential(cloud) is not None)
+        return await self._calls.query(lambda cloud: _own_credential(cloud) is not None)
 
     async def has_login(self, cluster: str) -> bool:
-        return bool(await self._calls.ask(partial(self._logins, cluster=cluster)))
+        return bool(await self._calls.query(partial(self._logins, cluster=cluster)))
 
     async def create_login(self, cluster: str, secret: str, report: Report) -> None:
         name = self._marks.cluster_name(cluster)
@@ -59,7 +59,7 @@ class ClusterServices:
             )
 
         try:
-            await self._calls.do(create)
+            await self._calls.execute(create)
         except Forbidden as error:
             fix = "log in with an application credential, or switch `addons.cinder` and `addons.octavia` off"
             raise Refusal(
@@ -69,13 +69,13 @@ class ClusterServices:
 
     async def remove_login(self, cluster: str, report: Report) -> None:
         """Remove a cluster's login; for "", those of all clusters."""
-        for login in await self._calls.ask(partial(self._logins, cluster=cluster)):
-            await self._calls.do(partial(_delete_login, login=login.id))
+        for login in await self._calls.query(partial(self._logins, cluster=cluster)):
+            await self._calls.execute(partial(_delete_login, login=login.id))
             report(f"application credential {login.name} removed")
 
     async def client(self, cluster: str, secret: str, *, volumes: bool) -> CloudClient:
         name = self._marks.cluster_name(cluster)
-        login, authority = await self._calls.ask(partial(_login_settings, name=name, secret=secret))
+        login, authority = await self._calls.query(partial(_login_settings, name=name, secret=secret))
         external = await self._networks.external()
         balancers = {
             "floating-network-id": external.id if external else None,
@@ -90,7 +90,7 @@ class ClusterServices:
 
     async def _has_zoned_volumes(self) -> bool:
         """The driver asks for a volume in the zone of the pod's node, which Cinder refuses if it has no such zone."""
-        of_volumes, of_servers = await asyncio.gather(self._calls.ask(_volume_zones), self._catalogue.zones())
+        of_volumes, of_servers = await asyncio.gather(self._calls.query(_volume_zones), self._catalogue.zones())
         return of_volumes.issuperset(of_servers)
 
     def _logins(self, cloud: Any, cluster: str) -> list[Any]:

@@ -19,8 +19,8 @@ from openstack.warnings import OpenStackWarning
 
 from core.providers.openstack.client.errors import Busy, translate_error
 from core.providers.openstack.client.login import Login
-from core.providers.openstack.client.threads import Threads
-from core.providers.openstack.client.waiting_notices import WaitingNotices
+from core.providers.openstack.client.slow_calls import WaitingNotices
+from core.providers.openstack.client.thread_pool import Threads
 from core.support.backoff import Backoff
 from core.support.errors import Transient, Unreachable
 
@@ -67,7 +67,7 @@ class Calls:
         self._login_task: asyncio.Future[None] | None = None
         self._known = False
 
-    async def ask(self, work: Work[Result]) -> Result:
+    async def query(self, work: Work[Result]) -> Result:
         """Run a read-only call; it is retried, with growing pauses, while the cloud is busy or unreachable.
 
         Raises:
@@ -79,7 +79,7 @@ class Calls:
             while True:
                 began = time.monotonic()
                 try:
-                    return await self.do(work)
+                    return await self.execute(work)
                 except Transient as trouble:
                     wait = max(pauses.take() * (1 + random.random()) / 2, trouble.after)
                     spent += time.monotonic() - began + wait
@@ -88,7 +88,7 @@ class Calls:
                         raise
                 await self._sleep(wait)
 
-    async def do(self, work: Work[Result]) -> Result:
+    async def execute(self, work: Work[Result]) -> Result:
         """Run a call once. It may have taken effect despite a `Transient`, so check before a retry."""
         entry = await self._ensure_login()
         try:

@@ -15,7 +15,7 @@ from typing import Any
 import yaml
 
 from core.model.parsing.encoding import EncodingError, decode_text
-from core.model.parsing.syntax import Unreadable, read
+from core.model.parsing.yaml_reader import UnreadableYaml, read
 from core.support.errors import Refusal
 
 _TEXTS = ("auth", "region_name")
@@ -57,7 +57,7 @@ def _parsed(path: Path, cloud: str) -> Any:
             return json.loads(text)
         found, written = yaml.safe_load(text), yaml.load(text, _Texts)
     except EncodingError as error:
-        raise Refusal(f"line {error.line} has {error.found}", fix=error.cure) from None
+        raise Refusal(f"line {error.line} has {error.found}", fix=error.fix) from None
     except json.JSONDecodeError as error:
         raise Refusal(f"line {error.lineno} is not JSON: {error.msg}", fix="correct it there") from None
     except _YAML_ERRORS as error:
@@ -73,7 +73,7 @@ def _refuse_duplicates(text: str, cloud: str) -> None:
     """Refuse duplicate fields, of which YAML would silently take the last."""
     try:
         mistakes = read(text).mistakes
-    except Unreadable:
+    except UnreadableYaml:
         # The file is empty or larger than a document may be; neither is an error here.
         return
     for mistake in mistakes:
@@ -94,7 +94,7 @@ def _syntax_error(text: str, error: Exception) -> Refusal:
     """The syntax error in a file, in the words used for documents, which quote nothing as the file has passwords."""
     try:
         read(text)
-    except Unreadable as unreadable:
+    except UnreadableYaml as unreadable:
         mistake, began = unreadable.mistake, getattr(error, "context_mark", None)
         # The parser notices an unclosed quote only many lines later.
         line = began.line + 1 if began and "quotes" in mistake.found else mistake.line

@@ -42,7 +42,7 @@ def boot_source(wanted: OpenStack, image: str) -> dict[str, Any]:
 async def list_volumes(calls: Calls) -> list[Any]:
     """The SDK's objects of all volumes in the project; empty if the cloud has no volume service."""
     try:
-        return await calls.ask(lambda cloud: list(cloud.block_storage.volumes()))
+        return await calls.query(lambda cloud: list(cloud.block_storage.volumes()))
     except ServiceMissing:
         return []
 
@@ -62,7 +62,7 @@ class Volumes:
         """
         for id in server.volumes:
             try:
-                await self._calls.do(partial(self._mark, server=server, id=id))
+                await self._calls.execute(partial(self._mark, server=server, id=id))
             except NotFound:
                 continue
 
@@ -123,13 +123,13 @@ class Volumes:
 
     async def _delete(self, id: str) -> None:
         try:
-            await self._calls.do(deletion(self._marks, "volume", id))
+            await self._calls.execute(deletion(self._marks, "volume", id))
         except NotFound:
             return
 
     async def _look(self, id: str) -> Any:
         """The SDK's object of a volume, None if it does not exist."""
         try:
-            return await self._calls.ask(lambda cloud: cloud.block_storage.get_volume(id))
+            return await self._calls.query(lambda cloud: cloud.block_storage.get_volume(id))
         except NotFound:
             return None

@@ -10,8 +10,8 @@ from core.model.schema.providers import OpenStack
 from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.compute.server_groups import ServerGroups
 from core.providers.openstack.networking.networks import Networks, PortLocation
-from core.providers.openstack.networking.rules import TABLE
 from core.providers.openstack.networking.security_groups import Groups, RoleSpec
+from core.providers.openstack.networking.security_rules import TABLE
 from core.providers.openstack.objects.listing import list_infrastructure
 from core.providers.openstack.objects.names import Marks
 from core.providers.openstack.objects.records import Infrastructure

@@ -16,10 +16,10 @@ from core.providers.openstack.compute.infrastructure import Placement
 from core.providers.openstack.compute.servers import current_server, state
 from core.providers.openstack.compute.userdata import FirstBoot, cloud_config, encoded
 from core.providers.openstack.networking.security_groups import role_spec
-from core.providers.openstack.objects.catalogue import Catalogue
 from core.providers.openstack.objects.creation import mark_not_stored
 from core.providers.openstack.objects.listing import server_row
 from core.providers.openstack.objects.names import Marks
+from core.providers.openstack.objects.offerings import Offerings
 from core.providers.openstack.objects.ownership import get_owned, has_mark
 from core.providers.openstack.objects.records import Port, Server
 from core.support.errors import Refusal, Transient, Trouble
@@ -29,7 +29,7 @@ async def server_fields(
     spec: MachineSpec,
     wanted: OpenStack,
     marks: Marks,
-    catalogue: Catalogue,
+    catalogue: Offerings,
     *,
     placement: Placement,
     port: Port,
@@ -80,12 +80,12 @@ async def create_server(calls: Calls, marks: Marks, fields: dict[str, Any]) -> S
         return server_row(cloud.compute.create_server(**fields))
 
     try:
-        server = await calls.do(create)
+        server = await calls.execute(create)
     except Conflict as taken:
         raise Transient(f"server {fields['name']} cannot be created: {taken.what}") from taken
     # The reply has only the id; the SDK fills in the fields that it sent.
-    if not has_mark(marks, "server", await calls.ask(lambda cloud: cloud.compute.get_server(server.id))):
-        await calls.do(lambda cloud: cloud.compute.delete_server(server.id))
+    if not has_mark(marks, "server", await calls.query(lambda cloud: cloud.compute.get_server(server.id))):
+        await calls.execute(lambda cloud: cloud.compute.delete_server(server.id))
         raise mark_not_stored("server")
     return server
 
@@ -104,10 +104,10 @@ async def reattach_port(calls: Calls, marks: Marks, servers: list[Server], port:
         get_owned(cloud, marks, "port", port.id)
         cloud.compute.create_server_interface(get_owned(cloud, marks, "server", server.id), port_id=port.id)
 
-    await calls.do(attach)
+    await calls.execute(attach)
 
 
-async def _login_keys(spec: MachineSpec, options: dict[str, str], catalogue: Catalogue) -> list[str]:
+async def _login_keys(spec: MachineSpec, options: dict[str, str], catalogue: Offerings) -> list[str]:
     """Public keys for the machines' user. A key pair is added here because Nova would install it only for root."""
     name = options.get("key_pair")
     return [spec.login_key, *([await catalogue.public_key(name)] if name else [])]

@@ -43,7 +43,7 @@ class ServerGroups:
     async def delete(self, group: ServerGroup) -> None:
         """Remove a group, if it still exists."""
         try:
-            await self._calls.do(deletion(self._marks, "server_group", group.id))
+            await self._calls.execute(deletion(self._marks, "server_group", group.id))
         except NotFound:
             return
 
@@ -59,4 +59,4 @@ class ServerGroups:
         return [name for name in names if infrastructure.server_group(name) is None]
 
     async def _make(self, fields: dict[str, Any]) -> None:
-        await self._calls.do(lambda cloud: cloud.compute.create_server_group(**fields))
+        await self._calls.execute(lambda cloud: cloud.compute.create_server_group(**fields))

@@ -199,7 +199,7 @@ class Servers:
 
     async def console(self, server: Server, lines: int = 40) -> str:
         """The last lines of the server's console."""
-        answer: Any = await self._calls.ask(
+        answer: Any = await self._calls.query(
             lambda cloud: cloud.compute.get_server_console_output(server.id, length=lines)
         )
         return str(answer.get("output", "")) if isinstance(answer, Mapping) else str(answer)
@@ -210,7 +210,7 @@ class Servers:
             cloud.compute.delete_server(found, ignore_missing=True, force=force)
 
         try:
-            await self._calls.do(delete)
+            await self._calls.execute(delete)
         except (NotFound, Conflict):
             # Conflict: Nova is running another task on it; the caller checks whether it disappears.
             return
@@ -221,7 +221,9 @@ class Servers:
             if one.id == server.id:
                 return None if one.status == "DELETED" else one
         try:
-            found = await self._calls.ask(lambda cloud: server_row(get_owned(cloud, self._marks, "server", server.id)))
+            found = await self._calls.query(
+                lambda cloud: server_row(get_owned(cloud, self._marks, "server", server.id))
+            )
         except NotFound:
             return None
         return None if found.status == "DELETED" else found
@@ -235,7 +237,7 @@ class Servers:
         report(f"server {server.name} is {server.status}{why}: it is {word}", "warning" if why else "info")
         kind = ("HARD",) if call == "reboot_server" else ()
         try:
-            await self._calls.do(
+            await self._calls.execute(
                 lambda cloud: getattr(cloud.compute, call)(get_owned(cloud, self._marks, "server", server.id), *kind)
             )
         except Conflict as taken:

@@ -24,7 +24,7 @@ _DATASOURCES = "ConfigDrive, OpenStack"
 
 
 @dataclass(frozen=True, slots=True)
-class Baked:
+class ImageBuild:
     """The result: `artifacts` are names with versions, `command` builds the image."""
 
     directory: Path
@@ -32,7 +32,7 @@ class Baked:
     command: str
 
 
-async def bake(artifacts: Artifacts, target: Path, minors: Sequence[str], arch: str, distribution: str) -> Baked:
+async def bake(artifacts: Artifacts, target: Path, minors: Sequence[str], arch: str, distribution: str) -> ImageBuild:
     """Write the directory for an image with these Kubernetes minors, replacing the files of an earlier one.
 
     Raises:
@@ -49,7 +49,7 @@ async def bake(artifacts: Artifacts, target: Path, minors: Sequence[str], arch: 
     except OSError as error:
         raise Trouble(f"the files for the image cannot be written: {error.strerror}", where=str(target)) from error
     names = tuple(f"{name} {version}" for name, version in wanted)
-    return Baked(target, names, f"sh {shlex.quote(str(target / 'build.sh'))}")
+    return ImageBuild(target, names, f"sh {shlex.quote(str(target / 'build.sh'))}")
 
 
 def releases(artifacts: Artifacts, minor: str) -> list[tuple[str, str]]:

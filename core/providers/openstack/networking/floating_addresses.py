@@ -79,7 +79,7 @@ class FloatingAddresses:
     async def delete(self, floating: Floating) -> None:
         """Release an address, if it still exists."""
         try:
-            await self._calls.do(deletion(self._marks, "ip", floating.id))
+            await self._calls.execute(deletion(self._marks, "ip", floating.id))
         except NotFound:
             return
 
@@ -102,13 +102,13 @@ class FloatingAddresses:
             get_owned(cloud, self._marks, "port", port.id)
             return cloud.network.update_ip(get_owned(cloud, self._marks, "ip", floating.id), port_id=port.id)
 
-        made = await self._calls.do(lead)
+        made = await self._calls.execute(lead)
         report(f"{machine} has its floating address {floating.address} again")
         return floating_row(made)
 
     async def _foreign_address_error(self, machine: str, port: Port, taken: Conflict) -> Refusal:
         """The error for a port that cannot get a floating address from us."""
-        there = await self._calls.ask(lambda cloud: [floating_row(one) for one in cloud.network.ips(port_id=port.id)])
+        there = await self._calls.query(lambda cloud: [floating_row(one) for one in cloud.network.ips(port_id=port.id)])
         there = [one for one in there if one.port == port.id]
         if not there:
             return Refusal(taken.what, where=machine)

@@ -91,7 +91,7 @@ class Networks:
             return self._external
 
     async def _find_external(self) -> Network | None:
-        outside = await self._calls.ask(
+        outside = await self._calls.query(
             lambda cloud: [network_row(one) for one in cloud.network.networks(is_router_external=True)]
         )
         outside = [one for one in outside if one.external]
@@ -113,7 +113,7 @@ class Networks:
 
     async def _existing(self, name: str) -> PortLocation:
         network = await self._named("networks", name, network_row)
-        subnets = await self._calls.ask(
+        subnets = await self._calls.query(
             lambda cloud: [subnet_row(one) for one in cloud.network.subnets(network_id=network.id, ip_version=4)]
         )
         subnets = [one for one in subnets if one.network == network.id and ":" not in one.cidr]
@@ -129,7 +129,7 @@ class Networks:
             by_name = [row(one) for one in getattr(cloud.network, kind)(name=name) if one.name == name]
             return by_name or [row(one) for one in getattr(cloud.network, kind)(id=name) if one.id == name]
 
-        listed = await self._calls.ask(found)
+        listed = await self._calls.query(found)
         if len(listed) != 1:
             what = f"{len(listed) or 'no'} {kind} are named {name}"
             raise Refusal(what, where=self._where, fix="set an existing, unique name or an id")
@@ -167,7 +167,7 @@ class Networks:
             # Tagged before the interface exists, as only this tag allows its removal later.
             await self._creator.tag("subnet", subnet.id, f"{ROUTER}={router.id}")
         try:
-            await self._calls.do(lambda cloud: self._add_interface(cloud, router, subnet))
+            await self._calls.execute(lambda cloud: self._add_interface(cloud, router, subnet))
         except (Conflict, Refusal) as refused:
             if not await self._is_joined(router, subnet):
                 what = f"subnet {subnet.name} cannot be attached to router {router.name}: {refused.what}"

@@ -60,12 +60,12 @@ class Ports:
         def put(cloud: Any) -> None:
             cloud.network.update_port(get_owned(cloud, self._marks, "port", port.id), security_groups=list(groups))
 
-        await self._calls.do(put)
+        await self._calls.execute(put)
 
     async def delete(self, port: Port) -> None:
         """Remove a port, if it still exists."""
         try:
-            await self._calls.do(deletion(self._marks, "port", port.id))
+            await self._calls.execute(deletion(self._marks, "port", port.id))
         except NotFound:
             return
 
@@ -95,7 +95,7 @@ class Ports:
 
         Source: `create_port:fixed_ips:ip_address` in neutron/conf/policies/port.py.
         """
-        project = await self._calls.ask(lambda cloud: cloud.session.get_project_id())
+        project = await self._calls.query(lambda cloud: cloud.session.get_project_id())
         what = f"its port was deleted, and only the owner of the network may create one with its address {spec.address}"
         order = f"openstack port create --network {spec.location.network} --fixed-ip ip-address={spec.address}"
         order += f" --project {project} --description '{self._marks.description}' {name}"

@@ -79,7 +79,7 @@ def describe_remaining(machines: Machines, infrastructure: Infrastructure) -> li
 
 async def _remove(calls: Calls, what: str, remove: Removing, report: Report, users: Sequence[str] = ()) -> None:
     try:
-        await calls.do(remove)
+        await calls.execute(remove)
     except NotFound:
         return
     except Conflict as taken:

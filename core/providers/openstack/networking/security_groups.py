@@ -13,7 +13,7 @@ from core.model.schema.role import Role
 from core.providers.base import MachineSpec, OpenPort
 from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import Conflict, NotFound
-from core.providers.openstack.networking.rules import (
+from core.providers.openstack.networking.security_rules import (
     TABLE,
     Difference,
     Source,
@@ -199,7 +199,7 @@ class Groups:
             get_owned(cloud, self._marks, "security_group", group.id)
             work(cloud)
 
-        await self._calls.do(change)
+        await self._calls.execute(change)
 
 
 def _fields(group: Group, wanted: WantedRule) -> dict[str, Any]:

@@ -41,9 +41,9 @@ class Creator:
                 raise mark_not_stored(kind)
             return made
 
-        made = await self._calls.do(create)
+        made = await self._calls.execute(create)
         # Setting tags is idempotent, so it can be retried.
-        return await self._calls.ask(lambda cloud: cloud.network.set_tags(made, [*self._marks.tags, *tags]))
+        return await self._calls.query(lambda cloud: cloud.network.set_tags(made, [*self._marks.tags, *tags]))
 
     async def tag(self, kind: Kind, id: str, *tags: str) -> None:
         """Add tags to an object."""
@@ -52,7 +52,7 @@ class Creator:
             found = get_owned(cloud, self._marks, kind, id)
             cloud.network.set_tags(found, sorted({*(found.tags or ()), *tags}))
 
-        await self._calls.ask(add)
+        await self._calls.query(add)
 
     async def add_tags(self, one: Untagged) -> None:
         """Add the missing standard tags to an object, if it still exists."""

@@ -64,10 +64,10 @@ async def list_machines(calls: Calls, marks: Marks) -> Machines:
     """Servers, ports and floating addresses: three calls, and one for each server that is missing in the list."""
     servers, ports, floating = await asyncio.gather(
         list_servers(calls, marks),
-        calls.ask(
+        calls.query(
             lambda cloud: _owned_rows(marks, "port", cloud.network.ports(description=marks.description), port_row)
         ),
-        calls.ask(
+        calls.query(
             lambda cloud: _owned_rows(marks, "ip", cloud.network.ips(description=marks.description), floating_row)
         ),
     )
@@ -84,7 +84,7 @@ async def _find_unlisted(calls: Calls, marks: Marks, port: Port) -> Server | Non
     https://docs.openstack.org/api-guide/compute/down_cells.html, "Edge Cases".
     """
     try:
-        found = await calls.ask(lambda cloud: cloud.compute.get_server(port.device))
+        found = await calls.query(lambda cloud: cloud.compute.get_server(port.device))
     except NotFound:
         return None
     if has_mark(marks, "server", found):
@@ -97,7 +97,7 @@ async def _find_unlisted(calls: Calls, marks: Marks, port: Port) -> Server | Non
 
 async def require_all_cells(calls: Calls) -> None:
     """Raises `Transient` while a cell does not answer, which only the list without any filter shows."""
-    listed = await calls.ask(lambda cloud: list(cloud.compute.servers(details=False)))
+    listed = await calls.query(lambda cloud: list(cloud.compute.servers(details=False)))
     if unseen := [one.id for one in listed if one.status == UNREACHABLE]:
         raise unreachable_error(*unseen)
 
@@ -106,8 +106,10 @@ async def list_infrastructure(calls: Calls, marks: Marks, *, own_network: bool) 
     """The groups and, with `own_network`, networks, subnets and routers: at most six calls."""
     mine = {"description": marks.description}
     groups, server_groups, network = await asyncio.gather(
-        calls.ask(lambda cloud: _owned_rows(marks, "security_group", cloud.network.security_groups(**mine), group_row)),
-        calls.ask(lambda cloud: _owned_rows(marks, "server_group", cloud.compute.server_groups(), server_group_row)),
+        calls.query(
+            lambda cloud: _owned_rows(marks, "security_group", cloud.network.security_groups(**mine), group_row)
+        ),
+        calls.query(lambda cloud: _owned_rows(marks, "server_group", cloud.compute.server_groups(), server_group_row)),
         _own_network(calls, marks) if own_network else _no_network(),
     )
     return replace(network, groups=tuple(groups), server_groups=tuple(server_groups))
@@ -116,9 +118,9 @@ async def list_infrastructure(calls: Calls, marks: Marks, *, own_network: bool) 
 async def _own_network(calls: Calls, marks: Marks) -> Infrastructure:
     mine = marks.description
     networks, subnets, routers, interfaces = await asyncio.gather(
-        calls.ask(lambda cloud: _owned_rows(marks, "network", cloud.network.networks(description=mine), network_row)),
-        calls.ask(lambda cloud: _owned_rows(marks, "subnet", cloud.network.subnets(description=mine), subnet_row)),
-        calls.ask(lambda cloud: _owned_rows(marks, "router", cloud.network.routers(description=mine), router_row)),
+        calls.query(lambda cloud: _owned_rows(marks, "network", cloud.network.networks(description=mine), network_row)),
+        calls.query(lambda cloud: _owned_rows(marks, "subnet", cloud.network.subnets(description=mine), subnet_row)),
+        calls.query(lambda cloud: _owned_rows(marks, "router", cloud.network.routers(description=mine), router_row)),
         list_router_interfaces(calls),
     )
     return Infrastructure(tuple(networks), tuple(subnets), tuple(routers), interfaces=tuple(interfaces))
@@ -126,7 +128,7 @@ async def _own_network(calls: Calls, marks: Marks) -> Infrastructure:
 
 async def list_router_interfaces(calls: Calls) -> list[RouterInterface]:
     """The interfaces of all routers, including those of others."""
-    listed = await calls.ask(lambda cloud: list(cloud.network.ports(device_owner=_ROUTER_OWNERS)))
+    listed = await calls.query(lambda cloud: list(cloud.network.ports(device_owner=_ROUTER_OWNERS)))
     return [router_interface_row(port) for port in listed if port.device_owner in _ROUTER_OWNERS]
 
 
@@ -140,13 +142,13 @@ async def list_servers(calls: Calls, marks: Marks) -> list[Server]:
     Below microversion 2.26, which a clouds.yaml may select, Nova silently drops the filter `tags` and lists all servers
     (`remove_invalid_options` in its nova/api/openstack/compute/servers.py).
     """
-    listed = await calls.ask(lambda cloud: list(cloud.compute.servers(details=True, tags=marks.tag)))
+    listed = await calls.query(lambda cloud: list(cloud.compute.servers(details=True, tags=marks.tag)))
     return _owned_rows(marks, "server", listed, server_row)
 
 
 async def list_building(calls: Calls, marks: Marks) -> frozenset[str]:
     """The ids of servers in creation. Without details Nova does not query Neutron, so this can be polled often."""
-    found = await calls.ask(
+    found = await calls.query(
         lambda cloud: [one.id for one in cloud.compute.servers(details=False, tags=marks.tag, status="BUILD")]
     )
     return frozenset(found)

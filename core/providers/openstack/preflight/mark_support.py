@@ -22,7 +22,7 @@ Sources: standardattrdescription.py and tagging.py in neutron/extensions."""
 
 async def mark_obstacles(calls: Calls) -> list[Obstacle]:
     """The reasons why the cloud would not store the marks."""
-    found = await asyncio.gather(calls.ask(_servers), calls.ask(_network))
+    found = await asyncio.gather(calls.query(_servers), calls.query(_network))
     return [obstacle for some in found for obstacle in some]
 
 

@@ -10,7 +10,7 @@ from core.providers.base import MachineSpec, Obstacle
 from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.networking.floating_addresses import wants_floating
 from core.providers.openstack.networking.networks import Networks
-from core.providers.openstack.objects.catalogue import Catalogue
+from core.providers.openstack.objects.offerings import Offerings
 from core.providers.openstack.preflight.checks import Offers, demand, obstacles
 from core.providers.openstack.preflight.mark_support import mark_obstacles
 from core.providers.openstack.preflight.quotas import quotas
@@ -21,7 +21,7 @@ from core.support.errors import Refusal
 class Checks:
     """Runs all queries concurrently and returns the obstacles."""
 
-    def __init__(self, calls: Calls, wanted: OpenStack, catalogue: Catalogue, networks: Networks) -> None:
+    def __init__(self, calls: Calls, wanted: OpenStack, catalogue: Offerings, networks: Networks) -> None:
         self._calls = calls
         self._wanted = wanted
         self._catalogue = catalogue

@@ -38,11 +38,11 @@ GROUP_MEMBERS = "servers in a server group"
 
 async def quotas(calls: Calls, *, volumes: bool = False) -> list[Quota]:
     """All quotas that the cloud reports."""
-    compute, network = await asyncio.gather(calls.ask(_compute), _of_the_network(calls))
+    compute, network = await asyncio.gather(calls.query(_compute), _of_the_network(calls))
     found = [*compute, *network]
     if volumes:
         try:
-            found += await calls.ask(_volumes)
+            found += await calls.query(_volumes)
         except (NotFound, Refusal):
             # The cloud has no volume service; creating a server will report that.
             return found
@@ -55,7 +55,7 @@ async def _of_the_network(calls: Calls) -> list[Quota]:
     Source: neutron/extensions/quotasv2_detail.py.
     """
     try:
-        return await calls.ask(_network)
+        return await calls.query(_network)
     except NotFound:
         return []
 

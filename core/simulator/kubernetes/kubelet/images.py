@@ -12,7 +12,7 @@ from typing import Literal
 
 from pydantic import TypeAdapter, ValidationError
 
-from core.model.schema.image import ImageReference
+from core.model.schema.image_reference import ImageReference
 from core.simulator.kubernetes.shape import Object
 
 Style = Literal["web", "redis", "database", "json", "klog", "dns", "plain", "quiet"]

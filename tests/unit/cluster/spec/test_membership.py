@@ -16,7 +16,7 @@ from core.cluster.spec.membership import (
     reason_against,
     tolerance,
 )
-from core.model.schema.naming import MachineName
+from core.model.schema.machine_names import MachineName
 
 NAMES = [f"kube-{number}" for number in range(1, 12)]
 

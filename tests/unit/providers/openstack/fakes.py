@@ -54,10 +54,10 @@ class FakeCalls:
     failures: list[Exception] = field(default_factory=list)
     done: int = 0
 
-    async def ask(self, work: Callable[[Any], Any]) -> Any:
-        return await self.do(work)
+    async def query(self, work: Callable[[Any], Any]) -> Any:
+        return await self.execute(work)
 
-    async def do(self, work: Callable[[Any], Any]) -> Any:
+    async def execute(self, work: Callable[[Any], Any]) -> Any:
         self.done += 1
         if self.failures:
             raise self.failures.pop(0)

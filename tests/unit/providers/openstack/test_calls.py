@@ -128,7 +128,7 @@ class Flaky:
 async def test_a_question_is_asked_again_after_what_the_cloud_asked_to_wait() -> None:
     waits = Waits()
     calls = _calls(waits)
-    assert await calls.ask(Flaky(answer(429, headers={"Retry-After": "7"}), answer(503), answer(503))) == "answer"
+    assert await calls.query(Flaky(answer(429, headers={"Retry-After": "7"}), answer(503), answer(503))) == "answer"
     assert waits[0] == 7.0
     assert all(0.25 <= wait <= 8.0 for wait in waits[1:])
     await calls.close()
@@ -137,7 +137,7 @@ async def test_a_question_is_asked_again_after_what_the_cloud_asked_to_wait() ->
 async def test_patience_ends() -> None:
     calls = _calls(Waits(), patience=3.0)
     with pytest.raises(Busy, match="it answers 503"):
-        await calls.ask(Flaky(*[answer(503)] * 50))
+        await calls.query(Flaky(*[answer(503)] * 50))
     await calls.close()
 
 
@@ -151,7 +151,7 @@ async def test_the_time_that_requests_take_is_patience_too() -> None:
 
     calls = _calls(Waits(), patience=0.7)
     with pytest.raises(Unreachable):
-        await calls.ask(hang)
+        await calls.query(hang)
     assert len(asked) <= 2
     await calls.close()
 
@@ -163,7 +163,7 @@ async def test_one_login_that_is_not_answered_fails_for_all_who_ask() -> None:
 
     session = Session(answers=fail)
     calls = _calls(Waits(), patience=0.3, session=session)
-    found = await asyncio.gather(*(calls.ask(Flaky()) for _ in range(9)), return_exceptions=True)
+    found = await asyncio.gather(*(calls.query(Flaky()) for _ in range(9)), return_exceptions=True)
     assert {type(one) for one in found} == {Unreachable}
     assert session.asked <= 3
     await calls.close()
@@ -174,7 +174,7 @@ async def test_a_login_that_hangs_is_given_up_and_holds_nobody_at_the_end() -> N
     answered = threading.Event()
     calls = _calls(Waits(), patience=0.2, session=Session(answers=answered.wait))
     with pytest.raises(Unreachable, match="no answer to the login within 0 s"):
-        await calls.ask(Flaky())
+        await calls.query(Flaky())
     await calls.close()
     assert all(thread.daemon for thread in threading.enumerate() if thread.name.startswith("openstack"))
     answered.set()
@@ -183,13 +183,13 @@ async def test_a_login_that_hangs_is_given_up_and_holds_nobody_at_the_end() -> N
 async def test_a_connection_has_less_time_to_come_about_than_an_answer() -> None:
     session = Session(answers=lambda: None)
     calls = _calls(Waits(), session=session)
-    await calls.do(Flaky())
+    await calls.execute(Flaky())
     assert session.timeout == (5.0, 60.0)
     await calls.close()
 
 
 async def test_what_is_waited_for_is_told_once_for_all(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("core.providers.openstack.client.waiting_notices.NOTICE_DELAY", 0.5)
+    monkeypatch.setattr("core.providers.openstack.client.slow_calls.NOTICE_DELAY", 0.5)
     lines = Report()
 
     async def until_told(_: float) -> None:
@@ -198,8 +198,8 @@ async def test_what_is_waited_for_is_told_once_for_all(monkeypatch: pytest.Monke
 
     calls = _calls(until_told)
     with reporting_to(lines):
-        await asyncio.gather(*(calls.ask(Flaky(answer(503), answer(503))) for _ in range(3)))
-        await calls.ask(Flaky())
+        await asyncio.gather(*(calls.query(Flaky(answer(503), answer(503))) for _ in range(3)))
+        await calls.query(Flaky())
     assert lines == ["cloud c: it answers 503: said; retrying for at most 60 s"]
     await calls.close()
 
@@ -208,6 +208,6 @@ async def test_an_order_is_given_once() -> None:
     waits = Waits()
     calls = _calls(waits)
     with pytest.raises(Transient):
-        await calls.do(Flaky(answer(503)))
+        await calls.execute(Flaky(answer(503)))
     assert waits == []
     await calls.close()

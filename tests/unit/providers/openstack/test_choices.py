@@ -63,7 +63,7 @@ async def test_a_form_is_told_everything_that_the_project_has(
     backend: Backend, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     cloud = FakeCalls(project())
-    monkeypatch.setattr(Calls, "do", lambda self, work: cloud.do(work))
+    monkeypatch.setattr(Calls, "execute", lambda self, work: cloud.execute(work))
     found = await backend.documents.choices("mycloud")
     assert [one.name for one in found.flavors] == ["m1.tiny", "m1.small"]
     assert [one.name for one in found.flavors if not one.shortfall()] == ["m1.small"]
@@ -78,6 +78,6 @@ async def test_a_form_is_told_everything_that_the_project_has(
 async def test_a_login_that_is_not_accepted_is_a_sentence(backend: Backend, monkeypatch: pytest.MonkeyPatch) -> None:
     refused = translate_error(auth.Unauthorized("The request you have made requires authentication."), "mycloud")
     cloud = FakeCalls(project(), failures=[refused] * 12)
-    monkeypatch.setattr(Calls, "do", lambda self, work: cloud.do(work))
+    monkeypatch.setattr(Calls, "execute", lambda self, work: cloud.execute(work))
     with pytest.raises(Refusal, match="does not accept the login"):
         await backend.documents.choices("mycloud")

@@ -38,7 +38,7 @@ async def refusal() -> Refusal:
     """The error message of a call to this cloud."""
     calls = Calls(Login("mine"))
     with pytest.raises(Refusal) as refused:
-        await calls.ask(lambda cloud: cloud.compute.servers())
+        await calls.query(lambda cloud: cloud.compute.servers())
     await calls.close()
     return refused.value
 

@@ -9,7 +9,7 @@ import pytest
 
 from core.engine.step import Step
 from core.model.schema.providers import OpenStack
-from core.providers.machines import MachineContext, Node
+from core.providers.machine_context import MachineContext, Node
 from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.provider import OpenStackCloud
 from core.providers.provisioning import CONSOLE_LINES, ssh_step

@@ -26,9 +26,9 @@ WORKER = RoleSpec("alpha", "worker")
 class SlowCalls(FakeCalls):
     """Calls that yield to other tasks."""
 
-    async def do(self, work: Callable[[Any], Any]) -> Any:
+    async def execute(self, work: Callable[[Any], Any]) -> Any:
         await asyncio.sleep(0)
-        return await super().do(work)
+        return await super().execute(work)
 
 
 async def based(project: StandIn, machines: int) -> int:

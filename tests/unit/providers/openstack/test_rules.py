@@ -8,7 +8,7 @@ import pytest
 
 from core.model.schema.role import Role
 from core.providers.base import OpenPort
-from core.providers.openstack.networking.rules import (
+from core.providers.openstack.networking.security_rules import (
     PUBLISHED,
     TABLE,
     Source,

@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 
 from core.model.schema.providers import OpenStack
-from core.providers.openstack.marked_objects import list_marked_objects
 from core.providers.openstack.objects.names import MACHINE
+from core.providers.openstack.orphans import list_marked_objects
 from core.providers.openstack.provider import OpenStackCloud
 from core.support.errors import Refusal
 from tests.unit.providers.openstack.fakes import MARKS

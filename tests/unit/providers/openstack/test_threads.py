@@ -6,7 +6,7 @@ import threading
 
 import pytest
 
-from core.providers.openstack.client.threads import Threads
+from core.providers.openstack.client.thread_pool import Threads
 
 
 def _hold(began: threading.Semaphore, gate: threading.Event) -> bool:

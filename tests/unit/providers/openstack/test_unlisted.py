@@ -10,9 +10,9 @@ import pytest
 
 from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import NotFound
-from core.providers.openstack.marked_objects import list_marked_objects
-from core.providers.openstack.objects.catalogue import Catalogue
 from core.providers.openstack.objects.names import MACHINE
+from core.providers.openstack.objects.offerings import Offerings
+from core.providers.openstack.orphans import list_marked_objects
 from core.providers.openstack.preflight.quotas import quotas
 from core.support.errors import Refusal, Transient
 from tests.unit.providers.openstack.cloud import StandIn
@@ -83,7 +83,7 @@ async def test_a_machine_in_a_cell_that_is_down_is_neither_lost_nor_made_twice(s
 async def test_an_image_that_is_in_no_list_is_found(shown: dict[str, Any], name: str) -> None:
     project = Glance()
     project.add_image(id="i-1", name="noble", **shown)
-    catalogue = Catalogue(cast("Calls", FakeCalls(project)))
+    catalogue = Offerings(cast("Calls", FakeCalls(project)))
     assert await catalogue.images() == []
     assert (await catalogue.image(name)).id == "i-1"
     with pytest.raises(Refusal, match="image nobble does not exist"):

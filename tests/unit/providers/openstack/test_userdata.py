@@ -19,7 +19,7 @@ from core.providers.openstack.compute.infrastructure import Placement
 from core.providers.openstack.compute.server_creation import server_fields
 from core.providers.openstack.compute.userdata import IDENTITY_FILE, MAX_SIZE, FirstBoot, cloud_config, encoded
 from core.providers.openstack.networking.networks import PortLocation
-from core.providers.openstack.objects.catalogue import Catalogue
+from core.providers.openstack.objects.offerings import Offerings
 from core.providers.openstack.objects.records import Port
 from tests.unit.providers.openstack.fakes import MARKS, FakeCalls, spec
 from tests.unit.providers.openstack.test_choices import project
@@ -92,7 +92,7 @@ async def test_a_key_pair_logs_in_as_the_machines_user(tmp_path: Path) -> None:
         replace(asked, host_key=tmp_path / "hosts" / "kube-2"),
         OpenStack(cloud="c", user="ops"),
         MARKS,
-        Catalogue(cast("Calls", FakeCalls(project()))),
+        Offerings(cast("Calls", FakeCalls(project()))),
         placement=Placement(PortLocation("net", "sub", "10.76.0.0/24"), (), None),
         port=Port("p", "port", "net", "10.76.0.9", ""),
         generation=1,

@@ -19,7 +19,7 @@ _GIB = 1024**3
 Offer = TypeVar("Offer", Flavor, Image)
 
 
-class Catalogue:
+class Offerings:
     """Looks up flavors, images and key pairs by name or id."""
 
     def __init__(self, calls: Calls) -> None:
@@ -33,14 +33,14 @@ class Catalogue:
         """Every flavor, the smallest first."""
         async with self._flavors_once:
             if self._flavors is None:
-                self._flavors = await self._calls.ask(lambda cloud: _sorted(map(flavor, cloud.compute.flavors())))
+                self._flavors = await self._calls.query(lambda cloud: _sorted(map(flavor, cloud.compute.flavors())))
         return self._flavors
 
     async def images(self, wanted: Collection[str] = ()) -> Sequence[Image]:
         """All usable images, sorted by name; those `wanted`, by name or id, are found even if the list omits them."""
         async with self._images_once:
             if self._images is None:
-                self._images = await self._calls.ask(lambda cloud: _usable(cloud.image.images(status="active")))
+                self._images = await self._calls.query(lambda cloud: _usable(cloud.image.images(status="active")))
             known = {word for one in self._images for word in (one.name, one.id)}
             for name in {*wanted} - known - {""}:
                 self._images = [*self._images, *await self._unlisted(name)]
@@ -70,7 +70,7 @@ class Catalogue:
 
     async def zones(self) -> list[str]:
         """The names of the availability zones that accept servers."""
-        return await self._calls.ask(
+        return await self._calls.query(
             lambda cloud: sorted(
                 one.name for one in cloud.compute.availability_zones() if (one.state or {}).get("available", True)
             )
@@ -82,16 +82,16 @@ class Catalogue:
         Source: https://docs.openstack.org/api-ref/image/v2/, "Image visibility" and "List images".
         """
         try:
-            return await self._calls.ask(lambda cloud: _usable([cloud.image.get_image(name)]))
+            return await self._calls.query(lambda cloud: _usable([cloud.image.get_image(name)]))
         except NotFound:
             more: list[dict[str, Any]] = [{"visibility": "community"}, {"is_hidden": True}]
             listed = [partial(_listed, name=name, **query) for query in more]
-            return [one for found in await asyncio.gather(*map(self._calls.ask, listed)) for one in found]
+            return [one for found in await asyncio.gather(*map(self._calls.query, listed)) for one in found]
 
     async def _public_keys(self) -> Mapping[str, str]:
         async with self._keys_once:
             if self._keys is None:
-                self._keys = await self._calls.ask(_key_pairs)
+                self._keys = await self._calls.query(_key_pairs)
         return self._keys
 
     async def _named(self, offered: Callable[[], Awaitable[Sequence[Offer]]], kind: str, name: str) -> Offer:

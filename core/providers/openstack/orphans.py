@@ -39,13 +39,13 @@ async def list_marked_objects(calls: Calls) -> dict[Marks, list[str]]:
 
 
 async def _servers(calls: Calls) -> list[tuple[Marks, str]]:
-    listed = await calls.ask(lambda cloud: list(cloud.compute.servers(details=True, tags=PRODUCT)))
+    listed = await calls.query(lambda cloud: list(cloud.compute.servers(details=True, tags=PRODUCT)))
     pairs = [(marks_from_tags(one.tags or ()), f"server {one.name}") for one in listed]
     return [(marks, words) for marks, words in pairs if marks is not None]
 
 
 async def _server_groups(calls: Calls) -> list[tuple[Marks, str]]:
-    listed = await calls.ask(lambda cloud: list(cloud.compute.server_groups()))
+    listed = await calls.query(lambda cloud: list(cloud.compute.server_groups()))
     pairs = [(marks_from_group_name(one.name), f"server group {one.name}") for one in listed]
     return [(marks, words) for marks, words in pairs if marks is not None]
 
@@ -56,7 +56,7 @@ async def _volumes(calls: Calls) -> list[tuple[Marks, str]]:
 
 
 async def _neutron(calls: Calls, kind: str, words: str) -> list[tuple[Marks, str]]:
-    listed: list[Any] = await calls.ask(lambda cloud: list(getattr(cloud.network, kind)()))
+    listed: list[Any] = await calls.query(lambda cloud: list(getattr(cloud.network, kind)()))
     pairs = [(marks_from_description(one.description), f"{words} {_display_name(one)}") for one in listed]
     return [(marks, text) for marks, text in pairs if marks is not None]
 

@@ -8,7 +8,7 @@ from core.model.base import Path
 from core.model.checks.docker import docker_contradictions
 from core.model.contradiction import Contradiction, repeated
 from core.model.schema.container import Application
-from core.model.schema.host import DockerStandaloneHost
+from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.pod import Autoscaled, KubernetesPod
 from core.model.schema.providers import ProviderModel
 from core.model.schema.registry import registry_contradictions
@@ -82,8 +82,8 @@ def _port_paths(first: Path, second: Path) -> tuple[Path, ...]:
 
 def _workload(pod: KubernetesPod, here: Path) -> Iterator[Contradiction]:
     path, about = (*here, "workload"), ((*here, "replicas"),)
-    if pod.workload == "Pod" and pod.fewest_replicas > 0:
-        found = f"Pod with {pod.fewest_replicas} replicas"
+    if pod.workload == "Pod" and pod.min_replicas > 0:
+        found = f"Pod with {pod.min_replicas} replicas"
         yield Contradiction(path, found, "Deployment or ReplicationController; a bare Pod has replicas: 0", about)
     if pod.workload not in (None, "Pod") and pod.replicas == 0:
         yield Contradiction(path, f"{pod.workload} with replicas: 0", "Pod, the only workload for 0 replicas", about)

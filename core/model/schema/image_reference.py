@@ -7,7 +7,7 @@ from typing import Annotated
 
 from pydantic import AfterValidator, Field
 
-from core.model.base import refusal
+from core.model.base import invalid_value
 
 # Source of the grammar: github.com/distribution/reference, reference.go.
 _HOST = r"(?:[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?)(?:\.[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?)*(?::[0-9]+)?"
@@ -24,7 +24,7 @@ def _image(text: str) -> str:
     match = _REFERENCE.fullmatch(text)
     if match is not None and len(match["name"]) <= _LONGEST_NAME:
         return text
-    raise refusal(_describe_allowed(text))
+    raise invalid_value(_describe_allowed(text))
 
 
 def _describe_allowed(text: str) -> str:

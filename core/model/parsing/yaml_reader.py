@@ -1,6 +1,6 @@
 """Parses YAML text to plain data and records the line of each value. Tags never create objects.
 
-`core.model.parsing.scalars` converts unquoted values, with different rules for documents and Kubernetes objects.
+`core.model.parsing.yaml_scalars` converts unquoted values, with different rules for documents and Kubernetes objects.
 """
 
 from __future__ import annotations
@@ -14,12 +14,12 @@ from typing import Any, Literal
 from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
 from core.model.base import Path
-from core.model.parsing.look_alikes import foreign_line
-from core.model.parsing.mistake import Mistake, Unreadable, lines_of
-from core.model.parsing.nodes import DEEPEST, MOST_VALUES, PLAIN, TAG, compose
-from core.model.parsing.scalars import Reading, document_scalar
+from core.model.parsing.confusables import foreign_line
+from core.model.parsing.syntax_problems import SyntaxProblem, UnreadableYaml, split_lines
+from core.model.parsing.yaml_nodes import MAX_DEPTH, MAX_VALUES, PLAIN, TAG, compose
+from core.model.parsing.yaml_scalars import Reading, document_scalar
 
-__all__ = ["Mistake", "Place", "Tree", "Unreadable", "read"]
+__all__ = ["Place", "SyntaxProblem", "Tree", "UnreadableYaml", "read"]
 
 Sort = Literal["text", "number", "truth value", "nothing", "mapping", "list"]
 
@@ -60,7 +60,7 @@ class Tree:
     text: str
     data: Any = None
     places: dict[Path, Place] = field(default_factory=dict)
-    mistakes: list[Mistake] = field(default_factory=list)
+    mistakes: list[SyntaxProblem] = field(default_factory=list)
 
     def line(self, path: Path) -> int:
         """The line of a value or, if it is missing, of the nearest value that contains it."""
@@ -74,21 +74,21 @@ class Tree:
 
     @cached_property
     def _lines(self) -> list[str]:
-        return lines_of(self.text)
+        return split_lines(self.text)
 
 
 def read(text: str, reading: Reading = document_scalar) -> Tree:
     """Parse one document; the data of an empty text is None.
 
     Raises:
-        Unreadable: the text is not valid YAML, contains several documents, is too long or nested too deeply.
+        UnreadableYaml: the text is not valid YAML, contains several documents, is too long or nested too deeply.
     """
     node, second = compose(text)
     tree = Tree(text, places={(): Place(1, "nothing")})
     if node is not None:
         tree.data = _Reader(tree, reading).value(node, (), None)
     if second:
-        raise Unreadable(second, "a second document", "one document in a file", tree.data)
+        raise UnreadableYaml(second, "a second document", "one document in a file", tree.data)
     return tree
 
 
@@ -169,17 +169,17 @@ class _Reader:
 
     def _check_limits(self, line: int, depth: int, values: int = 1) -> None:
         self._count += values
-        if self._count > MOST_VALUES:
-            raise Unreadable(
-                line, f"more than {MOST_VALUES} values, including expanded aliases", f"at most {MOST_VALUES} values"
+        if self._count > MAX_VALUES:
+            raise UnreadableYaml(
+                line, f"more than {MAX_VALUES} values, including expanded aliases", f"at most {MAX_VALUES} values"
             )
-        if depth > DEEPEST:
-            raise Unreadable(
-                line, "an alias that contains itself, or values nested too deeply", f"at most {DEEPEST} levels"
+        if depth > MAX_DEPTH:
+            raise UnreadableYaml(
+                line, "an alias that contains itself, or values nested too deeply", f"at most {MAX_DEPTH} levels"
             )
 
     def _mistake(self, line: int, path: Path, found: str, allowed: str) -> None:
-        self._tree.mistakes.append(Mistake(line, path, found, allowed))
+        self._tree.mistakes.append(SyntaxProblem(line, path, found, allowed))
 
 
 def _line(node: Node) -> int:

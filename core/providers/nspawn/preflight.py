@@ -10,7 +10,7 @@ from ipaddress import IPv4Network
 from pathlib import Path
 
 from core.providers.base import Obstacle
-from core.providers.nspawn import archive, cgroups
+from core.providers.nspawn import apt_archive, cgroups
 from core.providers.nspawn.cgroups import Limits
 from core.support.programs import run
 
@@ -85,9 +85,9 @@ _KERNEL_FIX = "use a kernel with bridge and veth, outside a container or in a pr
 
 def keyring_obstacle() -> Obstacle | None:
     """The obstacle of a missing keyring, without which packages cannot be verified."""
-    if archive.KEYRING.exists():
+    if apt_archive.KEYRING.exists():
         return None
-    what = f"{archive.KEYRING} is missing: packages cannot be verified"
+    what = f"{apt_archive.KEYRING} is missing: packages cannot be verified"
     return Obstacle(what, "apt-get install debian-archive-keyring")
 
 

@@ -8,7 +8,7 @@ from typing import Any
 import yaml
 from pydantic import BaseModel
 
-from core.model.parsing.scalars import needs_quotes
+from core.model.parsing.yaml_scalars import needs_quotes
 
 _ALWAYS_WRITTEN = frozenset({"kind", "workers", "gateways", "count", "max"})
 """Fields that are written even with their default: those that identify parts, and those that scaling changes."""
@@ -17,14 +17,14 @@ _WRITTEN_IF_GIVEN = frozenset({"replicas"})
 """Fields whose real default depends on the catalogue, so that writing or omitting the model's would change them."""
 
 
-def plain(value: Any) -> Any:
+def to_plain_data(value: Any) -> Any:
     """Convert a value to mappings, lists and scalars."""
     if isinstance(value, BaseModel):
         return _fields(value)
     if isinstance(value, dict):
-        return {key: plain(item) for key, item in value.items()}
+        return {key: to_plain_data(item) for key, item in value.items()}
     if isinstance(value, tuple | list):
-        return [plain(item) for item in value]
+        return [to_plain_data(item) for item in value]
     return value.value if isinstance(value, Enum) else value
 
 
@@ -34,7 +34,7 @@ def to_yaml(data: Any) -> str:
     return text
 
 
-def on_one_line(data: Any) -> str:
+def to_inline_yaml(data: Any) -> str:
     """Write plain data as YAML on a single line of any length."""
     text: str = yaml.dump(
         data, Dumper=_LineDumper, sort_keys=False, allow_unicode=True, default_flow_style=True, width=10**9
@@ -85,5 +85,5 @@ def _fields(model: BaseModel) -> dict[str, Any]:
         value = known[name] = getattr(model, name)
         always = field.is_required() or name in _ALWAYS_WRITTEN or name in given
         if always or value != field.get_default(call_default_factory=True, validated_data=known):
-            said[name] = plain(value)
+            said[name] = to_plain_data(value)
     return said

@@ -13,19 +13,19 @@ from yaml.nodes import MappingNode, Node, ScalarNode
 from yaml.reader import ReaderError
 from yaml.resolver import BaseResolver
 
-from core.model.parsing.mistake import Unreadable
+from core.model.parsing.syntax_problems import UnreadableYaml
 from core.model.parsing.yaml_errors import explain_yaml_error
 
 try:
     from yaml._yaml import CParser as Parser
 except ImportError:  # PyYAML was built without libyaml: the Python parser is slower and accepts fewer tabs.
-    from core.model.parsing.pure_parser import Parser  # type: ignore[assignment]
+    from core.model.parsing.yaml_fallback import Parser  # type: ignore[assignment]
 
-LONGEST = 3_000_000
+MAX_LENGTH = 3_000_000
 """Maximum number of characters: enough for the largest object that etcd accepts (1.5 MiB), with its indentation."""
 
-DEEPEST = 64
-MOST_VALUES = 50_000
+MAX_DEPTH = 64
+MAX_VALUES = 50_000
 
 TAG = "tag:yaml.org,2002:"
 PLAIN = "plain"
@@ -40,10 +40,10 @@ def compose(text: str) -> tuple[Node | None, int]:
     """Parse the first document; returns its node or None, and the line on which a second document starts or 0.
 
     Raises:
-        Unreadable: the text is not valid YAML, too long, or nested too deeply.
+        UnreadableYaml: the text is not valid YAML, too long, or nested too deeply.
     """
-    if len(text) > LONGEST:
-        raise Unreadable(1, f"{len(text)} characters", f"a document of at most {LONGEST} characters")
+    if len(text) > MAX_LENGTH:
+        raise UnreadableYaml(1, f"{len(text)} characters", f"a document of at most {MAX_LENGTH} characters")
     try:
         composer = _Composer(_join_surrogate_pairs(text))
         node = composer.get_node() if composer.check_node() else None
@@ -56,9 +56,9 @@ def compose(text: str) -> tuple[Node | None, int]:
         raise explain_yaml_error(error, text) from None
 
 
-def _unprintable(text: str, character: str) -> Unreadable:
+def _unprintable(text: str, character: str) -> UnreadableYaml:
     line = text.count("\n", 0, text.index(character)) + 1
-    return Unreadable(line, f"the character U+{ord(character):04X}", "printable text")
+    return UnreadableYaml(line, f"the character U+{ord(character):04X}", "printable text")
 
 
 def _join_surrogate_pairs(text: str) -> str:
@@ -89,11 +89,13 @@ class _Composer(Composer, Parser, BaseResolver):
     def compose_node(self, parent: Node | None, index: Any) -> Node | None:
         self._depth += 1
         self._count += 1
-        if self._depth > DEEPEST:
-            raise Unreadable(self._line(), f"values nested more than {DEEPEST} deep", f"at most {DEEPEST} levels")
-        if self._count > 2 * MOST_VALUES:
+        if self._depth > MAX_DEPTH:
+            raise UnreadableYaml(
+                self._line(), f"values nested more than {MAX_DEPTH} deep", f"at most {MAX_DEPTH} levels"
+            )
+        if self._count > 2 * MAX_VALUES:
             # Keys are nodes, too, hence the factor.
-            raise Unreadable(self._line(), f"more than {MOST_VALUES} values", f"at most {MOST_VALUES} values")
+            raise UnreadableYaml(self._line(), f"more than {MAX_VALUES} values", f"at most {MAX_VALUES} values")
         node = super().compose_node(parent, index)
         self._depth -= 1
         return node

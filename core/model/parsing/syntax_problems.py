@@ -11,13 +11,13 @@ from core.model.base import Path
 _BREAK = re.compile("\r\n|[\n\r\x85\u2028\u2029]")
 
 
-def lines_of(text: str) -> list[str]:
+def split_lines(text: str) -> list[str]:
     """Split a text into lines as defined by YAML 1.1."""
     return _BREAK.split(text)
 
 
 @dataclass(frozen=True, slots=True)
-class Mistake:
+class SyntaxProblem:
     """A mistake in the text; `path` is the nearest value that could be read."""
 
     line: int
@@ -26,7 +26,7 @@ class Mistake:
     allowed: str
 
 
-class Unreadable(Exception):
+class UnreadableYaml(Exception):
     """The text is not valid YAML or too large; no other mistakes can be found after this one.
 
     `data` is the data before the mistake.
@@ -34,5 +34,5 @@ class Unreadable(Exception):
 
     def __init__(self, line: int, found: str, allowed: str, data: Any = None) -> None:
         super().__init__(found)
-        self.mistake = Mistake(line, (), found, allowed)
+        self.mistake = SyntaxProblem(line, (), found, allowed)
         self.data = data

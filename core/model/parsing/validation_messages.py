@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from core.model.base import SENTENCE, Path, invisible_character, suggestion
-from core.model.parsing.look_alikes import describe_character, look_alike
+from core.model.base import CUSTOM_ERROR, Path, invisible_character, suggestion
+from core.model.parsing.confusables import describe_character, look_alike
 from core.model.parsing.schema_lookup import known_kinds, look_up
-from core.model.parsing.syntax import Place, Tree
+from core.model.parsing.yaml_reader import Place, Tree
 from core.support.redact import may_be_secret
 
 if TYPE_CHECKING:
@@ -116,7 +116,7 @@ def shorten(text: str) -> str:
 
 
 def _allowed(error: ErrorDetails, path: Path, tree: Tree, model: type[BaseModel]) -> str:
-    if error["type"] == SENTENCE:
+    if error["type"] == CUSTOM_ERROR:
         return str(error["ctx"]["allowed"])
     allowed = look_up(model, tree.data, path).allowed
     place = tree.places.get(path)
@@ -127,7 +127,7 @@ def _allowed(error: ErrorDetails, path: Path, tree: Tree, model: type[BaseModel]
 
 
 def _allowed_key(error: ErrorDetails, path: Path, tree: Tree, model: type[BaseModel]) -> str:
-    if error["type"] == SENTENCE:
+    if error["type"] == CUSTOM_ERROR:
         return str(error["ctx"]["allowed"])
     return look_up(model, tree.data, path[:-1]).key_allowed
 

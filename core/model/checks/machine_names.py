@@ -3,20 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from core.model.base import Path
 from core.model.contradiction import Contradiction
-from core.model.schema.declared_machines import declared_machines, pattern_paths
-
-if TYPE_CHECKING:
-    from core.model.schema.declaration import Declaration
+from core.model.schema.components import pattern_paths, potential_machine_names
+from core.model.schema.declaration import Declaration
 
 
 def machine_name_contradictions(declaration: Declaration) -> Iterator[Contradiction]:
     """Machine names must be unique, as machines share one network; clusters count with their maximum size."""
     first: dict[str, tuple[Path, str]] = {}
-    for path, owner, names in declared_machines(declaration):
+    for path, owner, names in potential_machine_names(declaration.components):
         taken = next((name for name in names if name in first), None)
         if taken is not None:
             where, other = first[taken]

@@ -6,11 +6,11 @@ from typing import Annotated, Any, Literal
 
 from pydantic import Discriminator, Field, Tag
 
-from core.model.base import Declared, Whole
+from core.model.base import Declared, Integer
 from core.model.schema.container_port import PortNumber
 from core.model.schema.scope import Protocol
 from core.model.schema.secret import SecretReference
-from core.model.schema.text import Content, DnsLabel, EnvName
+from core.model.schema.strings import Content, DnsLabel, EnvName
 
 ConnectionPart = Literal["host", "port", "host:port", "url"]
 
@@ -27,7 +27,7 @@ class GeneratedValue(Declared):
     """A credential that is generated once and stored with the environment's keys."""
 
     kind: Literal["generated"] = Field("generated", description="generated")
-    length: Whole = Field(24, ge=8, le=128, description="a whole number of characters from 8 to 128")
+    length: Integer = Field(24, ge=8, le=128, description="a whole number of characters from 8 to 128")
 
 
 class ApplicationReference(Declared):

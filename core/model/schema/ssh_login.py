@@ -7,12 +7,12 @@ from typing import Any
 
 from pydantic import Field
 
-from core.model.base import Declared, Flag, Path
+from core.model.base import Boolean, Declared, Path
 from core.model.contradiction import Contradiction
 from core.model.schema.container_port import PortNumber
 from core.model.schema.host_key import HostKey
 from core.model.schema.secret import ALLOWED, SecretReference
-from core.model.schema.text import FilePath, Host, Line
+from core.model.schema.strings import FilePath, Host, Line
 
 
 def root_unless_configured(known: dict[str, Any]) -> str | None:
@@ -28,7 +28,7 @@ class Login(Declared):
     """
 
     address: Host
-    ssh_config: Flag = Field(False, description="true to use the address's entry in ~/.ssh/config")
+    ssh_config: Boolean = Field(False, description="true to use the address's entry in ~/.ssh/config")
     port: PortNumber | None = Field(
         default_factory=lambda known: None if known.get("ssh_config") else 22,
         description="a whole number from 1 to 65535",
@@ -36,7 +36,7 @@ class Login(Declared):
     user: Line | None = Field(default_factory=root_unless_configured, description="the name of the user for the login")
     key_file: FilePath | None = Field(None, description="the path of the private key for the login")
     passphrase: SecretReference | None = Field(None, description=ALLOWED)
-    agent: Flag = Field(False, description="true to log in with the keys of the SSH agent")
+    agent: Boolean = Field(False, description="true to log in with the keys of the SSH agent")
     host_key: HostKey
 
     @property

@@ -6,12 +6,12 @@ from typing import Literal
 
 from pydantic import Field
 
-from core.model.base import Declared, Flag
+from core.model.base import Boolean, Declared
 from core.model.schema.container import Application
 from core.model.schema.instance import Instance
 from core.model.schema.proxy import NoProxy, ProxyUrl
 from core.model.schema.registry import Registry
-from core.model.schema.text import DnsLabel, ServiceNetwork
+from core.model.schema.strings import DnsLabel, ServiceNetwork
 
 FIRST_ADDRESS = 10
 """The index of the first application's address in their network."""
@@ -27,7 +27,7 @@ class DockerStandaloneHost(Declared):
     kind: Literal["DockerStandaloneHost"] = Field("DockerStandaloneHost", description="DockerStandaloneHost")
     name: DnsLabel
     hostname: DnsLabel | None = None
-    floating_ip: Flag = Field(True, description="true or false")
+    floating_ip: Boolean = Field(True, description="true or false")
     applications: tuple[Application, ...] = Field((), description="a list of applications, each with name, image")
     registry: Registry = Field(Registry(), description="a mapping with host, mirror, ca, credentials")
     http_proxy: ProxyUrl | None = None

@@ -11,9 +11,9 @@ from pydantic import ValidationError
 from core.model.base import Path
 from core.model.checks.declaration import contradictions
 from core.model.contradiction import Contradiction
-from core.model.parsing.error_text import causes, document_path
 from core.model.parsing.schema_lookup import look_up
-from core.model.parsing.syntax import Tree
+from core.model.parsing.validation_messages import causes, document_path
+from core.model.parsing.yaml_reader import Tree
 from core.model.schema.declaration import Declaration
 from core.model.schema.versions import VERSIONS
 

@@ -5,14 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from importlib import import_module
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from core.model.environment import Environment
-from core.providers.base import Cloud
+from core.providers.base import Cloud, InspectHost
 from core.store.store import Store
-
-if TYPE_CHECKING:
-    from core.providers.inventory.provider import InspectHost
 
 
 @dataclass(frozen=True, slots=True)

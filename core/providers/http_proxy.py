@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from core.engine.step import Step
 from core.machines.state import DesiredState, File
-from core.providers.machines import MachineContext, Node
+from core.providers.machine_context import MachineContext, Node
 
 APT_PROXY = "/etc/apt/apt.conf.d/90gondolier-proxy"
 

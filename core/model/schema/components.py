@@ -1,18 +1,31 @@
-"""The names of all machines that a declaration can have, and the fields that they come from."""
+"""The components of a document, and the names of all machines that they can have."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from itertools import groupby
-from typing import TYPE_CHECKING
+from typing import Annotated
+
+from pydantic import Field
 
 from core.model.base import Path
 from core.model.schema.cluster import KubernetesCluster
-from core.model.schema.host import DockerStandaloneHost
-from core.model.schema.naming import MachineName, potential_machines
+from core.model.schema.docker_host import DockerStandaloneHost
+from core.model.schema.machine_names import MachineName, potential_machines
+from core.model.schema.manifest import KubernetesManifest
+from core.model.schema.pod import KubernetesPod
 
-if TYPE_CHECKING:
-    from core.model.schema.declaration import Declaration
+Component = Annotated[
+    KubernetesCluster | KubernetesPod | DockerStandaloneHost | KubernetesManifest,
+    Field(
+        discriminator="kind",
+        description=(
+            "a mapping whose kind is one of KubernetesCluster, KubernetesPod, DockerStandaloneHost, KubernetesManifest"
+        ),
+    ),
+]
+
+Components = tuple[Component, ...]
 
 
 def pattern_paths(*paths: Path) -> tuple[Path, ...]:
@@ -21,8 +34,9 @@ def pattern_paths(*paths: Path) -> tuple[Path, ...]:
     return (*paths, *((*path[:2], *other) for path in paths for other in others))
 
 
-def declared_machines(declaration: Declaration) -> Iterator[tuple[Path, str, tuple[str, ...]]]:
-    for index, part in enumerate(declaration.components):
+def potential_machine_names(components: Components) -> Iterator[tuple[Path, str, tuple[str, ...]]]:
+    """The machine names at maximum size, grouped by the field that produces them: its path, component and names."""
+    for index, part in enumerate(components):
         here: Path = ("components", index)
         if isinstance(part, KubernetesCluster):
             # Collisions between a cluster's own patterns are reported by the cluster's checks.

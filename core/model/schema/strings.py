@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 
 from pydantic import AfterValidator, Field
 
-from core.model.base import invisible_character, refusal
+from core.model.base import invalid_value, invisible_character
 
 _LABEL = r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
 _DNS_NAME = re.compile(rf"{_LABEL}(\.{_LABEL})*", re.IGNORECASE)
@@ -37,38 +37,38 @@ def is_address(text: str) -> bool:
 
 def _printable(text: str) -> str:
     if invisible_character(text):
-        raise refusal("text on one line, without control characters and unusual spaces")
+        raise invalid_value("text on one line, without control characters and unusual spaces")
     return text
 
 
 def _without_nul(text: str) -> str:
     if "\x00" in text:
-        raise refusal("text without a NUL character")
+        raise invalid_value("text without a NUL character")
     return text
 
 
 def _host(text: str) -> str:
     if is_address(text) or is_dns_name(text):
         return text
-    raise refusal("an IP address or a host name")
+    raise invalid_value("an IP address or a host name")
 
 
 def _file_path(text: str) -> str:
     if text.startswith(("/", "~/")) and _printable(text) and ".." not in text.split("/"):
         return text
-    raise refusal("an absolute path, or one that begins with `~/`")
+    raise invalid_value("an absolute path, or one that begins with `~/`")
 
 
 def _absolute_path(text: str) -> str:
     if text.startswith("/") and _printable(text) and ".." not in text.split("/"):
         return text
-    raise refusal("an absolute path without `..`")
+    raise invalid_value("an absolute path without `..`")
 
 
 def _mount_path(text: str) -> str:
     if text.strip("/") and ":" not in _absolute_path(text):
         return text
-    raise refusal("an absolute path in the container, not `/` itself, without `:` and `..`")
+    raise invalid_value("an absolute path in the container, not `/` itself, without `:` and `..`")
 
 
 def _url(schemes: tuple[str, ...], text: str) -> str:
@@ -77,11 +77,11 @@ def _url(schemes: tuple[str, ...], text: str) -> str:
         parts = urlsplit(text)
         good = parts.scheme in schemes and bool(parts.netloc or parts.scheme == "file") and parts.port != 0
     except ValueError:
-        raise refusal(allowed) from None
+        raise invalid_value(allowed) from None
     if not good or " " in text or not text.isprintable():
-        raise refusal(allowed)
+        raise invalid_value(allowed)
     if parts.username or parts.password:
-        raise refusal(f"{allowed}, without a user name and password")
+        raise invalid_value(f"{allowed}, without a user name and password")
     return text
 
 
@@ -98,19 +98,19 @@ def _registry_host(text: str) -> str:
     host, colon, port = text.rpartition(":")
     name = host if colon and _PORT_SUFFIX.fullmatch(f":{port}") else text
     if _PORT_SUFFIX.fullmatch(f":{port}") and colon and not 0 < int(port) < 65536:
-        raise refusal("a host with a port from 1 to 65535")
+        raise invalid_value("a host with a port from 1 to 65535")
     if is_dns_name(name):
         return text
-    raise refusal("a host or host:port, without `https://` and without a path")
+    raise invalid_value("a host or host:port, without `https://` and without a path")
 
 
 def _private_network(text: str) -> str:
     try:
         network = ipaddress.IPv4Network(text)
     except ValueError:
-        raise refusal(_describe_network(text)) from None
+        raise invalid_value(_describe_network(text)) from None
     if "/" not in text or not any(network.subnet_of(private) for private in _PRIVATE):
-        raise refusal("a private IPv4 network with its prefix length, such as 10.77.0.0/24")
+        raise invalid_value("a private IPv4 network with its prefix length, such as 10.77.0.0/24")
     return str(network)
 
 
@@ -128,7 +128,9 @@ def _describe_network(
 def _within(low: int, high: int, text: str) -> str:
     network = ipaddress.IPv4Network(_private_network(text))
     if not low <= network.prefixlen <= high:
-        raise refusal(f"a private IPv4 network from /{low} to /{high}: this one has {network.num_addresses} addresses")
+        raise invalid_value(
+            f"a private IPv4 network from /{low} to /{high}: this one has {network.num_addresses} addresses"
+        )
     return str(network)
 
 
@@ -136,14 +138,14 @@ def _address(text: str) -> str:
     try:
         return str(ipaddress.IPv4Address(text))
     except ValueError:
-        raise refusal("an IPv4 address") from None
+        raise invalid_value("an IPv4 address") from None
 
 
 def _network(text: str) -> str:
     try:
         return str(ipaddress.IPv4Network(text))
     except ValueError:
-        raise refusal(
+        raise invalid_value(
             _describe_network(text, "an IPv4 network with its prefix length, such as 203.0.113.7/32")
         ) from None
 

@@ -8,13 +8,13 @@ from typing import Any
 from core.model.base import Declared
 from core.model.environment import Environment
 from core.model.schema.cluster import KubernetesCluster
-from core.model.schema.naming import machines
+from core.model.schema.machine_names import machines
 from core.model.schema.node_groups import Pool
-from core.model.schema.pod import MOST_REPLICAS, Autoscaled, KubernetesPod
+from core.model.schema.pod import MAX_REPLICAS, Autoscaled, KubernetesPod
 from core.model.schema.role import Role
 
 
-class Limit(ValueError):
+class ScalingLimit(ValueError):
     """The declaration does not allow this count; the message contains the reason."""
 
 
@@ -22,7 +22,7 @@ def with_worker_count(environment: Environment, cluster: str, count: int, pool: 
     """Return the environment with a new number of workers in a cluster, or in one of its pools.
 
     Raises:
-        Limit: fewer than one, or than none in a pool, or more than the maximum.
+        ScalingLimit: fewer than one, or than none in a pool, or more than the maximum.
         KeyError: there is no such cluster or pool.
     """
     return _resize(environment, _cluster(environment, cluster), "worker", pool, count=count)
@@ -32,7 +32,7 @@ def with_gateway_count(environment: Environment, cluster: str, count: int) -> En
     """Return the environment with a new number of gateways in a cluster.
 
     Raises:
-        Limit: fewer than one or more than the maximum.
+        ScalingLimit: fewer than one or more than the maximum.
         KeyError: there is no such cluster.
     """
     return _resize(environment, _cluster(environment, cluster), "gateway", count=count)
@@ -42,7 +42,7 @@ def without_machine(environment: Environment, cluster: str, name: str) -> Enviro
     """Return the environment with a smaller group, without the machine of this name; the others keep theirs.
 
     Raises:
-        Limit: the group must not get smaller.
+        ScalingLimit: the group must not get smaller.
         KeyError: there is no such cluster or machine.
     """
     old = _cluster(environment, cluster)
@@ -50,7 +50,7 @@ def without_machine(environment: Environment, cluster: str, name: str) -> Enviro
     if machine is None:
         raise KeyError(name)
     if machine.role == "control-plane":
-        raise Limit(f"{name} is a control plane: replace it, or change `control_plane.count`")
+        raise ScalingLimit(f"{name} is a control plane: replace it, or change `control_plane.count`")
     group = old.group(machine.role, machine.pool)
     count = group.count - 1
     smaller = _resize(environment, old, machine.role, machine.pool, count=count)
@@ -63,7 +63,7 @@ def without_a_worker(environment: Environment, cluster: str, pool: str, *, spare
     """Return the environment without the last worker of a pool that is not to be spared, or else without the last one.
 
     Raises:
-        Limit: the pool must not get smaller.
+        ScalingLimit: the pool must not get smaller.
         KeyError: there is no such cluster or pool.
     """
     old = _cluster(environment, cluster)
@@ -77,20 +77,22 @@ def with_replicas(environment: Environment, pod: str, replicas: int) -> Environm
     """Return the environment with a new number of replicas of a pod.
 
     Raises:
-        Limit: the pod is a bare one or autoscaled, or the number is below one or too large.
+        ScalingLimit: the pod is a bare one or autoscaled, or the number is below one or too large.
         KeyError: there is no such pod.
     """
     old = environment.component(pod)
     if not isinstance(old, KubernetesPod):
         raise KeyError(pod)
     if old.replicas == 0:
-        raise Limit(f"{pod} is a bare pod (replicas: 0), which cannot be scaled – set `replicas` in the document")
+        raise ScalingLimit(
+            f"{pod} is a bare pod (replicas: 0), which cannot be scaled – set `replicas` in the document"
+        )
     if isinstance(old.replicas, Autoscaled):
-        raise Limit(f"{pod} is autoscaled – change `replicas.min` or `replicas.max` in the document")
+        raise ScalingLimit(f"{pod} is autoscaled – change `replicas.min` or `replicas.max` in the document")
     if replicas < 1:
-        raise Limit(f"{pod}: at least one replica must stay")
-    if replicas > MOST_REPLICAS:
-        raise Limit(f"{pod}: maximum of {MOST_REPLICAS} replicas reached")
+        raise ScalingLimit(f"{pod}: at least one replica must stay")
+    if replicas > MAX_REPLICAS:
+        raise ScalingLimit(f"{pod}: maximum of {MAX_REPLICAS} replicas reached")
     return _replace(environment, old, replicas=replicas)
 
 
@@ -107,17 +109,17 @@ def _resize(
     """Replace the count and further fields of a group of nodes.
 
     Raises:
-        Limit: the group's limits do not allow this count.
+        ScalingLimit: the group's limits do not allow this count.
         KeyError: there is no such pool.
     """
     group = cluster.sized_group(role, pool)
     place = f"{cluster.name}/{pool}" if pool else cluster.name
     count, least = fields["count"], 0 if pool else 1
     if count < least:
-        raise Limit(f"{place} has no worker" if pool else f"{place}: at least one {role} must stay")
+        raise ScalingLimit(f"{place} has no worker" if pool else f"{place}: at least one {role} must stay")
     if count > group.max:
         field = "the pool's `max`" if pool else f"{role}s.max"
-        raise Limit(f"{place}: maximum of {group.max} {role}{'s' * (group.max > 1)} reached – raise {field}")
+        raise ScalingLimit(f"{place}: maximum of {group.max} {role}{'s' * (group.max > 1)} reached – raise {field}")
     new = group.model_copy(update=fields)
     if isinstance(group, Pool):
         return _replace(environment, cluster, pools=tuple(new if one is group else one for one in cluster.pools))
