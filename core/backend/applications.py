@@ -11,7 +11,7 @@ from core.api.objects import ClusterRef
 from core.api.status import UsageStatus
 from core.backend.logs import lines_of, pod_log
 from core.backend.records import Records
-from core.environment.deployed import deployed_far_enough
+from core.environment.checks.deployed import requiring_deployment
 from core.environment.docker_hosts.actions import log_of_host, usage_of_host
 from core.kube.logs.merging import Records as LogRecords
 from core.kube.logs.merging import sort_records
@@ -35,7 +35,7 @@ class Applications:
         async with self._records.context(declared) as context:
             if isinstance(found, KubernetesPod):
                 await context.observe()
-                with deployed_far_enough(found.cluster):
+                with requiring_deployment(found.cluster):
                     api = await context.api(found.cluster)()
                 told = pod_log(api, context.place, found.name, application, follow)
             else:

@@ -10,10 +10,10 @@ import yaml
 
 from core.backend.records import Records
 from core.cluster.context import ClusterContext
-from core.cluster.daemons.api_server import named_server
+from core.cluster.daemons.api_server import declared_api_url
+from core.environment.applications.pod_sites import pod_site
+from core.environment.checks.deployed import requiring_deployment
 from core.environment.context import EnvironmentContext
-from core.environment.deployed import deployed_far_enough
-from core.environment.pods import pod_site
 from core.kube.client.session import private_kubeconfig
 from core.support.errors import NotFound, Refusal
 from core.workloads.managed import ManagedCluster
@@ -32,8 +32,8 @@ class Clusters:
             context.machines = await context.cloud.machines()
             await context.observe()
             found = _cluster(context, cluster)
-            with deployed_far_enough(cluster):
-                address = named_server(found.blueprint.cluster) or await context.api_address(cluster)
+            with requiring_deployment(cluster):
+                address = declared_api_url(found.blueprint.cluster) or await context.api_address(cluster)
                 return found.blueprint.kubeconfig("admin", address, user="gondolier-admin").decode()
 
     @asynccontextmanager
@@ -43,9 +43,9 @@ class Clusters:
         Its server is one that is ready, if needed at a port of this computer that leads there through a jump host.
         """
         async with self._records.context(self._records.deployed(environment)) as context:
-            context.recall()
+            context.load_components()
             found = _cluster(context, cluster)
-            with deployed_far_enough(cluster):
+            with requiring_deployment(cluster):
                 url = await (await context.api(cluster)()).url()
                 text = found.blueprint.kubeconfig("admin", url, user="gondolier-admin")
             with private_kubeconfig(yaml.safe_load(text)) as path:
@@ -64,7 +64,7 @@ class Clusters:
             async with self._records.context(declared) as context:
                 await context.observe()
                 found = _cluster(context, cluster)
-                with deployed_far_enough(cluster):
+                with requiring_deployment(cluster):
                     yield ManagedCluster(pod_site(context, found), context.run_on)
 
 

@@ -12,7 +12,7 @@ from core.engine.plan import plan_losses
 from core.engine.step import Loss
 from core.environment.context import EnvironmentContext
 from core.environment.plan.graph import planned_steps
-from core.environment.plan.leftovers import gone_clusters
+from core.environment.plan.leftovers import removed_components
 from core.model.environment import Environment
 from core.store.protection import is_protected
 from core.support.errors import Refusal, Trouble
@@ -72,7 +72,7 @@ async def planned_losses(context: EnvironmentContext) -> list[Loss]:
 
 def refuse_guarded_removals(records: Records, context: EnvironmentContext) -> None:
     """Raises `Refusal` if a cluster or Docker host left the document that a guardrail keeps from being destroyed."""
-    for component in () if context.as_installed else gone_clusters(context):
+    for component in () if context.as_installed else removed_components(context):
         try:
             for place in ("", component):
                 records.refuse_guarded("destroy", context.name, place)

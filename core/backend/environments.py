@@ -37,7 +37,7 @@ class Environments:
             return await live_status(context, self._records.record(environment))
 
     async def changes(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
-        from core.environment.status.changes import Changes
+        from core.environment.status.watcher import StatusWatcher
 
         while True:
             record = self._records.record(environment)
@@ -47,9 +47,9 @@ class Environments:
                 await asyncio.sleep(LOOK_PAUSE)
                 continue
             async with self._records.context(shown) as context:
-                changes = Changes(context)
-                telling = asyncio.create_task(self._tell_stored(environment, changes.tell))
-                self._listened.add(changes.tell)
+                changes = StatusWatcher(context)
+                telling = asyncio.create_task(self._tell_stored(environment, changes.notify))
+                self._listened.add(changes.notify)
                 try:
                     # The watches must end before the connections that they read from.
                     looks = changes.statuses(lambda: self._looked(context, environment), self._told)
@@ -59,7 +59,7 @@ class Environments:
                             if self._records.shown(self._records.record(environment)) != shown:
                                 break
                 finally:
-                    self._listened.discard(changes.tell)
+                    self._listened.discard(changes.notify)
                     telling.cancel()
 
     def look_again(self) -> None:

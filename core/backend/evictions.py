@@ -9,7 +9,7 @@ from core.actions import Selection, action, guardrails
 from core.api.objects import ClusterRef, Target
 from core.backend.records import Records
 from core.environment.context import EnvironmentContext
-from core.environment.plan.replacements import replaced_places
+from core.environment.plan.replacements import replacement_groups
 from core.kube.tables.kinds import NODE
 from core.operations.guards import read_guardrails
 from core.operations.guards.removals import removed_by
@@ -29,7 +29,7 @@ async def refuse_guarded_evictions(records: Records, context: EnvironmentContext
 def _drained(context: EnvironmentContext) -> Iterator[Target]:
     """The nodes that leave or are replaced, unless they are dead: then their pods are gone already."""
     leaving = [(cluster, cluster.blueprint.layout.leaving) for cluster in context.clusters.values()]
-    for cluster, nodes in (*leaving, *replaced_places(context)):
+    for cluster, nodes in (*leaving, *replacement_groups(context)):
         place = ClusterRef(context.name, cluster.name)
         yield from (Target(place, NODE, node.name) for node in nodes if node.name in context.facts)
 

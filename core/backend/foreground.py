@@ -17,7 +17,7 @@ from core.engine.consent import UNASKED, Consent, NotAccepted
 from core.engine.events import StepReported
 from core.engine.run import Run
 from core.environment.context import EnvironmentContext
-from core.environment.machine_ownership import refuse_destruction, refuse_others
+from core.environment.machine_ownership import refuse_destruction, refuse_foreign_machines
 from core.environment.plan.graph import refuse_early
 from core.environment.runs import (
     LIVE,
@@ -96,7 +96,7 @@ class ForegroundRuns:
     async def _live(self, context: EnvironmentContext, record: EnvironmentRecord, place: str, name: str) -> Run:
         holder, application = self._records.holder(context.declared, place)
         await context.observe()
-        refuse_others(context)
+        refuse_foreign_machines(context)
         return live_action(context, record, holder.name, application, name)
 
     def _withdraw_replacement(self, environment: str, place: str) -> None:

@@ -9,9 +9,9 @@ from core.backend.foreground import ForegroundRuns
 from core.backend.outcome import Outcome
 from core.backend.records import Records
 from core.engine.lock import holding
-from core.environment.backups.directories.keeping import Destination
-from core.environment.backups.directories.writing import keep_backup
-from core.environment.maintenance import Jobs, Keep, judge, renewal_due
+from core.environment.backups.retention import Destination
+from core.environment.backups.writing import write_scheduled_backup
+from core.environment.maintenance import Jobs, Retention, health_result, renewal_due
 from core.environment.rotation import refuse_rotation, renewal, rotation
 from core.environment.status.summary import live_status
 from core.operations.journal import OpenEntry
@@ -26,7 +26,7 @@ class Maintenance:
         self._foreground = foreground
 
     async def maintain(
-        self, environment: str, printer: Printer, keep: Keep, destination: Destination | None = None
+        self, environment: str, printer: Printer, keep: Retention, destination: Destination | None = None
     ) -> Outcome:
         """Do every job, with a report line for each; one that fails does not keep the others from being done.
 
@@ -49,18 +49,20 @@ class Maintenance:
             await context.observe()
             due = any([await renewal_due(cluster) for cluster in context.clusters.values()])
             # etcd gives no snapshot while its certificates are expired.
-            unsaved = await jobs.save(context.clusters, again_later=due)
+            unsaved = await jobs.take_snapshots(context.clusters, retry_later=due)
         if due and (renewed := await self._renew(jobs, entry)) and renewed.state == "cancelled":
             return renewed
         try:
             async with holding(store, context.name):
-                await jobs.save(unsaved)
+                await jobs.take_snapshots(unsaved)
                 if destination is not None:
-                    await jobs.do("", keep_backup(context, jobs.snapshots, destination, jobs.keep, jobs.report))
-                await jobs.care(changing=self._may_change(context.name))
+                    await jobs.run(
+                        "", write_scheduled_backup(context, jobs.snapshots, destination, jobs.retention, jobs.report)
+                    )
+                await jobs.check_clusters(may_change=self._may_change(context.name))
         except Refusal as refusal:
             jobs.fail("", str(refusal))
-        jobs.tell(judge(await live_status(context, self._records.record(context.name))))
+        jobs.record(health_result(await live_status(context, self._records.record(context.name))))
         entry.errors[:] = jobs.failed
         if jobs.failed:
             return Outcome("failed", "\n".join(["needs attention:", *jobs.failed]), context.cloud.simulated)

@@ -10,7 +10,7 @@ from core.actions import Action, Selection, action, guardrails
 from core.api.status import EnvironmentStatus
 from core.engine.lock import mark_interrupted
 from core.engine.step import Loss
-from core.environment.access.logins import Ask, unlock
+from core.environment.access.logins import Ask, unlock_keys
 from core.environment.context import EnvironmentContext
 from core.environment.status.summary import declared_status
 from core.model.environment import Environment
@@ -138,7 +138,7 @@ class Records:
         `taken` are the names of machines to take over.
         """
         if self.ask is not None:
-            await unlock(environment, self.ask)
+            await unlock_keys(environment, self.ask)
         context = EnvironmentContext(self.store, environment, removing=removing, taken=taken)
         try:
             yield context

@@ -8,8 +8,8 @@ from contextlib import contextmanager
 from core.backend.consent import refuse_removal
 from core.backend.records import Records
 from core.engine.lock import acquire
-from core.environment.access.existing_cluster import place_of_objects
-from core.environment.trash.discarding import snapshots_of, trash_environment, whereabouts
+from core.environment.access.existing_cluster import describe_location
+from core.environment.trash.discarding import restore_hint, snapshots_of, trash_environment
 from core.providers.state_files import assignments_file
 from core.store.keys import delete_keys, discard_directory
 from core.store.store import Store
@@ -37,7 +37,7 @@ def abandon(records: Records, environment: str) -> str:
             refuse_removal(records, environment, "abandon")
             trashed = trash_environment(records.store, environment, "abandoned")
             _delete(records.store, environment)
-        entry.text = f"environment {environment} is forgotten; {stays}; {whereabouts(trashed)}"
+        entry.text = f"environment {environment} is forgotten; {stays}; {restore_hint(trashed)}"
     return entry.text
 
 
@@ -48,7 +48,7 @@ def _place(records: Records, environment: str) -> str:
         declared = records.shown(record)
     except Trouble:
         return ""
-    return place_of_objects(records.store, declared) if declared else ""
+    return describe_location(records.store, declared) if declared else ""
 
 
 def forget(records: Records, environment: str) -> str:
@@ -56,7 +56,7 @@ def forget(records: Records, environment: str) -> str:
     trashed = Trash(records.store.home).latest(records.record(environment).id, "destroyed")
     with _locked(records, environment):
         _delete(records.store, environment)
-    return f"environment {environment} was removed" + (f"; {whereabouts(trashed)}" if trashed else "")
+    return f"environment {environment} was removed" + (f"; {restore_hint(trashed)}" if trashed else "")
 
 
 def _delete(store: Store, environment: str) -> None:

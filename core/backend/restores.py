@@ -13,26 +13,33 @@ from core.backend.foreground import ForegroundRuns
 from core.backend.outcome import Outcome
 from core.backend.records import Records
 from core.cluster.etcd.quorum_recovery import lost_voters, refuse_recovery
-from core.cluster.etcd.restore_order import cancel_restore, order_restore
+from core.cluster.etcd.restore_request import cancel_restore, request_restore
 from core.cluster.updates.upgrade import download_programs
 from core.engine.consent import Consent, loss_lines
 from core.engine.lock import holding, refuse_active
 from core.engine.run import Order, Run, Stage
 from core.engine.step import Graph, Level, Loss, Report
-from core.environment.backups.contents import Source, lost_keys, named_cluster, taken_in
-from core.environment.backups.volumes.order import (
+from core.environment.backups.restore_source import RestoreSource, lost_keys, provisional_import
+from core.environment.backups.snapshots import named_cluster
+from core.environment.backups.volumes.restore_request import (
     omitted_volumes,
-    record_order,
+    plan_volume_restore,
+    record_volume_restore,
     volume_losses,
     volume_notes,
-    volume_order,
 )
 from core.environment.context import EnvironmentContext
-from core.environment.machine_ownership import take_back
-from core.environment.plan.graph import check
-from core.environment.restoring.checks import Target, count_newer, doubts, examine, restore_losses
-from core.environment.restoring.roll_back import former_document, record_former, rolled_back, version_changes
-from core.environment.restoring.stages import make_ready, ordered_stages, recovery_stages, restore_stages
+from core.environment.machine_ownership import reclaim_machines
+from core.environment.plan.graph import preflight
+from core.environment.restore.checks import (
+    Target,
+    describe_newer_objects,
+    key_warnings,
+    restore_losses,
+    restore_targets,
+)
+from core.environment.restore.rollback import former_document, record_former_versions, rolled_back, version_changes
+from core.environment.restore.stages import prepare_restores, recovery_stages, requested_restore_stages, restore_stages
 from core.operations.journal import OpenEntry
 from core.store.documents import parsed
 from core.store.keys import keys_directory
@@ -51,7 +58,7 @@ class Restores:
         self._store = records.store
 
     async def describe_restore(
-        self, source: Source, accepted: Collection[str] = (), *, roll_back: bool = False
+        self, source: RestoreSource, accepted: Collection[str] = (), *, roll_back: bool = False
     ) -> list[str]:
         """What a restore would do, in sentences. Raises the `Refusal` that it would, as far as that can be known."""
         name, backup = source.environment, source.backup
@@ -74,12 +81,12 @@ class Restores:
             ]
         async with self._observed(name, self._document(name)) as context:
             targets, consent = await self._examine(context, source, accepted, roll_back=roll_back)
-            counts = [await count_newer(context.clusters[target.cluster], target) for target in targets]
+            counts = [await describe_newer_objects(context.clusters[target.cluster], target) for target in targets]
             notes = [*volume_notes(source, context), *_notes(context, source, targets, roll_back=roll_back)]
             return [*loss_lines(consent.planned), *counts, *notes]
 
     async def restore(
-        self, source: Source, printer: Printer, accepted: Collection[str] = (), *, roll_back: bool = False
+        self, source: RestoreSource, printer: Printer, accepted: Collection[str] = (), *, roll_back: bool = False
     ) -> Outcome:
         """Take clusters back to their snapshots, or make a backup's environment again; drafts stay as they are."""
         name, record = source.environment, self._store.environments.get(source.environment)
@@ -87,11 +94,11 @@ class Restores:
             self._refuse_forbidden(name)
         with (
             self._records.journal.entry("restore", environment=name, subject=name) as entry,
-            taken_in(self._store, source, self._clusters(name) if record else ()),
+            provisional_import(self._store, source, self._clusters(name) if record else ()),
         ):
             async with self._observed(name, self._document(name)) as context:
                 if record is None or record.document is None:
-                    take_back(context)
+                    reclaim_machines(context)
                 targets, consent = await self._examine(context, source, accepted, roll_back=roll_back)
                 told = [*_lost(consent), *_notes(context, source, targets, roll_back=roll_back)]
                 if roll_back:
@@ -100,12 +107,12 @@ class Restores:
                 return await self._execute(context, self._order(context), stages, printer, entry)
 
     async def _examine(
-        self, context: EnvironmentContext, source: Source, accepted: Collection[str], *, roll_back: bool
+        self, context: EnvironmentContext, source: RestoreSource, accepted: Collection[str], *, roll_back: bool
     ) -> tuple[list[Target], Consent]:
-        targets = await examine(context, source)
+        targets = await restore_targets(context, source)
         if roll_back:
             parsed(former_document(context.declared, targets), context.name)
-        await check(rolled_back(context, targets) if roll_back else context)
+        await preflight(rolled_back(context, targets) if roll_back else context)
         losses = [loss for target in targets for loss in await restore_losses(context.clusters[target.cluster], target)]
         losses += await volume_losses(context, source)
         return targets, await self._consent(context.name, losses, accepted)
@@ -113,7 +120,7 @@ class Restores:
     async def _roll_back(
         self,
         context: EnvironmentContext,
-        source: Source,
+        source: RestoreSource,
         targets: Sequence[Target],
         printer: Printer,
         entry: OpenEntry,
@@ -128,22 +135,22 @@ class Restores:
         async with holding(self._store, context.name):
             for target in targets:
                 await download_programs(rolled_back(context, targets).clusters[target.cluster])
-            restores = await make_ready(context, source, targets, report)
-            volumes = await volume_order(context, source)
+            restores = await prepare_restores(context, source, targets, report)
+            volumes = await plan_volume_restore(context, source)
 
         present = self._order(context)
 
         def prepare() -> None:
             present.prepare()
             for target in targets:
-                record_former(context.clusters[target.cluster], target)
-                order_restore(context.clusters[target.cluster], replace(restores[target.cluster], begun=True))
-            record_order(context, volumes)
+                record_former_versions(context.clusters[target.cluster], target)
+                request_restore(context.clusters[target.cluster], replace(restores[target.cluster], begun=True))
+            record_volume_restore(context, volumes)
 
         order = replace(present, document=former_document(context.declared, targets), prepare=prepare)
         async with self._observed(context.name, order.document) as former:
             former.ownership = context.ownership
-            stages = _telling(told, ordered_stages(former, list(restores), volumes))
+            stages = _telling(told, requested_restore_stages(former, list(restores), volumes))
             return await self._execute(former, order, stages, printer, entry)
 
     async def describe_recovery(self, environment: str, cluster: str, accepted: Collection[str] = ()) -> list[str]:
@@ -173,7 +180,7 @@ class Restores:
         async with self._observed(environment, self._document(environment)) as context:
             cluster = named_cluster(context, name)
             await refuse_recovery(cluster)
-            await check(context)
+            await preflight(context)
             away = ", ".join(lost_voters(cluster)) or "none"
             text = f"away: {away}; changes that only they had are lost, as a rule those of the last moment"
             yield context, await self._consent(environment, [Loss("cluster", name, text)], accepted)
@@ -221,9 +228,11 @@ def _lost(consent: Consent) -> list[str]:
     return [f"lost: {line}" for line in loss_lines(consent.planned)]
 
 
-def _notes(context: EnvironmentContext, source: Source, targets: Sequence[Target], *, roll_back: bool) -> list[str]:
+def _notes(
+    context: EnvironmentContext, source: RestoreSource, targets: Sequence[Target], *, roll_back: bool
+) -> list[str]:
     """What is to know about volumes, keys and versions."""
-    notes = [*omitted_volumes(source, context), *(doubt for target in targets for doubt in doubts(target))]
+    notes = [*omitted_volumes(source, context), *(doubt for target in targets for doubt in key_warnings(target))]
     for target in targets:
         if changes := version_changes(context.clusters[target.cluster], target):
             kept = f"cluster {target.cluster} keeps its versions; --roll-back would undo its upgrade"

@@ -10,13 +10,13 @@ from pathlib import Path
 from core.backend.records import Records
 from core.engine.lock import holding
 from core.engine.step import Report
-from core.environment.backups.contents import take_snapshots
-from core.environment.backups.directories.writing import write_backup
 from core.environment.backups.exporting import describe_file, export_to
-from core.environment.backups.importing import Carried, whole
-from core.environment.backups.volumes.saved import saved_volumes
+from core.environment.backups.importing import UnlockedExport, whole
+from core.environment.backups.snapshots import take_snapshots
+from core.environment.backups.volume_index import saved_volumes
 from core.environment.backups.volumes.saving import find_volumes
-from core.environment.machine_ownership import claim
+from core.environment.backups.writing import write_backup
+from core.environment.machine_ownership import claim_machines
 from core.operations.journal import OpenEntry
 from core.store.documents import parsed
 from core.store.home import refuse_place
@@ -64,10 +64,10 @@ class Transfer:
 
     async def import_(self, file: Path, passphrase: Passphrase, report: Report) -> str:
         """Take in the environment of a file, and mark its machines as this home's; returns a sentence."""
-        carried = Carried(whole(file), await passphrase())
+        carried = UnlockedExport(whole(file), await passphrase())
         name = carried.environment
         with self._entry("import", name, str(file)) as entry:
-            carried.take_in(self._store)
+            carried.import_into(self._store)
             if saved_volumes(carried):
                 report("the data of volumes stays in the file: `gondolier restore` puts it back")
             try:
@@ -84,7 +84,7 @@ class Transfer:
         if (document := self._store.environments.require(name).document) is None:
             return
         async with holding(self._store, name), self._records.context(parsed(document, name), removing=True) as context:
-            await claim(context, report)
+            await claim_machines(context, report)
 
     def _entry(self, action: str, subject: str, *arguments: str) -> AbstractContextManager[OpenEntry]:
         environment, command = subject.partition("/")[0], shlex.join(["gondolier", action, *arguments])

@@ -7,7 +7,7 @@ from typing import Any
 
 from core.backend.records import Records
 from core.environment.trash.discarding import SNAPSHOTS
-from core.environment.trash.returning import bring_back
+from core.environment.trash.restoring import restore_entry
 from core.store.trash import Entry, Trash, files_below
 
 
@@ -49,7 +49,7 @@ class TrashBin:
         with self._records.journal.entry(
             "trash-restore", environment=entry.environment, subject=name, command=f"gondolier trash restore {name}"
         ) as written:
-            written.text = "\n".join(bring_back(self._records.store, entry))
+            written.text = "\n".join(restore_entry(self._records.store, entry))
         return written.text
 
     def empty(self, entries: Sequence[Entry]) -> str:

@@ -9,7 +9,7 @@ from tempfile import TemporaryDirectory
 
 from core.api.versions import ClusterVersions, KnownVersions, NewerVersion
 from core.backend.records import Records
-from core.cluster.spec.versions import newest, recorded_versions
+from core.cluster.spec.versions import newest_versions, recorded_versions
 from core.machines.artifacts import VersionTable, known_table, version_table
 from core.machines.artifacts.download import Downloads
 from core.machines.artifacts.updates import accept_update, list_newer
@@ -70,7 +70,7 @@ def _cluster_versions(
         cluster=cluster.name,
         version=cluster.version,
         installed=installed,
-        next=newest(table.versions(cluster.version), installed),
+        next=newest_versions(table.versions(cluster.version), installed),
         minors=tuple(minor for minor in VERSIONS if installed and version_order(minor)[1] == later),
     )
 

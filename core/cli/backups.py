@@ -14,7 +14,7 @@ from core.cli.transfer import passphrase_option, read_passphrase
 
 if TYPE_CHECKING:
     from core.backend import Backend
-    from core.environment.backups.directories.listing import Listed
+    from core.environment.backups.listing import ListedBackup
 
 _HEADER = ("FILE", "ENVIRONMENT", "WRITTEN", "SIZE", "CLUSTERS", "VOLUMES", "STATE")
 
@@ -32,15 +32,15 @@ def backups(places: tuple[Path, ...], verify: bool, passphrase_file: Path | None
     Exits with 1 if a file has a problem, or if there is none to verify.
     """
 
-    async def work(backend: Backend) -> list[Listed]:
-        from core.environment.backups.directories.listing import list_backups
-        from core.environment.backups.directories.verifying import verified
+    async def work(backend: Backend) -> list[ListedBackup]:
+        from core.environment.backups.listing import list_backups
+        from core.environment.backups.verification import verify_backup
 
         listed = list_backups(places)
         if not (verify and listed):
             return listed
         passphrase = await read_passphrase(passphrase_file, new=False)
-        return [verified(backup, passphrase) for backup in listed]
+        return [verify_backup(backup, passphrase) for backup in listed]
 
     listed = run(work)
     if as_json:
@@ -53,7 +53,7 @@ def backups(places: tuple[Path, ...], verify: bool, passphrase_file: Path | None
         stop(FAILED, *problems)
 
 
-def _row(backup: Listed, verify: bool) -> tuple[str, ...]:
+def _row(backup: ListedBackup, verify: bool) -> tuple[str, ...]:
     size, state = f"{backup.size / 1e6:.1f} MB", "failed" if backup.problem else "verified" if verify else "unverified"
     if (label := backup.label) is None:
         return str(backup.path), "?", "?", size, "?", "?", state
@@ -69,7 +69,7 @@ def _row(backup: Listed, verify: bool) -> tuple[str, ...]:
     )
 
 
-def _as_json(backup: Listed, verify: bool) -> dict[str, Any]:
+def _as_json(backup: ListedBackup, verify: bool) -> dict[str, Any]:
     label = backup.label
     return {
         "file": str(backup.path),

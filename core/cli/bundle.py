@@ -41,12 +41,12 @@ def bundle(environment: str, file: Path, arch: str, further: tuple[str, ...], wi
     """
 
     async def work(backend: Backend) -> str:
-        from core.environment.bundles.writing import BundleOrder, make_bundle
+        from core.environment.bundles.writing import BundleOptions, make_bundle
 
         declared = backend.records.wanted(environment)[0]
         refuse_place(file)
         async with backend.records.context(declared) as context:
-            order = BundleOrder(arch, further, not without_packages)
+            order = BundleOptions(arch, further, not without_packages)
             return await make_bundle(context, file, order, lambda text, level="info": say(text, err=True))
 
     say(run(work))

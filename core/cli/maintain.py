@@ -44,13 +44,13 @@ def maintain(
         raise click.UsageError("--volumes and --passphrase-file are for a backup: name its directory with --to")
 
     async def work(backend: Backend, out: Printer) -> Outcome:
-        from core.environment.backups.directories.keeping import Destination
-        from core.environment.maintenance import Keep
+        from core.environment.backups.retention import Destination
+        from core.environment.maintenance import Retention
 
         backend.records.ask = None
         destination = None
         if to is not None:
             destination = Destination(to, await read_passphrase(passphrase_file, new=True, asking=False), volumes)
-        return await backend.maintenance.maintain(environment, out, Keep(keep, days), destination)
+        return await backend.maintenance.maintain(environment, out, Retention(keep, days), destination)
 
     run_here(work, printer(as_json=as_json))

@@ -128,7 +128,7 @@ def image(directory: Path, minors: Sequence[str], *, arch: str, system: str, bui
     """Write to DIRECTORY the files from which diskimage-builder builds a cloud image that includes Kubernetes."""
 
     async def work(backend: Backend) -> ImageBuild:
-        from core.environment.context import open_artifacts
+        from core.environment.artifacts import open_artifacts
         from core.machines.artifacts import known_table
         from core.providers.openstack.image.build import bake
 

@@ -14,7 +14,7 @@ from core.cli.transfer import passphrase_option, read_passphrase
 
 if TYPE_CHECKING:
     from core.backend import Backend
-    from core.environment.backups.contents import Source
+    from core.environment.backups.restore_source import RestoreSource
 
 
 @click.command()
@@ -65,13 +65,15 @@ def recover(target: str, yes: bool, accepted: tuple[str, ...], as_json: bool) ->
     )
 
 
-async def _source(backend: Backend, file: Path, passphrase_file: Path | None, *, with_volumes: bool) -> Source:
-    from core.environment.backups.contents import snapshot_source, source_of
-    from core.environment.backups.importing import Carried, whole
+async def _source(backend: Backend, file: Path, passphrase_file: Path | None, *, with_volumes: bool) -> RestoreSource:
+    from core.environment.backups.importing import UnlockedExport, whole
+    from core.environment.backups.restore_source import backup_source, snapshot_source
 
     if source := snapshot_source(backend.store, file):
         return source
-    return source_of(Carried(whole(file), await read_passphrase(passphrase_file, new=False)), with_volumes=with_volumes)
+    return backup_source(
+        UnlockedExport(whole(file), await read_passphrase(passphrase_file, new=False)), with_volumes=with_volumes
+    )
 
 
 def _confirm(consequences: list[str], environment: str, action: str) -> None:

@@ -40,13 +40,13 @@ def _no_voter(cluster: str) -> Trouble:
 class ClusterContext(MachineContext):
     """One cluster of an environment; the blueprint also holds its machines' addresses and quirks.
 
-    `boots` maps machines to their boot ids, as far as facts were gathered. `as_installed` is true in a deployment that
+    `boot_ids` has an entry for each machine whose facts were gathered. `as_installed` is true in a deployment that
     brings no new versions and drains no node.
     """
 
     blueprint: Blueprint
     api: Callable[[], Awaitable[Cluster]]
-    boots: dict[str, str] = field(default_factory=dict)
+    boot_ids: dict[str, str] = field(default_factory=dict)
     as_installed: bool = False
 
     @property
@@ -58,23 +58,23 @@ class ClusterContext(MachineContext):
         stored = self.store.values.all(self.environment, self.name)
         return recorded_versions(stored).get(component, self.blueprint.versions[component])
 
-    def met(self, node: Node) -> bool:
+    def is_reachable(self, node: Node) -> bool:
         """Whether a machine answered when the run looked at all of them; true if it has not looked yet."""
-        return not self.boots or node.name in self.boots
+        return not self.boot_ids or node.name in self.boot_ids
 
     @property
-    def head(self) -> Node:
+    def first_control_plane(self) -> Node:
         """The control plane whose steps those of the whole cluster wait for: the first one that answered."""
         planes = self.blueprint.layout.control_planes
-        return next((node for node in planes if self.met(node)), planes[0])
+        return next((node for node in planes if self.is_reachable(node)), planes[0])
 
     @property
     def api_exists(self) -> bool:
         """Whether the machine of any API server runs."""
         return any(self.exists(node) for node in self.blueprint.layout.api_servers)
 
-    async def voter(self, *, besides: str = "") -> Connection:
-        """A connection to a machine whose etcd answers, for changes; never the one named `besides`.
+    async def voter(self, *, exclude: str = "") -> Connection:
+        """A connection to a machine whose etcd answers, for changes; never the one named `exclude`.
 
         Raises:
             Trouble: no voter answers.
@@ -84,17 +84,17 @@ class ClusterContext(MachineContext):
             await etcdctl(connection, "member list")
             return connection
 
-        return await self._ask([node for node in self._running_voters() if node.name != besides], itself)
+        return await self._ask([node for node in self._running_voters() if node.name != exclude], itself)
 
     async def ask_voter(
-        self, question: Callable[[Connection], Awaitable[Answer]], *, besides: Collection[str] = ()
+        self, question: Callable[[Connection], Awaitable[Answer]], *, exclude: Collection[str] = ()
     ) -> Answer:
-        """The first answer from any voter but those in `besides`; the next one is asked when one fails or is slow.
+        """The first answer from any voter but those in `exclude`; the next one is asked when one fails or is slow.
 
         Raises:
             Trouble: no voter answers; this is the last one's error.
         """
-        return await self._ask([node for node in self._running_voters() if node.name not in besides], question)
+        return await self._ask([node for node in self._running_voters() if node.name not in exclude], question)
 
     async def ask_control_plane(self, question: Callable[[Connection], Awaitable[Answer]]) -> Answer:
         """The first answer from any control plane, including those that leave.
@@ -110,7 +110,7 @@ class ClusterContext(MachineContext):
             return await question(await self.connect(node))
 
         # One that did not answer at the beginning of the run probably still does not.
-        questions = [partial(ask, node) for node in sorted(nodes, key=lambda node: not self.met(node))]
+        questions = [partial(ask, node) for node in sorted(nodes, key=lambda node: not self.is_reachable(node))]
         answer, winner, failures = await staggered_race(questions, _VOTER_DELAY)
         if winner is None:
             raise next((failure for failure in reversed(failures) if failure is not None), _no_voter(self.name))
@@ -145,4 +145,4 @@ class ClusterContext(MachineContext):
     def record_facts(self, node: Node, facts: HostFacts) -> None:
         """Store a machine's quirks and boot id."""
         self.blueprint.quirks[node.name] = quirks_of(facts)
-        self.boots[node.name] = facts.boot_id
+        self.boot_ids[node.name] = facts.boot_id

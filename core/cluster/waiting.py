@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 
 from core.cluster.context import ClusterContext
-from core.cluster.registration import KubeletRestarter
 from core.engine.step import Change, Probe, Report
 from core.machines.steps import Unknown
 from core.support.backoff import Backoff
@@ -27,13 +26,15 @@ class WaitReasons:
         self._reported.update(lines)
 
 
-async def wait_until_done(probe: Probe, report: Report, restarter: KubeletRestarter | None = None) -> None:
+async def wait_until_done(
+    probe: Probe, report: Report, on_pending: Callable[[Sequence[Change]], Awaitable[None]] | None = None
+) -> None:
     """Wait until a probe finds no more changes, and report what is pending."""
     reasons, pauses = WaitReasons(report), Backoff()
     while pending := await probe():
         reasons.report_new(pending)
-        if restarter:
-            await restarter.observe(pending)
+        if on_pending:
+            await on_pending(pending)
         await pauses.wait()
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache, partial
@@ -13,23 +12,23 @@ import yaml
 
 from core.catalogue import expand_applications
 from core.cluster.context import ClusterContext
-from core.cluster.fixed_options import with_service_range
+from core.cluster.immutable_options import with_service_range
 from core.cluster.spec.blueprint import Blueprint
 from core.cluster.spec.layout import Layout, Node, assign_addresses
 from core.cluster.spec.pki import Pki
-from core.cluster.spec.versions import ROLLING_BACK, newest, recorded_versions
-from core.environment.access.addresses import Ways
+from core.cluster.spec.versions import ROLLING_BACK, newest_versions, recorded_versions
+from core.environment.access.addresses import MachineAccess, host_connection_name
 from core.environment.access.existing_cluster import ExistingCluster
 from core.environment.access.former_hosts import former_hosts, former_login
+from core.environment.access.ownership_marks import ownership_of
 from core.environment.access.ssh_keys import host_key, login_key
-from core.environment.as_installed import AsInstalled, is_there
-from core.environment.docker_host import HostContext
-from core.environment.machine_ownership import look_at_host, ownership_of
+from core.environment.artifacts import artifact_cache, open_artifacts
+from core.environment.host_context import HostContext
+from core.environment.restricted_deployment import AsInstalled, is_usable
 from core.kube.client.api import Cluster
 from core.kube.client.embedded_kubeconfig import API_PORT
 from core.kube.client.library import load_library
-from core.machines.artifacts import Artifacts, VersionTable, known_table, mirror_urls
-from core.machines.bundle.archive import Bundle
+from core.machines.artifacts import known_table
 from core.machines.connections import Connections
 from core.machines.facts import HostFacts, gather_host
 from core.model.environment import Environment
@@ -39,40 +38,18 @@ from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.machine_names import MachineName
 from core.model.schema.machine_names import machines as machine_names
 from core.model.schema.providers import Kubeconfig
-from core.providers.base import Cloud, CloudMachine, MachineSpec
+from core.providers.base import Cloud, CloudMachine, InventoryHost, MachineSpec
 from core.providers.factory import ProviderContext, open_provider
 from core.providers.machine_context import MachineContext
-from core.providers.nspawn.image import cache_root
-from core.store.home import expand_path
+from core.providers.provisioning import inspect_host
 from core.store.keys import host_key_file, keys_directory
 from core.store.machines import MachineRecord
 from core.store.replacements import unwanted as unwanted_machines
-from core.store.settings import Settings, read_settings
+from core.store.settings import read_settings
 from core.store.store import Store
-from core.support.errors import Refusal, Trouble
+from core.support.errors import Trouble
 from core.support.programs import Completed
 from core.workloads.place import OWN, Place
-
-
-def artifact_cache() -> Path:
-    """The cache of verified downloads, beside the base images."""
-    return cache_root() / "artifacts"
-
-
-def open_artifacts(settings: Settings, table: VersionTable, bundle: str | None = None) -> Artifacts:
-    """Artifacts with the mirrors and pins of the user's settings, or out of the bundle with this path."""
-    pins = {_pin_key(name): digest for name, digest in settings.pins.items()}
-    versions = replace(table, pins={**table.pins, **pins})
-    mirrors = mirror_urls(os.environ, settings.mirrors)
-    return Artifacts(artifact_cache(), mirrors, versions, Bundle(expand_path(bundle)) if bundle else None)
-
-
-def _pin_key(name: str) -> tuple[str, str, str]:
-    words = name.split()
-    if len(words) != 3:
-        raise Refusal(f"the pin {name!r} does not name an artifact, a version and an architecture", where="settings")
-    return words[0], words[1], words[2]
-
 
 MachineOwner = KubernetesCluster | DockerStandaloneHost
 """A component with machines."""
@@ -100,20 +77,18 @@ class EnvironmentContext:
         self.environment = environment if removing else expand_applications(environment)
         self.name = environment.name
         self.keys = keys_directory(store.home, self.name)
-        self.cloud: Cloud = open_provider(
-            ProviderContext(environment, store, artifact_cache(), partial(look_at_host, self))
-        )
+        self.cloud: Cloud = open_provider(ProviderContext(environment, store, artifact_cache(), self._inspect_host))
         self.artifacts = self.cloud.artifacts or open_artifacts(
             read_settings(), known_table(store.home), environment.bundle
         )
-        self.ways = Ways(
+        self.machine_access = MachineAccess(
             environment,
             self.keys,
             partial(store.machines.list, self.name),
             self.record,
             cache(partial(former_login, store, self.name)),
         )
-        self.connections = Connections(self.ways.access)
+        self.connections = Connections(self.machine_access.access)
         self.ownership = ownership_of(store, self.name, self.connections, frozenset(taken))
         self.machines: dict[str, CloudMachine] = {}
         self.former: frozenset[str] = frozenset()
@@ -132,7 +107,7 @@ class EnvironmentContext:
     async def close(self) -> None:
         await asyncio.gather(*(api.close() for _, api in self._apis.values()))
         if self.existing is not None:
-            await self.existing.look_again()
+            await self.existing.close()
         await self.connections.close()
         await self.artifacts.close()
         await self.cloud.close()
@@ -144,11 +119,11 @@ class EnvironmentContext:
     async def observe(self) -> None:
         """Query the provider and every existing machine, and build the components' contexts from the answers."""
         await self.find_machines()
-        self.recall()
+        self.load_components()
         self.facts = {}
         await asyncio.gather(
             *((asyncio.to_thread(load_library),) if self.clusters and self.machines else ()),
-            *(self._meet(part, nodes) for part, nodes in self.parts()),
+            *(self._meet(part, nodes) for part, nodes in self.components_with_nodes()),
         )
         leaving = {node.name for cluster in self.clusters.values() for node in cluster.blueprint.layout.leaving}
         # An inventory cannot tell that a machine is dead: one that was taken out of it and does not answer is.
@@ -161,7 +136,7 @@ class EnvironmentContext:
         if self.cloud.keeps_machines:
             records = [record for record in self.store.machines.list(self.name) if record.role != "docker-host"]
             former = former_hosts(
-                records, self.machines, lambda machine: self.ways.pinned(machine.name, machine.id, "")
+                records, self.machines, lambda machine: self.machine_access.pinned(machine.name, machine.id, "")
             )
             self.machines |= former
             self.former = frozenset(former)
@@ -188,13 +163,13 @@ class EnvironmentContext:
             jump=now.jump,
         )
 
-    def parts(self) -> Iterator[tuple[MachineContext, Sequence[Node]]]:
+    def components_with_nodes(self) -> Iterator[tuple[MachineContext, Sequence[Node]]]:
         """Every component with machines: the declared ones, and those that leave."""
         for cluster in self.clusters.values():
             yield cluster, (*cluster.blueprint.layout.nodes, *cluster.blueprint.layout.leaving)
         yield from ((host, (host.node,)) for host in self.hosts.values())
 
-    def recall(self) -> None:
+    def load_components(self) -> None:
         """Build the components' contexts from the database alone."""
         self.clusters = {cluster.name: self._cluster(cluster) for cluster in self.environment.clusters()}
         self.hosts = {host.name: self._host(host) for host in self.environment.hosts()}
@@ -275,7 +250,7 @@ class EnvironmentContext:
     def _outer_address(self, cluster: str, node: Node) -> str:
         """The URL of a control plane's API server for users who reach it directly."""
         record = self.record(node.name)
-        found = self.ways.way(record) if record is not None and record.address else None
+        found = self.machine_access.route_to(record) if record is not None and record.address else None
         direct = found is not None and not found.jump
         return (
             f"https://{found.address}:{API_PORT}"
@@ -286,7 +261,7 @@ class EnvironmentContext:
     async def _api_server(self, name: str, url: str) -> str:
         """A control plane's URL for this program; a forwarded port if needed, since the certificate covers loopback."""
         record = self.record(name)
-        if record is None or not record.address or self.ways.way(record).jump is None:
+        if record is None or not record.address or self.machine_access.route_to(record).jump is None:
             return url
         port = await (await self.connections.get(name)).forward_port("127.0.0.1", API_PORT)
         return f"https://127.0.0.1:{port}"
@@ -300,11 +275,11 @@ class EnvironmentContext:
         stored = self.store.values.all(self.name, cluster.name)
         offered, recorded, mode = self.artifacts.versions(cluster.version), recorded_versions(stored), self.as_installed
         if mode:
-            layout = layout.keeping([name for name, machine in self.machines.items() if is_there(machine)])
+            layout = layout.keeping([name for name, machine in self.machines.items() if is_usable(machine)])
         blueprint = Blueprint(
             cluster=with_service_range(cluster, self.environment.provider, stored),
             layout=layout,
-            versions={**offered, **recorded} if mode else newest(offered, recorded),
+            versions={**offered, **recorded} if mode else newest_versions(offered, recorded),
             keeps_versions=mode is not None and ROLLING_BACK not in stored,
             pki=Pki(self.cluster_keys(cluster.name)),
             addresses={node.name: node.address for node in (*layout.nodes, *layout.leaving) if node.address},
@@ -380,8 +355,18 @@ class EnvironmentContext:
             index=node.index,
             generation=known.generation if known else 1,
             address=node.address,
-            host_key=self.ways.pinned(node.name, machine.id if machine else None, known.host_key if known else None),
+            host_key=self.machine_access.pinned(
+                node.name, machine.id if machine else None, known.host_key if known else None
+            ),
         )
+
+    async def _inspect_host(self, host: InventoryHost, spec: MachineSpec, patience: float) -> HostFacts:
+        """Inspect a host that is to become a machine; see `core.providers.inventory.provider.InspectHost`."""
+        connection = await self.connections.get(host_connection_name(host.name))
+        await connection.wait(patience)
+        facts = await inspect_host(host.name, connection)
+        self.ownership.require_ownership(spec.component, spec.name, host.name, facts)
+        return facts
 
     async def _meet(self, context: MachineContext, nodes: Sequence[Node]) -> None:
         """Gather the facts of all existing machines; one that does not answer is skipped."""

@@ -5,16 +5,16 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 
-from core.cluster.encryption.reencryption import secrets_step
+from core.cluster.encryption.reencryption import reencryption_step
 from core.cluster.etcd.snapshots import snapshot_step
-from core.cluster.spec.key_rotation import ROTATIONS, Succession, begin, finish, turn
+from core.cluster.spec.key_rotation import ROTATIONS, RotatingKey, activate, begin, finish
 from core.cluster.spec.pki import Pki
 from core.engine.run import Order, Run, Stage
 from core.engine.step import Graph, Report
-from core.environment.as_installed import missing_machines
 from core.environment.context import EnvironmentContext
 from core.environment.machine_ownership import adopt_encryption_keys
-from core.environment.plan.graph import absent_nodes, check, deployment_graph, observed_members
+from core.environment.plan.graph import absent_nodes, deployment_graph, observed_members, preflight
+from core.environment.restricted_deployment import missing_machines
 
 
 async def renewal(context: EnvironmentContext) -> Run:
@@ -23,14 +23,14 @@ async def renewal(context: EnvironmentContext) -> Run:
     async def stage(report: Report) -> Graph:
         return await deployment_graph(context)
 
-    await check(context)
+    await preflight(context)
     return Run(context.store, _order(context, "renew-certificates"), [stage])
 
 
 async def refuse_rotation(context: EnvironmentContext) -> None:
     """Raises `Refusal` if it is known that new keys would not reach every machine."""
     await context.observe()
-    await check(context)
+    await preflight(context)
     await asyncio.gather(*map(observed_members, context.clusters.values()))
     if absent := absent_nodes(context):
         raise missing_machines(context.name, absent)
@@ -48,7 +48,7 @@ def rotation(context: EnvironmentContext, what: str, clusters: Sequence[str]) ->
     Each phase is a deployment of the clusters, and the next one begins only when it has reached every machine.
     """
 
-    def phase(change: Callable[[Sequence[Succession]], None], text: str) -> Stage:
+    def phase(change: Callable[[Sequence[RotatingKey]], None], text: str) -> Stage:
         async def stage(report: Report) -> Graph:
             if change is begin:
                 await adopt_encryption_keys(context, report)
@@ -61,14 +61,14 @@ def rotation(context: EnvironmentContext, what: str, clusters: Sequence[str]) ->
 
     async def secrets(report: Report) -> Graph:
         await context.observe()
-        return Graph.of([secrets_step(context.clusters[name]) for name in clusters])
+        return Graph.of([reencryption_step(context.clusters[name]) for name in clusters])
 
     async def snapshots(report: Report) -> Graph:
         return Graph.of([snapshot_step(context.clusters[name]) for name in clusters])
 
     stages = [
         phase(begin, f"{what}: the new ones are accepted beside the old ones"),
-        phase(turn, f"{what}: the new ones are used, the old ones still accepted"),
+        phase(activate, f"{what}: the new ones are used, the old ones still accepted"),
         *([secrets] if what == "encryption-key" else []),
         phase(finish, f"{what}: the old ones are accepted no longer"),
         *([snapshots] if what == "encryption-key" else []),

@@ -8,13 +8,13 @@ from functools import partial
 from core.catalogue import with_known_replicas
 from core.engine.run import Order, Run, Stage
 from core.engine.step import Change, Graph, Report, Step
+from core.environment.applications.variables import variables_of
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.actions import HOST_ACTIONS, act_on_host
 from core.environment.machine_ownership import adopt_encryption_keys
 from core.environment.plan.graph import deployment_graph
 from core.environment.plan.removal import destroy_graph
-from core.environment.plan.replacements import replaced_places, replacement_graph
-from core.environment.variables import variables_of
+from core.environment.plan.replacements import replacement_graph, replacement_groups
 from core.model.document import dump
 from core.model.environment import Environment
 from core.model.scaling import with_gateway_count, with_replicas, with_worker_count, without_machine
@@ -114,13 +114,13 @@ def _stages(context: EnvironmentContext) -> list[Stage]:
     async def free(report: Report) -> Graph:
         await context.observe()
         await adopt_encryption_keys(context, report)
-        return await replacement_graph(context, replaced_places(context)[:1])
+        return await replacement_graph(context, replacement_groups(context)[:1])
 
     async def deploy(report: Report) -> Graph:
         _tell_simulated(context, report)
         return await deployment_graph(context)
 
-    return [stage for _ in replaced_places(context) for stage in (free, deploy)] or [deploy]
+    return [stage for _ in replacement_groups(context) for stage in (free, deploy)] or [deploy]
 
 
 def scaling(context: EnvironmentContext, record: EnvironmentRecord, action: str) -> Run:

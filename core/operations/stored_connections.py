@@ -93,12 +93,12 @@ class StoredConnections:
 
     async def _tunnelled(self, ref: ClusterRef) -> Cluster:
         """The API of a cluster over SSH; the error says what is missing if the cluster is not deployed far enough."""
-        from core.environment.deployed import deployed_far_enough
+        from core.environment.checks.deployed import requiring_deployment
 
         context = await self._environment(ref.environment)
         if context.existing is None:
             await self._context(ref)
-        with deployed_far_enough(ref.cluster):
+        with requiring_deployment(ref.cluster):
             return await context.api(ref.cluster)()
 
     async def _context(self, ref: ClusterRef) -> ClusterContext:
@@ -106,7 +106,7 @@ class StoredConnections:
         context = await self._environment(ref.environment)
         machines = self._store.machines.list(ref.environment)
         if not context.clusters or machines != self._machines.get(ref.environment):
-            context.recall()
+            context.load_components()
             self._machines[ref.environment] = machines
         found = context.clusters.get(ref.cluster)
         if found is None:
@@ -147,7 +147,7 @@ class StoredConnections:
 
     async def access(self, ref: ClusterRef, name: str) -> Access:
         """The SSH access to a machine."""
-        return (await self._with_machines(ref)).ways.access(name)
+        return (await self._with_machines(ref)).machine_access.access(name)
 
     async def _with_machines(self, ref: ClusterRef) -> EnvironmentContext:
         """The environment; raises `Refusal` if its cluster has no machines of ours."""

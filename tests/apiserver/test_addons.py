@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from core.cluster.context import ClusterContext
-from core.cluster.nodes.renewal import renewal_step
+from core.cluster.nodes.provider_id import recreate_node_step
 from core.cluster.plan.addons import addon_steps
 from core.cluster.spec.certificates import cluster_leaves
 from core.cluster.spec.node_labels import label_changes
@@ -151,7 +151,7 @@ async def test_a_node_gets_the_id_of_each_new_server(context: ClusterContext, cl
     for server in ("openstack:///1", "openstack:///2"):
         machine = replace(context.machines[node.name], provider_id=server, zone="AZ 1", flavor="2 CPU / 4 GB (new)")
         context.machines[node.name] = machine
-        await converge(renewal_step(context, node))
+        await converge(recreate_node_step(context, node))
         live: Any = await cluster.get(paths.node(node.name))
         live = await cluster.patch(
             paths.node(node.name), label_changes(context.blueprint.cluster, node, live, machine)[1]

@@ -13,9 +13,9 @@ from typing import Any
 
 import pytest
 
-from core.cluster.encryption.label import Label
-from core.cluster.encryption.snapshot_keys import Needs, needs_of
-from core.cluster.etcd.snapshots import is_whole
+from core.cluster.encryption.snapshot_keys import RequiredKeys, required_keys
+from core.cluster.encryption.snapshot_label import SnapshotLabel
+from core.cluster.etcd.snapshots import is_intact
 from core.cluster.spec.keyring import ENCRYPTION, Keyring, new_key
 from core.kube.client.api import Cluster
 from tests.apiserver.servers import ADDRESS, _answers, _api_server, _etcd, _keys, _kubeconfig, _process
@@ -61,8 +61,8 @@ def test_a_secret_goes_from_a_borrowed_key_to_its_namesake(tmp_path: Path) -> No
         with servers.api_server():
             servers.ask("create", SECRETS, {"metadata": {"name": "till"}, "stringData": {"code": "4711"}})
         snapshot = servers.snapshot()
-        assert needs_of(io.BytesIO(snapshot), []) == Needs([], ["key-1"])
-        assert is_whole(io.BytesIO(Label("lab", "", {}).encoded() + snapshot))
+        assert required_keys(io.BytesIO(snapshot), []) == RequiredKeys([], ["key-1"])
+        assert is_intact(io.BytesIO(SnapshotLabel("lab", "", {}).encoded() + snapshot))
 
         keyring.configure([present], [former])
         with servers.api_server():
@@ -72,4 +72,6 @@ def test_a_secret_goes_from_a_borrowed_key_to_its_namesake(tmp_path: Path) -> No
         keyring.configure([latest], [present])
         with servers.api_server():
             assert servers.ask("patch", f"{SECRETS}/till", {})["data"] == {"code": "NDcxMQ=="}
-        assert needs_of(io.BytesIO(servers.snapshot()), [latest]) == Needs([latest], []), "old values do not count"
+        assert required_keys(io.BytesIO(servers.snapshot()), [latest]) == RequiredKeys([latest], []), (
+            "old values do not count"
+        )

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from core.cluster.etcd.quorum_recovery import _SCRIPT
-from core.cluster.etcd.restore_order import LEAP, Restore
-from core.cluster.etcd.snapshots import ON_MACHINE
+from core.cluster.etcd.restore_request import REVISION_BUMP, Restore
+from core.cluster.etcd.snapshots import SNAPSHOT_PATH
 from tests.mirror.build import programs_of
 from tests.simulator.etcd.record import RealMembers
 from tests.simulator.etcd.recorded_commands import ADDRESSES, FOUNDERS, Asked, _command
@@ -60,7 +60,7 @@ async def test_the_state_of_the_last_member_is_saved_and_restored(tmp_path: Path
         for command in (*ROOT, "put /x kept", "put /last word"):
             await members.ctl(command)
         await members.kill()
-        saved = await members.run(members.here(_SCRIPT.replace('"$1"', ON_MACHINE)))
+        saved = await members.run(members.here(_SCRIPT.replace('"$1"', SNAPSHOT_PATH)))
         assert (saved.status, "Snapshot saved" in saved.stdout) == (0, True), saved.stderr
         restore = Restore("", "a", "5f3a9c", "")
         made = await members.run(members.here(restore.command(peer)))
@@ -71,7 +71,7 @@ async def test_the_state_of_the_last_member_is_saved_and_restored(tmp_path: Path
         header = json.loads(await members.ctl("member list -w json"))["header"]
         assert header["cluster_id"] == restore.cluster_id(peer)
         found = json.loads(await members.ctl("get /x -w json"))
-        assert found["header"]["revision"] > LEAP
+        assert found["header"]["revision"] > REVISION_BUMP
         assert found["count"] == 1
     finally:
         await members.close()

@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 
-from core.cluster.encryption.label import read_label
+from core.cluster.encryption.snapshot_label import read_label
 from core.machines.artifacts import version_table
 from tests.kubernetes.asking import Requests
 from tests.kubernetes.lab import Lab, Wire, document, public_url

@@ -19,17 +19,17 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from core.cluster.nodes.removal import machine_step
+from core.cluster.nodes.removal import release_machine_step
 from core.engine.events import StepReported, StepRetried
 from core.engine.graph_run import Result
 from core.engine.plan import PlannedStep, plan
 from core.engine.policy import Policy
 from core.engine.run import Order, Run
 from core.engine.step import Graph, Report, Step
+from core.environment.cloud_network import ports_steps, with_network_step
 from core.environment.context import EnvironmentContext
-from core.environment.network_steps import ports_steps, with_network_step
-from core.environment.plan.graph import check
-from core.environment.plan.removal import abandoned_steps, destroy_graph
+from core.environment.plan.graph import preflight
+from core.environment.plan.removal import destroy_graph, removed_component_steps
 from core.model.document import dump, parse
 from core.model.environment import Environment
 from core.providers.base import OpenPort
@@ -73,17 +73,17 @@ class Told:
 async def graph(context: EnvironmentContext, publish: Publish = ()) -> Graph:
     """The steps of a deployment that change the cloud."""
     await context.observe()
-    await check(context)
+    await preflight(context)
     steps: list[Step] = []
     for cluster in context.clusters.values():
         spec = partial(context.machine_spec, cluster.blueprint.cluster)
         steps += [create_step(cluster, node, spec) for node in cluster.blueprint.layout.nodes]
-        steps += [machine_step(cluster, node, []) for node in cluster.blueprint.layout.leaving]
+        steps += [release_machine_step(cluster, node, []) for node in cluster.blueprint.layout.leaving]
     steps = with_network_step(context, steps)
     for cluster in context.clusters.values():
         made = [cluster.id("create", node) for node in cluster.blueprint.layout.nodes]
         steps += ports_steps(context, cluster.name, lambda: publish, made)
-    return Graph.of([*steps, *abandoned_steps(context)])
+    return Graph.of([*steps, *removed_component_steps(context)])
 
 
 async def deploy(store: Store, environment: Environment, publish: Publish = ()) -> Told:

@@ -33,7 +33,7 @@ def log_in(project: Project, *addons: str) -> tuple[CloudClient, str]:
 
     async def inside() -> tuple[CloudClient, str]:
         context, lines = Unmet(project.store, project.environment), Lines()
-        context.recall()
+        context.load_components()
         assert isinstance(context.cloud, ServesClusters)
         try:
             assert await context.cloud.services.offered() == {"cinder", "octavia"}

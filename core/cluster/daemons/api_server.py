@@ -59,7 +59,7 @@ def api_files(api: Api) -> tuple[File, ...]:
     return tuple(files)
 
 
-def named_server(cluster: KubernetesCluster) -> str:
+def declared_api_url(cluster: KubernetesCluster) -> str:
     """The API's URL at the first name that the document gives it, "" without one."""
     names = cluster.api.names
     if not names:

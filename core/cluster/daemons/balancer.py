@@ -39,7 +39,7 @@ def balancer_state(blueprint: Blueprint, node: Node) -> DesiredState:
     )
 
 
-def drop_unneeded(blueprint: Blueprint, node: Node, state: DesiredState) -> DesiredState:
+def without_unneeded_balancer(blueprint: Blueprint, node: Node, state: DesiredState) -> DesiredState:
     """The state of a machine, without a balancer if there is only one API server."""
     unneeded = node.role != "control-plane" and not blueprint.balanced
     return combine([state, _NO_BALANCER]) if unneeded else state

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from core.cluster.daemons.api_server import AUDIT_DIRECTORY, READ_AT_START, api_files
-from core.cluster.daemons.flags import control_plane_flags, unit_words
+from core.cluster.daemons.flags import control_plane_flags, unit_arguments
 from core.cluster.spec.blueprint import Blueprint, drop_in_file, pair_files, secret_file, unit_file
 from core.cluster.spec.certificates import api_certificate
 from core.cluster.spec.layout import Node
@@ -65,7 +65,7 @@ def _unit_files(blueprint: Blueprint, node: Node) -> tuple[File, ...]:
         "several": blueprint.balanced,
     }
     return tuple(
-        unit_file(f"{name}.service", **values, flags=unit_words(flags))
+        unit_file(f"{name}.service", **values, flags=unit_arguments(flags))
         for name, flags in control_plane_flags(blueprint.cluster).items()
     )
 

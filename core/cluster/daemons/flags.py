@@ -27,7 +27,7 @@ def control_plane_flags(cluster: KubernetesCluster) -> dict[str, dict[str, str]]
     }
 
 
-def unit_words(flags: Mapping[str, str]) -> tuple[str, ...]:
+def unit_arguments(flags: Mapping[str, str]) -> tuple[str, ...]:
     """Each flag with its value as one word of ExecStart."""
     return tuple(_word(f"--{name}={value}") for name, value in flags.items())
 

@@ -16,14 +16,14 @@ from core.machines.facts import gather_host
 from core.providers.marks import is_same_machine
 from core.support.errors import Trouble, Unreachable
 
-ON_MACHINE = f"/etc/kubernetes/pki/{ENCRYPTION}"
+ENCRYPTION_PATH = f"/etc/kubernetes/pki/{ENCRYPTION}"
 
 
-def adopting(context: ClusterContext, node: Node, step: Step) -> Step:
+def with_key_adoption(context: ClusterContext, node: Node, step: Step) -> Step:
     """A control plane's step, which takes keys into the home before it would remove them from the machine."""
 
     def replaces_keys(changes: Sequence[Change]) -> bool:
-        return any((change.action, change.subject) == ("update", f"file {ON_MACHINE}") for change in changes)
+        return any((change.action, change.subject) == ("update", f"file {ENCRYPTION_PATH}") for change in changes)
 
     async def probe() -> Sequence[Change]:
         changes = await step.probe()
@@ -84,15 +84,15 @@ async def keys_on_machines(context: ClusterContext) -> list[list[Key]]:
         except Unreachable:
             return []
 
-    nodes = [node for node in context.blueprint.layout.api_servers if node.name in context.boots]
+    nodes = [node for node in context.blueprint.layout.api_servers if node.name in context.boot_ids]
     return await asyncio.gather(*(keys_on(node) for node in nodes if context.exists(node)))
 
 
 async def _keys_on(context: ClusterContext, node: Node) -> list[Key]:
     connection = await context.connect(node)
-    facts, content = await gather_host(connection), await connection.read(ON_MACHINE)
+    facts, content = await gather_host(connection), await connection.read(ENCRYPTION_PATH)
     ours = context.ownership.own_mark(context.name, node.name)
     # A machine that is taken over from another cluster brings no keys to this one.
     if context.ownership.owner(context.name, node.name, facts) and not is_same_machine(ours, facts):
         return []
-    return [key for group in read_keys(content, f"{node.name}:{ON_MACHINE}") for key in group]
+    return [key for group in read_keys(content, f"{node.name}:{ENCRYPTION_PATH}") for key in group]

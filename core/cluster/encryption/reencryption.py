@@ -19,7 +19,7 @@ from core.support.errors import Trouble
 _PREFIX = "/registry/secrets/"
 
 
-def secrets_step(context: ClusterContext) -> Step:
+def reencryption_step(context: ClusterContext) -> Step:
     """Write every Secret again until none is encrypted with another key than the first one."""
     first, *others = Keyring(context.blueprint.pki.directory).accepted
     # Values tell only the name of their key: with a namesake, all have to be written once.

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import IO
 
-from core.cluster.encryption.label import read_label
+from core.cluster.encryption.snapshot_label import read_label
 from core.cluster.spec.keyring import Key
 
 _NUMBER = rb"[\x80-\xff]{0,9}[\x00-\x7f]"
@@ -22,7 +22,7 @@ _PIECE, _OVERLAP = 1 << 20, 1024
 
 
 @dataclass(frozen=True, slots=True)
-class Needs:
+class RequiredKeys:
     """The `keys` that a snapshot needs among those at hand, and the names of those that are `missing`.
 
     Without a label, it is unknown whether the keys named `doubtful` encrypt Secrets, or only remains of deleted ones.
@@ -33,14 +33,16 @@ class Needs:
     doubtful: Sequence[str] = field(default_factory=list)
 
 
-def needs_of(snapshot: IO[bytes], at_hand: Sequence[Key]) -> Needs:
+def required_keys(snapshot: IO[bytes], at_hand: Sequence[Key]) -> RequiredKeys:
     """What the label says; without one, all keys whose names the database has."""
     if label := read_label(snapshot):
         keys = {key.fingerprint: key for key in at_hand if key.fingerprint in label.keys}
-        return Needs(list(keys.values()), [name for fingerprint, name in label.keys.items() if fingerprint not in keys])
+        return RequiredKeys(
+            list(keys.values()), [name for fingerprint, name in label.keys.items() if fingerprint not in keys]
+        )
     names = _key_names(snapshot)
     absent = [name for name in names if all(key.name != name for key in at_hand)]
-    return Needs(
+    return RequiredKeys(
         [key for key in at_hand if key.name in names],
         missing=[name for name in absent if name == names[0]],
         doubtful=[name for name in absent if name != names[0]],
@@ -49,7 +51,7 @@ def needs_of(snapshot: IO[bytes], at_hand: Sequence[Key]) -> Needs:
 
 def missing_keys(snapshot: IO[bytes], at_hand: Sequence[Key]) -> Sequence[str]:
     """The names of the keys without which the snapshot cannot be restored."""
-    return needs_of(snapshot, at_hand).missing
+    return required_keys(snapshot, at_hand).missing
 
 
 def _key_names(snapshot: IO[bytes]) -> list[str]:

@@ -24,7 +24,7 @@ _ROOT_ROLE = "root"
 """etcd's built-in role with all permissions; access control cannot be enabled without it."""
 
 
-def access_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+def access_control_step(context: ClusterContext, requires: Sequence[str]) -> Step:
     """Create etcd's users and roles, and enable access control."""
     prefix = PREFIXES[context.blueprint.cluster.network]
 

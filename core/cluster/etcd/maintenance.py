@@ -65,18 +65,18 @@ async def list_alarms(connection: Connection) -> tuple[Alarm, ...]:
     )
 
 
-def cure(alarm: Alarm, member: str, environment: str) -> str:
+def describe_alarm(alarm: Alarm, member: str, environment: str) -> str:
     """What an alarm means, and what ends it."""
     text = _CURES.get(alarm.kind, f"{{member}} raised the alarm {alarm.kind}")
     return text.format(member=member, name=environment)
 
 
-def in_order(databases: Sequence[Database]) -> list[Database]:
+def defragmentation_order(databases: Sequence[Database]) -> list[Database]:
     """The order in which members are rewritten: the leader last, so that it changes once at most."""
     return sorted(databases, key=lambda database: database.leader)
 
 
-async def tidy_etcd(context: ClusterContext) -> str:
+async def defragment_etcd(context: ClusterContext) -> str:
     """Give back the space that etcd's databases do not use, and end an alarm for lack of it; returns a sentence.
 
     Raises:
@@ -89,7 +89,7 @@ async def tidy_etcd(context: ClusterContext) -> str:
         await _compact(voter)
     await _require_all(voter)
     databases = await _databases(voter)
-    chosen = [database for database in in_order(databases) if full or database.wasteful]
+    chosen = [database for database in defragmentation_order(databases) if full or database.wasteful]
     for database in chosen:
         await _require_all(voter)
         await etcdctl(voter, "defrag", endpoints=database.endpoint, seconds=_LONGEST)

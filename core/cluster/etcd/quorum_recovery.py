@@ -9,7 +9,7 @@ from pathlib import Path
 
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.etcd import has_data, list_members
-from core.cluster.etcd.snapshots import LONGEST, ON_MACHINE, fetch_snapshot, snapshot_status
+from core.cluster.etcd.snapshots import SNAPSHOT_PATH, SNAPSHOT_TIMEOUT, fetch_snapshot, snapshot_status
 from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import quorum
 from core.cluster.templates import TEMPLATES
@@ -31,7 +31,7 @@ def lost_voters(context: ClusterContext) -> list[str]:
     return lost if len(voters) - len(lost) < quorum(len(voters)) else []
 
 
-def quorum_lost(context: ClusterContext, lost: Sequence[str]) -> str:
+def describe_lost_quorum(context: ClusterContext, lost: Sequence[str]) -> str:
     """What it means that these voters are away, and the way out."""
     return (
         f"etcd has lost its quorum, and does not answer on {', '.join(lost)}: start these machines; "
@@ -40,7 +40,7 @@ def quorum_lost(context: ClusterContext, lost: Sequence[str]) -> str:
 
 
 def _is_there(context: ClusterContext, node: Node) -> bool:
-    return context.exists(node) and context.met(node)
+    return context.exists(node) and context.is_reachable(node)
 
 
 async def refuse_recovery(context: ClusterContext) -> None:
@@ -60,7 +60,7 @@ def _nothing_left(context: ClusterContext) -> Refusal:
     return Refusal("no machine that answers has etcd's data", where=context.name, fix=fix)
 
 
-async def rescue_snapshot(context: ClusterContext, report: Report) -> tuple[Path, str]:
+async def recovery_snapshot(context: ClusterContext, report: Report) -> tuple[Path, str]:
     """A snapshot of the member with the latest state, and the name of its machine.
 
     Raises:
@@ -89,8 +89,8 @@ async def _saved(context: ClusterContext, node: Node, report: Report) -> tuple[i
     if not await has_data(connection):
         return None
     try:
-        await connection.run(f"sh -s {shlex.quote(ON_MACHINE)}", stdin=_SCRIPT, timeout=LONGEST)
-        status = await snapshot_status(connection, ON_MACHINE)
+        await connection.run(f"sh -s {shlex.quote(SNAPSHOT_PATH)}", stdin=_SCRIPT, timeout=SNAPSHOT_TIMEOUT)
+        status = await snapshot_status(connection, SNAPSHOT_PATH)
     except Trouble as trouble:
         report(f"{node.name}: its data cannot be read: {trouble}", "warning")
         return None

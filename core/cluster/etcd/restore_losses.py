@@ -22,7 +22,7 @@ _NAMES = {"minions": "nodes", "services": "services and endpoints"}
 """Kubernetes' own names for some kinds (pkg/registry/core/rest)."""
 
 
-async def listed_claims(context: ClusterContext) -> Sequence[AnyRow] | None:
+async def list_claims(context: ClusterContext) -> Sequence[AnyRow] | None:
     """The cluster's volume claims; None if its API does not answer."""
     if not context.api_exists:
         return None

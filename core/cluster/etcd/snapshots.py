@@ -19,9 +19,9 @@ from typing import IO
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.etcd import etcdctl
 from core.cluster.encryption.adoption import keys_on_machines
-from core.cluster.encryption.label import Label, read_label
-from core.cluster.etcd.restore_losses import listed_claims
-from core.cluster.fixed_options import OPTIONS
+from core.cluster.encryption.snapshot_label import SnapshotLabel, read_label
+from core.cluster.etcd.restore_losses import list_claims
+from core.cluster.immutable_options import OPTIONS
 from core.cluster.spec.keyring import Keyring
 from core.cluster.spec.versions import recorded_versions
 from core.engine.step import Change, Report, Step
@@ -30,10 +30,10 @@ from core.model.schema.versions import version_order
 from core.store.keys import private_draft
 from core.support.errors import Refusal, Transient, Trouble
 
-ON_MACHINE = "/var/lib/etcd/snapshot.db"
+SNAPSHOT_PATH = "/var/lib/etcd/snapshot.db"
 """Where a machine has a snapshot for a moment; the next one replaces what a killed run has left there."""
 
-LONGEST = 1800
+SNAPSHOT_TIMEOUT = 1800
 """Seconds for one command, because a database may have some GB."""
 
 _TIME = "%Y%m%dT%H%M%SZ"
@@ -63,11 +63,11 @@ async def take_snapshot(context: ClusterContext, report: Report) -> Path:
     failures: dict[str, Trouble] = {}
     while True:
         try:
-            member = await context.ask_voter(_answering, besides=failures)
+            member = await context.ask_voter(_answering, exclude=failures)
         except Trouble as silence:
             raise next(reversed(failures.values()), silence) from None
         try:
-            await etcdctl(member, f"snapshot save {ON_MACHINE}", seconds=LONGEST)
+            await etcdctl(member, f"snapshot save {SNAPSHOT_PATH}", seconds=SNAPSHOT_TIMEOUT)
             return await fetch_snapshot(context, member, report)
         except Trouble as trouble:
             failures[member.name] = trouble
@@ -85,7 +85,7 @@ def snapshot_step(context: ClusterContext) -> Step:
         taken.append(await take_snapshot(context, report))
         _forget_unneeded_keys(context)
 
-    return context.step("snapshot", f"take a snapshot of {context.name}", probe, apply, deadline=2 * LONGEST)
+    return context.step("snapshot", f"take a snapshot of {context.name}", probe, apply, deadline=2 * SNAPSHOT_TIMEOUT)
 
 
 async def fetch_snapshot(context: ClusterContext, member: Connection, report: Report) -> Path:
@@ -95,12 +95,12 @@ async def fetch_snapshot(context: ClusterContext, member: Connection, report: Re
         Trouble: it is damaged, or what arrived is not what etcd saved.
     """
     try:
-        status = await snapshot_status(member, ON_MACHINE)
+        status = await snapshot_status(member, SNAPSHOT_PATH)
         moment = time.strftime(_TIME, time.gmtime())
         target = snapshots_directory(context) / f"{context.name}-{moment}-{status.revision}.db.gz"
         await _fetch(member, target, await _label(context, target, report))
     finally:
-        await member.run(f"rm -f {ON_MACHINE}", check=False)
+        await member.run(f"rm -f {SNAPSHOT_PATH}", check=False)
     report(f"etcd: the snapshot from {member.name} is in {target}: {status}")
     return target
 
@@ -116,16 +116,16 @@ def list_snapshots(context: ClusterContext) -> list[Path]:
     return sorted(found, reverse=True)
 
 
-def thin_out_snapshots(
-    context: ClusterContext, *, count: int, days: float, now: float | None = None, besides: str = ""
+def prune_snapshots(
+    context: ClusterContext, *, count: int, days: float, now: float | None = None, exclude: str = ""
 ) -> list[Path]:
     """Delete the cluster's snapshots beyond the newest `count` and those older than `days`, and return them.
 
-    The newest one always stays: a cluster that gives none any more needs it. So does the one named `besides`, and
+    The newest one always stays: a cluster that gives none any more needs it. So does the one named `exclude`, and
     within `days` the way back from an upgrade.
     """
     oldest = (time.time() if now is None else now) - days * _DAY
-    spared = {besides, *(path.name for path in _way_back(context) if taken_at(path) >= oldest)}
+    spared = {exclude, *(path.name for path in _way_back(context) if taken_at(path) >= oldest)}
     snapshots = [path for at, path in enumerate(list_snapshots(context)) if not at or path.name not in spared]
     surplus = [path for at, path in enumerate(snapshots) if at and (at >= count or taken_at(path) < oldest)]
     for path in surplus:
@@ -145,7 +145,7 @@ def _is_upgraded(then: Mapping[str, str], now: Mapping[str, str]) -> bool:
     return any(version_order(version) < version_order(now[name]) for name, version in then.items() if name in now)
 
 
-def _label_of(snapshot: Path) -> Label | None:
+def _label_of(snapshot: Path) -> SnapshotLabel | None:
     """None if it has none, or a damaged one."""
     with snapshot.open("rb") as file, suppress(Refusal):
         return read_label(file)
@@ -187,7 +187,7 @@ def _part(snapshot: Path, part: str) -> str:
 
 async def snapshot_status(connection: Connection, path: str) -> SnapshotStatus:
     """Check a snapshot on a machine page by page. Raises `Trouble` with etcd's message if it is damaged."""
-    done = await connection.run(f"/usr/local/bin/etcdutl snapshot status {path} -w json", timeout=LONGEST)
+    done = await connection.run(f"/usr/local/bin/etcdutl snapshot status {path} -w json", timeout=SNAPSHOT_TIMEOUT)
     found = json.loads(done.stdout)
     return SnapshotStatus(found["revision"], found["totalKey"], found["totalSize"])
 
@@ -198,7 +198,7 @@ async def _answering(connection: Connection) -> Connection:
     return connection
 
 
-async def _label(context: ClusterContext, target: Path, report: Report) -> Label:
+async def _label(context: ClusterContext, target: Path, report: Report) -> SnapshotLabel:
     """The label of a new snapshot; the home keeps every key that it names."""
     keyring = Keyring(context.blueprint.pki.directory)
     keys, stored = keyring.accepted, context.store.values.all(context.environment, context.name)
@@ -208,24 +208,26 @@ async def _label(context: ClusterContext, target: Path, report: Report) -> Label
         report(f"etcd: the snapshot may need keys that only a control plane has: {trouble}", "warning")
     keyring.remember(keys)
     names = {key.fingerprint: key.name for key in keys}
-    claims = await listed_claims(context)
+    claims = await list_claims(context)
     uids = None if claims is None else [claim.metadata.uid for claim in claims]
-    return Label(context.environment, target.name, names, stored.get(OPTIONS, {}), recorded_versions(stored), uids)
+    return SnapshotLabel(
+        context.environment, target.name, names, stored.get(OPTIONS, {}), recorded_versions(stored), uids
+    )
 
 
-async def _fetch(member: Connection, target: Path, label: Label) -> None:
+async def _fetch(member: Connection, target: Path, label: SnapshotLabel) -> None:
     # Kubernetes' objects shrink to a fifth or less; the lowest priority, because etcd serves beside it.
     with private_draft(target) as file:
         file.write(label.encoded())
-        async with aclosing(member.receive(f"nice -n 19 gzip -1 -c {ON_MACHINE}")) as pieces:
+        async with aclosing(member.receive(f"nice -n 19 gzip -1 -c {SNAPSHOT_PATH}")) as pieces:
             async for piece in pieces:
                 file.write(piece)
-    if not await asyncio.to_thread(is_whole, target):
+    if not await asyncio.to_thread(is_intact, target):
         target.unlink()
         raise Transient("the snapshot did not arrive as etcd saved it", where=member.name)
 
 
-def is_whole(snapshot: Path | IO[bytes]) -> bool:
+def is_intact(snapshot: Path | IO[bytes]) -> bool:
     """Whether a snapshot ends with the SHA-256 of what comes before (etcdutl/snapshot/v3_snapshot.go)."""
     digest, rest = hashlib.sha256(), b""
     try:

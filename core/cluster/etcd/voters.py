@@ -19,7 +19,7 @@ from core.cluster.daemons.etcd import (
     peer_url,
 )
 from core.cluster.spec.layout import Node
-from core.cluster.spec.membership import Member, Move, all_voters_started, reason_against
+from core.cluster.spec.membership import Member, MemberChange, all_voters_started, why_unsafe
 from core.engine.step import Change, Report, Step
 from core.machines.apply_state import apply_state
 from core.machines.connection import Connection
@@ -49,19 +49,19 @@ def voter_step(context: ClusterContext, node: Node, roster: Sequence[str], requi
     return context.step("etcd", f"etcd on {node.name}", probe, apply, node=node, requires=requires, deadline=240)
 
 
-def absent_step(context: ClusterContext, node: Node, requires: frozenset[str]) -> Step:
+def no_etcd_step(context: ClusterContext, node: Node, requires: frozenset[str]) -> Step:
     """Remove etcd from a node that should not vote."""
     return context.state_step("etcd", f"no etcd on {node.name}", node, no_etcd_state, requires=requires)
 
 
-def leave_step(context: ClusterContext, node: Node, requires: frozenset[str], move: Move | None) -> Step:
+def leave_step(context: ClusterContext, node: Node, requires: frozenset[str], move: MemberChange | None) -> Step:
     """Remove a node from etcd's members, whether its machine still exists or not.
 
     `move` is None if it is not known yet whether the node is a member.
     """
 
     async def probe() -> Sequence[Change]:
-        known = await list_members(await context.voter(besides=node.name))
+        known = await list_members(await context.voter(exclude=node.name))
         if _member_of(context, known, node) is None:
             return []
         return single_change("delete", f"etcd member {node.name}", move.preview() if move else "")
@@ -74,7 +74,7 @@ def leave_step(context: ClusterContext, node: Node, requires: frozenset[str], mo
     )
 
 
-def strays_step(context: ClusterContext, names: Sequence[str]) -> Step:
+def stray_learners_step(context: ClusterContext, names: Sequence[str]) -> Step:
     """Remove learners that should not vote: left by an interrupted join, they block other learners.
 
     `names` are the nodes that should vote.
@@ -174,7 +174,7 @@ async def _join(context: ClusterContext, node: Node, report: Report) -> None:
         if not await _membership_changes(context, connection, node):
             return
     peer = peer_url(context.blueprint, node)
-    voter = await context.voter(besides=node.name)
+    voter = await context.voter(exclude=node.name)
     own = await _ensure_member(context, voter, connection, node, report)
     if not await has_data(connection):
         known = await list_members(voter)
@@ -219,7 +219,9 @@ async def _ensure_member(
         if data:
             await _set_aside(connection, report)
         voters = sum(not member.learner for member in known)
-        report(f"etcd: adding {node.name} as a learner; {Move('join', node.name, voters, voters + 1).preview()}")
+        report(
+            f"etcd: adding {node.name} as a learner; {MemberChange('join', node.name, voters, voters + 1).preview()}"
+        )
         await _change_membership(voter, f"member add {node.name} --learner --peer-urls={peer}", report)
         own = find_member(await list_members(voter), peer)
     if own is None:
@@ -253,7 +255,7 @@ async def _promote(voter: Connection, peer: str, node: Node, report: Report) -> 
 
 
 async def _leave(context: ClusterContext, node: Node, report: Report) -> None:
-    voter = await context.voter(besides=node.name)
+    voter = await context.voter(exclude=node.name)
     known = await list_members(voter)
     own = _member_of(context, known, node)
     if own is None:
@@ -314,7 +316,7 @@ def _member_of(context: ClusterContext, known: Sequence[Member], node: Node) -> 
 
 
 def _refuse_unsafe(known: Sequence[Member], kind: str, node: Node) -> None:
-    reason = reason_against(known, "join" if kind == "join" else "leave", node.name)
+    reason = why_unsafe(known, "join" if kind == "join" else "leave", node.name)
     if reason:
         raise Refusal(reason, where=f"etcd member {node.name}")
 

@@ -45,12 +45,12 @@ class Validity:
         return self.starts <= self.clock < self.ends
 
 
-def first_to_end(found: Iterable[Validity]) -> Validity | None:
+def first_to_expire(found: Iterable[Validity]) -> Validity | None:
     """The certificate that ends first, or that is not valid already; None if there are no certificates."""
     return min(found, key=lambda one: (one.holds, one.ends), default=None)
 
 
-def ends_soon(one: Validity, now: float) -> bool:
+def expires_soon(one: Validity, now: float) -> bool:
     """Whether a run renews this certificate; one that is only refused by a wrong clock stays."""
     return one.ends - now < RENEW_BEFORE.total_seconds()
 
@@ -70,7 +70,7 @@ def certificates_condition(
 
     `unfinished` are exchanges of keys that were interrupted.
     """
-    first = first_to_end(found)
+    first = first_to_expire(found)
     if first is None:
         return ConditionStatus("CertificatesValid", "False", "NotIssued", "no certificate was issued yet")
     date = f"{datetime.fromtimestamp(first.ends, UTC):%Y-%m-%d}"
@@ -84,7 +84,7 @@ def certificates_condition(
     if not first.holds:
         return ConditionStatus("CertificatesValid", "False", "Expired", f"{first.name} expired on {date}: {cure}")
     days = int((first.ends - now) // 86400)
-    if ends_soon(first, now):
+    if expires_soon(first, now):
         message = f"{first.name} ends on {date}, in {days} days: {cure}"
         return ConditionStatus("CertificatesValid", "True", "EndingSoon", message)
     message = f"the first certificate ends on {date}"

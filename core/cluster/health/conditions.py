@@ -14,11 +14,11 @@ from core.cluster.daemons.dns import query_dns
 from core.cluster.daemons.etcd import list_members
 from core.cluster.daemons.gateway_status import PublishingStatus, read_publishing_status
 from core.cluster.daemons.network import NodeNetwork, observe_network, tunnel_addresses
-from core.cluster.etcd.maintenance import Alarm, cure, list_alarms
-from core.cluster.etcd.quorum_recovery import lost_voters, quorum_lost
-from core.cluster.health.certificate_expiry import certificates_condition, first_to_end, observe_certificates
-from core.cluster.health.node_status import node_status, shortages
-from core.cluster.spec.key_rotation import unfinished
+from core.cluster.etcd.maintenance import Alarm, describe_alarm, list_alarms
+from core.cluster.etcd.quorum_recovery import describe_lost_quorum, lost_voters
+from core.cluster.health.certificate_expiry import certificates_condition, first_to_expire, observe_certificates
+from core.cluster.health.node_status import node_status, pressure_warnings
+from core.cluster.spec.key_rotation import unfinished_rotations
 from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member, quorum, tolerance
 from core.cluster.spec.versions import node_versions, versions_condition
@@ -61,7 +61,7 @@ def _missing(conditions: Iterable[ConditionStatus]) -> list[Change]:
     return [Change("wait", one.type, after=one.message) for one in conditions if one.status != "True"]
 
 
-async def still_missing(context: ClusterContext, before: Sequence[Change]) -> list[Change]:
+async def recheck_conditions(context: ClusterContext, before: Sequence[Change]) -> list[Change]:
     """Those of the missing conditions that still do not hold; the others cost commands on every machine."""
     results = await _run_checks(context, [change.subject for change in before if change.subject in _CHECKS])
     return _missing(condition for condition, _ in results)
@@ -91,16 +91,16 @@ async def observe_cluster(context: ClusterContext, *, versions: bool = True) -> 
     ending: Any = certificates[1]
     expiring = (certificates[0].message,) if certificates[0].reason == "EndingSoon" else ()
     return ClusterObservation(
-        conditions=(summary(conditions), *conditions),
+        conditions=(ready_condition(conditions), *conditions),
         nodes=found if found is not None else _declared_nodes(context),
         etcd=EtcdStatus(voters or ()),
         seen=found is not None,
-        warnings=(*shortages(found or ()), *(unpublished or ()), *expiring, *reminders(volumes[0])),
+        warnings=(*pressure_warnings(found or ()), *(unpublished or ()), *expiring, *reminders(volumes[0])),
         certificates_end=ending,
     )
 
 
-def summary(conditions: Sequence[ConditionStatus]) -> ConditionStatus:
+def ready_condition(conditions: Sequence[ConditionStatus]) -> ConditionStatus:
     """Ready holds when every other condition holds."""
     failing = [condition for condition in conditions if condition.status != "True"]
     if not failing:
@@ -157,7 +157,7 @@ async def _check_nodes(context: ClusterContext) -> CheckResult:
     if waiting:
         message = "; ".join(f"{node.name}: {node.note}" for node in waiting)
         return ConditionStatus("NodesReady", "False", "NodesNotReady", message), found
-    message = "; ".join([f"{wanted} of {wanted} nodes are ready", *shortages(found)])
+    message = "; ".join([f"{wanted} of {wanted} nodes are ready", *pressure_warnings(found)])
     return ConditionStatus("NodesReady", "True", "AllReady", message), found
 
 
@@ -177,12 +177,14 @@ async def _check_etcd(context: ClusterContext) -> CheckResult:
             known, alarms = await context.ask_voter(_members_and_alarms)
     except (Trouble, TimeoutError):
         if lost := lost_voters(context):
-            return ConditionStatus("EtcdHealthy", "False", "QuorumLost", quorum_lost(context, lost)), None
+            return ConditionStatus("EtcdHealthy", "False", "QuorumLost", describe_lost_quorum(context, lost)), None
         raise
     found = tuple(MemberStatus(member.name, member.learner, member.healthy) for member in known)
     if alarms:
         names = {member.id: member.name for member in known}
-        texts = [cure(alarm, names.get(alarm.member, "a former member"), context.environment) for alarm in alarms]
+        texts = [
+            describe_alarm(alarm, names.get(alarm.member, "a former member"), context.environment) for alarm in alarms
+        ]
         return ConditionStatus("EtcdHealthy", "False", "Alarm", "; ".join(texts)), found
     return _etcd_condition(known, set(context.blueprint.voters)), found
 
@@ -294,7 +296,7 @@ async def read_gateway(context: ClusterContext, node: Node) -> PublishingStatus:
 
 async def _check_certificates(context: ClusterContext) -> CheckResult:
     found = await observe_certificates(context)
-    first, exchanges = first_to_end(found), unfinished(context.blueprint.pki)
+    first, exchanges = first_to_expire(found), unfinished_rotations(context.blueprint.pki)
     condition = certificates_condition(found, context.environment, time.time(), exchanges)
     return condition, first.ends if first else None
 

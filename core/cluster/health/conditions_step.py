@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from core.cluster.context import ClusterContext, single_change
-from core.cluster.health.conditions import observe_cluster, still_missing
+from core.cluster.health.conditions import observe_cluster, recheck_conditions
 from core.cluster.waiting import wait_until_done
 from core.engine.step import Change, Report, Step
 
@@ -42,7 +42,7 @@ class _Waiting:
         report(f"cluster {self.context.name} is up and running")
 
     async def _pending(self) -> Sequence[Change]:
-        self.missing = await still_missing(self.context, self.missing)
+        self.missing = await recheck_conditions(self.context, self.missing)
         return self.missing or await self.probe()
 
     def _warn(self, report: Report) -> None:

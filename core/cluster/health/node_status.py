@@ -31,7 +31,7 @@ def _readiness(live: Mapping[str, Any]) -> tuple[bool, str]:
     return True, "cordoned" if live.get("spec", {}).get("unschedulable") else _shortage(conditions)
 
 
-def shortages(nodes: Iterable[NodeStatus]) -> list[str]:
+def pressure_warnings(nodes: Iterable[NodeStatus]) -> list[str]:
     """A sentence for each node that is ready, and still runs no new pods."""
     return [f"{node.name} {node.note}" for node in nodes if node.note.startswith(_EVICTS)]
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.network import network_images
 from core.cluster.spec.layout import Node
-from core.cluster.updates.rolling import Line
+from core.cluster.updates.rolling import UpdateOrder
 from core.engine.step import Change, Report, Step
 from core.machines.bundle.archive import Bundle, image_member
 from core.machines.connection import Connection
@@ -26,7 +26,7 @@ _PINNED = "io.cri-containerd.pinned"
 
 
 def with_bundled_images(
-    context: ClusterContext, bundle: Bundle, images: Sequence[str], line: Line, steps: Sequence[Step]
+    context: ClusterContext, bundle: Bundle, images: Sequence[str], line: UpdateOrder, steps: Sequence[Step]
 ) -> list[Step]:
     """The cluster's steps, in which nodes load the pod network's images and these, and pull none.
 

@@ -68,10 +68,12 @@ def settings_step(context: ClusterContext, requires: Sequence[str], *, first: bo
 
     async def lacks_calicoctl() -> bool:
         try:
-            state = calicoctl_state(context.blueprint, context.head)
+            state = calicoctl_state(context.blueprint, context.first_control_plane)
         except Unknown:
             return True
-        return bool(diff(state, await gather(await context.connect(context.head), state), context.artifacts))
+        return bool(
+            diff(state, await gather(await context.connect(context.first_control_plane), state), context.artifacts)
+        )
 
     async def probe() -> Sequence[Change]:
         if not context.api_exists or (first and await lacks_calicoctl()):
@@ -84,7 +86,10 @@ def settings_step(context: ClusterContext, requires: Sequence[str], *, first: bo
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         if first:
-            connection, state = await context.connect(context.head), calicoctl_state(context.blueprint, context.head)
+            connection, state = (
+                await context.connect(context.first_control_plane),
+                calicoctl_state(context.blueprint, context.first_control_plane),
+            )
             await apply_state(connection, state, await gather(connection, state), context.artifacts, report)
         await run_calicoctl(context, "apply -f -", json.dumps(CONTROLLERS), check=True)
         report("configured Calico's controllers")

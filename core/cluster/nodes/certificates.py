@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from core.cluster.context import ETCD_STARTED, ClusterContext, single_change
 from core.cluster.spec.certificates import (
     cluster_leaves,
-    make_authorities,
+    create_authorities,
     missing_authorities,
     node_leaves,
     stale_leaves,
@@ -33,7 +33,7 @@ def pki_step(context: ClusterContext) -> Step:
         ]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        make_authorities(pki)
+        create_authorities(pki)
         for leaf in stale_leaves(pki, cluster_leaves()):
             pki.issue(leaf)
         report("issued authorities and client certificates")

@@ -15,7 +15,7 @@ _CONNECT_TIMEOUT = 20.0
 _SCRIPT = TEMPLATES.joinpath("retire.sh").read_text(encoding="utf-8")
 
 
-async def retire(connections: Connections, environment: str, name: str, report: Report) -> None:
+async def clean_up_machine(connections: Connections, environment: str, name: str, report: Report) -> None:
     """Stop the daemons on a machine of the environment, and remove their configuration and state.
 
     A machine that cannot be reached is left unchanged, with a warning in the report.

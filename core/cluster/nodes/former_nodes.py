@@ -24,7 +24,10 @@ def former_nodes_step(context: ClusterContext, requires: Sequence[str]) -> Step:
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         for node in await _former_nodes(context):
-            for step in (removal.node_step(context, node, ()), removal.network_step(context, node, ())):
+            for step in (
+                removal.delete_node_step(context, node, ()),
+                removal.delete_network_data_step(context, node, ()),
+            ):
                 if pending := await step.probe():
                     await step.apply(pending, report)
 

@@ -12,7 +12,7 @@ from core.cluster.daemons.control_plane import control_plane_state
 from core.cluster.daemons.kubelet import kubelet_state
 from core.cluster.daemons.network import CONFLIST, network_images, network_state
 from core.cluster.spec.layout import Node
-from core.cluster.updates.rolling import Line
+from core.cluster.updates.rolling import UpdateOrder
 from core.engine.step import Change, Report, Step
 from core.machines.apply_state import apply_state
 from core.machines.difference import diff
@@ -24,7 +24,7 @@ _CTR = "/usr/local/bin/ctr -n gondolier"
 _PULL = f"{_CTR} images pull --hosts-dir /etc/containerd/certs.d"
 
 
-def with_supplies(context: ClusterContext, line: Line, steps: Sequence[Step]) -> list[Step]:
+def with_prefetch(context: ClusterContext, line: UpdateOrder, steps: Sequence[Step]) -> list[Step]:
     """The cluster's steps, with those that supply the machines of nodes that do not serve yet."""
     found = {step.id: step for step in steps}
     for node in context.blueprint.layout.nodes:

@@ -11,10 +11,10 @@ from typing import Any
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.daemons.network import network_problem
 from core.cluster.health.conditions import read_gateway
-from core.cluster.registration import KubeletRestarter, pending_registration
+from core.cluster.nodes.registration import KubeletRestarter, pending_registration
 from core.cluster.spec.layout import Node
 from core.cluster.spec.node_labels import label_changes
-from core.cluster.updates.node_update import PODS_SECONDS, UPDATING, end_turn
+from core.cluster.updates.node_update import UPDATING, WORKLOADS_TIMEOUT, finish_update
 from core.cluster.waiting import WaitReasons, api_problem
 from core.engine.step import Change, Report, Step
 from core.kube.client import paths
@@ -48,7 +48,7 @@ def ready_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> 
             if pending[0].action == "update":
                 await _update_node(context, node)
             elif pending[0].action == "start":
-                await end_turn(await context.api(), node.name, report)
+                await finish_update(await context.api(), node.name, report)
             elif time.monotonic() - began > READY_SECONDS:
                 raise _stays_away(node, pending[0])
             else:
@@ -58,7 +58,7 @@ def ready_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> 
         report(f"node {node.name} is ready")
 
     # Longer than both waits, so that their own errors say what is missing.
-    deadline = READY_SECONDS + PODS_SECONDS + 60
+    deadline = READY_SECONDS + WORKLOADS_TIMEOUT + 60
     title = f"wait for node {node.name}"
     return context.step("ready", title, probe, apply, node=node, requires=frozenset(requires), deadline=deadline)
 
@@ -110,11 +110,11 @@ async def _problem_after_restart(context: ClusterContext, node: Node, ready: dic
 async def _is_outdated(context: ClusterContext, node: Node, status: dict[str, Any]) -> bool:
     """Whether the node's status is from an earlier boot of its machine, or from a previous machine."""
     boot_id = status.get("nodeInfo", {}).get("bootID", "")
-    if boot_id in ("", context.boots.get(node.name, boot_id)):
+    if boot_id in ("", context.boot_ids.get(node.name, boot_id)):
         return False
     # The machine may have restarted since its facts were gathered.
     context.record_facts(node, await gather_host(await context.connect(node)))
-    return bool(boot_id != context.boots[node.name])
+    return bool(boot_id != context.boot_ids[node.name])
 
 
 async def _update_node(context: ClusterContext, node: Node) -> None:

@@ -9,7 +9,7 @@ from core.cluster.context import ClusterContext, single_change
 from core.cluster.daemons.etcd import etcdctl
 from core.cluster.daemons.network import CALICO_NODES
 from core.cluster.nodes.calico import run_calicoctl
-from core.cluster.nodes.cleanup import retire
+from core.cluster.nodes.cleanup import clean_up_machine
 from core.cluster.nodes.flannel import flannel_leases
 from core.cluster.nodes.readiness import LEAVING
 from core.cluster.spec.certificates import delete_leaves
@@ -66,7 +66,7 @@ def stop_step(context: ClusterContext, phase: str, node: Node, requires: Sequenc
     return context.state_step(phase, title.format(node.name), node, lambda: state, requires=frozenset(requires))
 
 
-def node_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+def delete_node_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
     """Delete the node from Kubernetes."""
 
     async def probe() -> Sequence[Change]:
@@ -88,7 +88,7 @@ def node_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> S
     )
 
 
-def network_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+def delete_network_data_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
     """Delete the machine's data from the pod network's datastore, so that no block of addresses leaks."""
     calico = context.blueprint.cluster.network == "calico"
 
@@ -111,7 +111,7 @@ def network_step(context: ClusterContext, node: Node, requires: Sequence[str]) -
     )
 
 
-def machine_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
+def release_machine_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
     """Release the machine and delete its certificates and records."""
 
     async def probe() -> Sequence[Change]:
@@ -141,7 +141,7 @@ async def _retire_unless_taken(context: ClusterContext, node: Node, report: Repo
     if owner := await context.ownership.current_owner(context.connections, context.component, node.name):
         report(f"{node.name} was left unchanged: it now belongs to {owner}", "warning")
     else:
-        await retire(context.connections, context.environment, node.name, report)
+        await clean_up_machine(context.connections, context.environment, node.name, report)
 
 
 async def _flannel_keys(context: ClusterContext, node: Node) -> list[str]:

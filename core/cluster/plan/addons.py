@@ -24,7 +24,7 @@ from core.model.schema.declaration import Declaration
 from core.providers.cloud_services import ServesClusters
 from core.support.errors import Refusal, Trouble
 
-PATIENCE = 240.0
+READY_TIMEOUT = 240.0
 """Seconds for the first pod of an add-on to become ready."""
 
 _SINGLE = ("CSIDriver", "CustomResourceDefinition")
@@ -74,14 +74,16 @@ class _Installation:
 
     def step(self) -> Step:
         context, addon = self.context, self.addon
-        step = context.step(addon.name, addon.title, self.probe, self.apply, deadline=PATIENCE + 60)
+        step = context.step(addon.name, addon.title, self.probe, self.apply, deadline=READY_TIMEOUT + 60)
         if not self.wanted:
             return replace(step, requires=frozenset({context.id("access")}))
         # A new pod on a node that is about to be drained or changed would only have to move again.
         phases = ("ready", "cloud") if self.login else ("ready",)
-        planes = [node for node in context.blueprint.layout.control_planes if context.met(node)]
+        planes = [node for node in context.blueprint.layout.control_planes if context.is_reachable(node)]
         after = frozenset(context.id(phase, node) for phase in phases for node in planes)
-        return replace(step, requires=frozenset(context.id(phase, context.head) for phase in phases), after=after)
+        return replace(
+            step, requires=frozenset(context.id(phase, context.first_control_plane) for phase in phases), after=after
+        )
 
     async def probe(self) -> Sequence[Change]:
         try:
@@ -149,7 +151,7 @@ class _Installation:
             return [] if any(map(pod_ready, pods)) else single_change("wait", self.addon.title, state)
 
         try:
-            async with asyncio.timeout(PATIENCE):
+            async with asyncio.timeout(READY_TIMEOUT):
                 await wait_until_done(pending, report)
         except TimeoutError:
             image = deployment["spec"]["template"]["spec"]["containers"][0]["image"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from core.cluster.context import ClusterContext
-from core.cluster.encryption.adoption import adopting
+from core.cluster.encryption.adoption import with_key_adoption
 from core.cluster.nodes import removal
 from core.cluster.plan import steps as phases
 from core.engine.step import Step
@@ -17,14 +17,14 @@ def control_plane_steps(context: ClusterContext, options_stored: str) -> list[St
     Controllers that work without an election, or will, must never run beside others: those of a leaving control plane
     stop first, and in a cluster that runs, the head learns of the election before others join it.
     """
-    layout, head = context.blueprint.layout, context.head
+    layout, head = context.blueprint.layout, context.first_control_plane
     leaving = [node for node in layout.leaving if node.role == "control-plane"]
     stopped = frozenset(context.id("stop-controllers", node) for node in leaving)
     steps = [removal.stop_step(context, "stop-controllers", node, [options_stored]) for node in leaving]
     for node in layout.control_planes:
         needs = [options_stored, context.id("etcd", node)]
-        needs += [context.id("control-plane", head)] if context.boots and node != head else []
-        step = adopting(context, node, phases.node_step(context, "control-plane", node, needs))
+        needs += [context.id("control-plane", head)] if context.boot_ids and node != head else []
+        step = with_key_adoption(context, node, phases.node_step(context, "control-plane", node, needs))
         steps.append(replace(step, after=stopped))
     return steps
 
@@ -37,8 +37,8 @@ def after_control_planes(context: ClusterContext, step: Step) -> Step:
     return replace(step, requires=step.requires | missing, after=step.after | created)
 
 
-def api_users(context: ClusterContext) -> list[str]:
+def api_client_steps(context: ClusterContext) -> list[str]:
     """The steps after which no staying machine asks a leaving control plane any more."""
     layout = context.blueprint.layout
-    users = [context.id("network", node) for node in layout.nodes if context.met(node)]
-    return [*users, *(context.id("gateway", node) for node in layout.of("gateway") if context.met(node))]
+    users = [context.id("network", node) for node in layout.nodes if context.is_reachable(node)]
+    return [*users, *(context.id("gateway", node) for node in layout.of("gateway") if context.is_reachable(node))]

@@ -6,13 +6,13 @@ from collections.abc import Sequence
 
 from core.cluster.context import ClusterContext
 from core.cluster.etcd import voters
-from core.cluster.etcd.restore_order import pending_restore
+from core.cluster.etcd.restore_request import pending_restore
 from core.cluster.spec.layout import Node
-from core.cluster.spec.membership import Member, Move, plan_moves
+from core.cluster.spec.membership import Member, MemberChange, plan_member_changes
 from core.engine.step import Step
 
 
-def etcd_moves(context: ClusterContext, members: Sequence[Member]) -> tuple[Move, ...]:
+def etcd_member_changes(context: ClusterContext, members: Sequence[Member]) -> tuple[MemberChange, ...]:
     """The membership changes that the steps will make, in order; empty if etcd does not answer."""
     wanted = context.blueprint.voters
     return tuple(move for move, _ in (_chain_moves(context, members, wanted) or {}).values() if move is not None)
@@ -24,7 +24,7 @@ def etcd_steps(context: ClusterContext, members: Sequence[Member] | None) -> lis
     wanted = context.blueprint.voters
     chain = _chain_moves(context, members, wanted)
     roster = wanted if members is None else [member.name for member in members]
-    steps = [voters.strays_step(context, wanted)] if _strays_step_id(context, members, wanted) else []
+    steps = [voters.stray_learners_step(context, wanted)] if _strays_step_id(context, members, wanted) else []
     for node in layout.nodes:
         requires = {
             context.id("system", node),
@@ -37,7 +37,7 @@ def etcd_steps(context: ClusterContext, members: Sequence[Member] | None) -> lis
             steps.append(voters.voter_step(context, node, roster, frozenset(requires)))
         else:
             leaving = {context.id("etcd-leave", node)} if ("leave", node.name) in chain else set()
-            steps.append(voters.absent_step(context, node, frozenset(requires | leaving)))
+            steps.append(voters.no_etcd_step(context, node, frozenset(requires | leaving)))
     for (kind, name), (move, needs) in chain.items():
         if kind == "leave":
             node = _find_node(context, name)
@@ -56,7 +56,7 @@ def _previous_voter(
     staying = [
         other
         for other in context.blueprint.layout.nodes
-        if other.name in voting and other.name in wanted and context.met(other)
+        if other.name in voting and other.name in wanted and context.is_reachable(other)
     ]
     at = staying.index(node) if node in staying else 0
     return {context.id("etcd", staying[at - 1])} if at else set()
@@ -65,7 +65,9 @@ def _previous_voter(
 def _needed_connections(context: ClusterContext, members: Sequence[Member] | None, wanted: Sequence[str]) -> set[str]:
     """The SSH steps that all etcd steps require: of all bootstrapping voters, later only of one control plane."""
     layout = context.blueprint.layout
-    needed = [context.head] if members is not None else [node for node in layout.nodes if node.name in wanted]
+    needed = (
+        [context.first_control_plane] if members is not None else [node for node in layout.nodes if node.name in wanted]
+    )
     return {context.id("ssh", node) for node in needed}
 
 
@@ -74,7 +76,7 @@ def _strays_step_id(context: ClusterContext, members: Sequence[Member] | None, w
     return {context.id("etcd-strays")} if voters.stray_learners(context, members or (), wanted) else set()
 
 
-Chain = dict[tuple[str, str], tuple[Move | None, set[str]]]
+Chain = dict[tuple[str, str], tuple[MemberChange | None, set[str]]]
 
 
 def _chain_moves(context: ClusterContext, members: Sequence[Member] | None, wanted: Sequence[str]) -> Chain:
@@ -90,7 +92,7 @@ def _chain_moves(context: ClusterContext, members: Sequence[Member] | None, want
     lost = {name for name in current if _is_lost(context, name)} | _unhealthy_leavers(members, wanted)
     chain: Chain = {}
     last = _strays_step_id(context, members, wanted)
-    for move in plan_moves(current, wanted, lost):
+    for move in plan_member_changes(current, wanted, lost):
         chain[(move.kind, move.name)] = (move, set(last))
         phase = "etcd" if move.kind == "join" else "etcd-leave"
         last = {context.id(phase, _find_node(context, move.name))}
@@ -105,7 +107,7 @@ def _unhealthy_leavers(members: Sequence[Member], wanted: Sequence[str]) -> set[
 def _chain_possible_leaves(context: ClusterContext, wanted: Sequence[str]) -> Chain:
     """The chain if etcd was up but does not answer: every node that should not vote may be a member, and leaves."""
     chain: Chain = {}
-    last = {context.id("etcd", context.head)}
+    last = {context.id("etcd", context.first_control_plane)}
     for node in (*context.blueprint.layout.nodes, *context.blueprint.layout.leaving):
         if node.name not in wanted:
             chain["leave", node.name] = None, last

@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from core.cluster import fixed_options
+from core.cluster import immutable_options
 from core.cluster.context import ClusterContext
 from core.cluster.etcd import access_control
 from core.cluster.health.conditions_step import conditions_step
 from core.cluster.nodes import calico, certificates, flannel, readiness, removal
-from core.cluster.nodes.prefetch import with_supplies
-from core.cluster.nodes.renewal import renewal_step
+from core.cluster.nodes.prefetch import with_prefetch
+from core.cluster.nodes.provider_id import recreate_node_step
 from core.cluster.plan import steps as phases
-from core.cluster.plan.control_planes import after_control_planes, api_users, control_plane_steps
+from core.cluster.plan.control_planes import after_control_planes, api_client_steps, control_plane_steps
 from core.cluster.plan.etcd import etcd_steps
 from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member
-from core.cluster.updates.rolling import Line, in_line
-from core.cluster.volumes.leaving import move_step
+from core.cluster.updates.rolling import UpdateOrder, order_updates
+from core.cluster.volumes.evacuation import evacuation_step
 from core.engine.step import Step
 from core.providers import provisioning
 from core.providers.base import MachineSpec
@@ -29,7 +29,7 @@ def cluster_steps(
     context: ClusterContext,
     machine_spec: Callable[[Node], MachineSpec],
     members: Sequence[Member] | None,
-    line: Line = Line(),  # noqa: B008
+    line: UpdateOrder = UpdateOrder(),  # noqa: B008
 ) -> list[Step]:
     """The steps that bring the cluster to its declared state.
 
@@ -47,7 +47,7 @@ def cluster_steps(
         *_departure_steps(context, frozenset(step.id for step in etcd)),
         _conditions_step(context, new=new),
     ]
-    return in_line(context, line, with_supplies(context, line, steps))
+    return order_updates(context, line, with_prefetch(context, line, steps))
 
 
 def _machine_steps(context: ClusterContext, machine_spec: Callable[[Node], MachineSpec]) -> list[Step]:
@@ -66,14 +66,14 @@ def _machine_steps(context: ClusterContext, machine_spec: Callable[[Node], Machi
 
 def _daemon_steps(context: ClusterContext, *, new: bool) -> list[Step]:
     layout = context.blueprint.layout
-    head = context.head
-    etcd_up, options_stored = context.id("etcd", head), context.id(fixed_options.OPTIONS)
+    head = context.first_control_plane
+    etcd_up, options_stored = context.id("etcd", head), context.id(immutable_options.OPTIONS)
     steps = [
-        access_control.access_step(context, [etcd_up]),
-        fixed_options.options_step(context, [context.id("etcd-access")]),
+        access_control.access_control_step(context, [etcd_up]),
+        immutable_options.options_step(context, [context.id("etcd-access")]),
         *control_plane_steps(context, options_stored),
         phases.api_step(context, [context.id("control-plane", head)]),
-        fixed_options.version_step(context, [context.id("api")]),
+        immutable_options.version_step(context, [context.id("api")]),
         phases.access_step(context, [context.id("api")]),
     ]
     network_needs = [options_stored]
@@ -96,7 +96,7 @@ def _node_daemon_steps(context: ClusterContext, node: Node, network_needs: Seque
         steps.append(after_control_planes(context, phases.node_step(context, "balancer", node, own)))
         own.append(context.id("balancer", node))
     if isinstance(context.cloud, ServesClusters):
-        steps.append(renewal_step(context, node))
+        steps.append(recreate_node_step(context, node))
         own.append(steps[-1].id)
     steps += [
         phases.node_step(context, "kubelet", node, [*own, context.id("access")]),
@@ -116,7 +116,7 @@ def _object_steps(context: ClusterContext) -> list[Step]:
     if cluster.registry.credentials:
         steps.append(phases.registry_step(context, cluster.registry.credentials, [context.id("access")]))
     if cluster.dns:
-        steps.append(phases.dns_step(context, [context.id("access"), context.id("ssh", context.head)]))
+        steps.append(phases.dns_step(context, [context.id("access"), context.id("ssh", context.first_control_plane)]))
     return steps
 
 
@@ -124,7 +124,7 @@ def _calico_steps(context: ClusterContext, *, new: bool) -> list[Step]:
     """Calico's controllers, without which no pod has a network; those of a new cluster start beside calico-node."""
     if context.blueprint.cluster.network != "calico":
         return []
-    before = context.id("control-plane" if new else "network", context.head)
+    before = context.id("control-plane" if new else "network", context.first_control_plane)
     return [
         calico.settings_step(context, [before], first=new),
         phases.calico_step(context, [context.id("access"), context.id("calico-settings")]),
@@ -139,14 +139,14 @@ def _departure_steps(context: ClusterContext, etcd: frozenset[str]) -> list[Step
         etcd_left = etcd & {context.id("etcd-leave", node)}
         after = [api, *([previous] if previous else [])]
         if node.role == "control-plane":
-            after += api_users(context)
+            after += api_client_steps(context)
             steps.append(removal.stop_step(context, "stop-api", node, [context.id("drain", node)]))
         steps += [
             removal.drain_step(context, node, after),
-            moved := move_step(context, node, [context.id("drain", node)]),
-            removal.node_step(context, node, [moved.id, *etcd_left]),
-            removal.network_step(context, node, [context.id("delete-node", node)]),
-            removal.machine_step(context, node, [context.id("forget-network", node)]),
+            moved := evacuation_step(context, node, [context.id("drain", node)]),
+            removal.delete_node_step(context, node, [moved.id, *etcd_left]),
+            removal.delete_network_data_step(context, node, [context.id("delete-node", node)]),
+            removal.release_machine_step(context, node, [context.id("forget-network", node)]),
         ]
         previous = context.id("delete", node)
     return steps

@@ -17,17 +17,17 @@ from pathlib import Path
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.daemons.etcd import DATA, etcd_state, etcdctl, initial_file, peer_url
 from core.cluster.daemons.network import CALICO_NODES
-from core.cluster.encryption.snapshot_keys import needs_of
-from core.cluster.etcd.restore_order import (
-    KUBELETS,
+from core.cluster.encryption.snapshot_keys import required_keys
+from core.cluster.etcd.restore_request import (
+    KUBELETS_PHASE,
     PENDING,
     RESTORED,
     RESTORED_REVISION,
     Restore,
-    order_restore,
     pending_restore,
+    request_restore,
 )
-from core.cluster.etcd.snapshots import LONGEST, ON_MACHINE, revision_of, snapshots_directory, taken_at
+from core.cluster.etcd.snapshots import SNAPSHOT_PATH, SNAPSHOT_TIMEOUT, revision_of, snapshots_directory, taken_at
 from core.cluster.nodes.former_nodes import former_nodes_step
 from core.cluster.spec.keyring import Keyring
 from core.cluster.spec.layout import Node
@@ -81,12 +81,12 @@ def _restore_step(context: ClusterContext, node: Node, restore: Restore) -> Step
         await _apply(context, connection, replace(desired, units=()), report)
         if not await _exists(connection, restore.aside):
             await _unpack(context, node, restore, report)
-        order_restore(context, replace(restore, begun=True))
+        request_restore(context, replace(restore, begun=True))
         context.store.values.set(
             context.environment, context.name, RESTORED_REVISION, revision_of(snapshot) + restore.leap
         )
         await _stop_users(context, report)
-        await _on_all(context, _set_aside(restore), besides=[node.name])
+        await _on_all(context, _set_aside(restore), exclude=[node.name])
         await _exchange(connection, restore)
         await _apply(context, connection, desired, report)
         await _wait_until_serving(context, node, restore)
@@ -95,7 +95,9 @@ def _restore_step(context: ClusterContext, node: Node, restore: Restore) -> Step
 
     requires = frozenset(context.id(phase, node) for phase in ("ssh", "system", "identity"))
     title = f"restore etcd on {node.name}"
-    return context.step("etcd-restore", title, probe, apply, node=node, requires=requires, deadline=2 * LONGEST)
+    return context.step(
+        "etcd-restore", title, probe, apply, node=node, requires=requires, deadline=2 * SNAPSHOT_TIMEOUT
+    )
 
 
 def _kubelets_step(context: ClusterContext, after: Sequence[str]) -> Step:
@@ -110,7 +112,7 @@ def _kubelets_step(context: ClusterContext, after: Sequence[str]) -> Step:
         await _on_all(context, "systemctl start kubelet.service")
         started = True
 
-    return replace(context.step(KUBELETS, "start the kubelets", probe, apply), after=frozenset(after))
+    return replace(context.step(KUBELETS_PHASE, "start the kubelets", probe, apply), after=frozenset(after))
 
 
 def _record_step(context: ClusterContext, restore: Restore, requires: Sequence[str]) -> Step:
@@ -180,7 +182,7 @@ async def _restart_watchers(context: ClusterContext, member: Connection) -> None
     if context.blueprint.cluster.network == "calico":
         keys = (await etcdctl(member, f"get --prefix --keys-only {CALICO_NODES}")).split()
         known = [key.removeprefix(CALICO_NODES) for key in keys]
-        await _on_all(context, "systemctl stop calico-node.service", besides=known)
+        await _on_all(context, "systemctl stop calico-node.service", exclude=known)
     await _on_all(context, f"systemctl stop kubelet.service; systemctl try-restart {_WATCHERS}")
 
 
@@ -189,8 +191,8 @@ def _set_aside(restore: Restore) -> str:
     return f"test -d {restore.aside} || test ! -d {DATA} || mv -T {DATA} {restore.aside}"
 
 
-async def _on_all(context: ClusterContext, command: str, besides: Collection[str] = ()) -> dict[str, str | None]:
-    """Run a command on the machines of the cluster, `besides` some; None for those that do not answer."""
+async def _on_all(context: ClusterContext, command: str, exclude: Collection[str] = ()) -> dict[str, str | None]:
+    """Run a command on the machines of the cluster, `exclude` some; None for those that do not answer."""
 
     async def one(node: Node) -> str | None:
         try:
@@ -199,7 +201,7 @@ async def _on_all(context: ClusterContext, command: str, besides: Collection[str
             return None
 
     layout = context.blueprint.layout
-    nodes = [node for node in (*layout.nodes, *layout.leaving) if node.name not in besides and context.exists(node)]
+    nodes = [node for node in (*layout.nodes, *layout.leaving) if node.name not in exclude and context.exists(node)]
     answers = await asyncio.gather(*(one(node) for node in nodes))
     return {node.name: answer for node, answer in zip(nodes, answers, strict=True)}
 
@@ -222,17 +224,17 @@ async def _unpack(context: ClusterContext, node: Node, restore: Restore, report:
     await asyncio.to_thread(_borrow_keys, Keyring(context.blueprint.pki.directory), snapshot)
     report(f"etcd on {node.name}: going back to {_moment(snapshot)}")
     await connection.put(initial_file({node.name: peer}, existing=False, token=restore.token))
-    await connection.upload(snapshot, f"{ON_MACHINE}.gz", 0o600, timeout=LONGEST)
-    await connection.run(f"gzip -dc < {ON_MACHINE}.gz > {ON_MACHINE}", timeout=LONGEST)
+    await connection.upload(snapshot, f"{SNAPSHOT_PATH}.gz", 0o600, timeout=SNAPSHOT_TIMEOUT)
+    await connection.run(f"gzip -dc < {SNAPSHOT_PATH}.gz > {SNAPSHOT_PATH}", timeout=SNAPSHOT_TIMEOUT)
     await connection.run(f"rm -rf {restore.fresh}")
-    await connection.run(restore.command(peer), timeout=LONGEST)
-    await connection.run(f"rm -f {ON_MACHINE} {ON_MACHINE}.gz")
+    await connection.run(restore.command(peer), timeout=SNAPSHOT_TIMEOUT)
+    await connection.run(f"rm -f {SNAPSHOT_PATH} {SNAPSHOT_PATH}.gz")
 
 
 def _borrow_keys(keyring: Keyring, snapshot: Path) -> None:
     """Give the API servers the snapshot's keys, whoever has ordered the restore and whatever has happened since."""
     with snapshot.open("rb") as content:
-        keyring.borrow(needs_of(content, keyring.known).keys)
+        keyring.borrow(required_keys(content, keyring.known).keys)
 
 
 def _file(context: ClusterContext, restore: Restore) -> Path:

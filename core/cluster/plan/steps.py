@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from core.cluster.context import ClusterContext, single_change
-from core.cluster.daemons.balancer import balancer_state, drop_unneeded
+from core.cluster.daemons.balancer import balancer_state, without_unneeded_balancer
 from core.cluster.daemons.container_runtime import runtime_state
 from core.cluster.daemons.control_plane import control_plane_state
 from core.cluster.daemons.gateway import addresses_object, balancer_addresses, gateway_rbac, gateway_state
@@ -18,7 +18,7 @@ from core.cluster.daemons.shared_address import shared_address_state
 from core.cluster.daemons.system import system_state
 from core.cluster.daemons.system_objects import Manifest, access_objects, calico_objects, differing_paths, dns_objects
 from core.cluster.nodes.readiness import label_node
-from core.cluster.registration import KubeletRestarter, pending_registration
+from core.cluster.nodes.registration import KubeletRestarter, pending_registration
 from core.cluster.spec.blueprint import Blueprint
 from core.cluster.spec.layout import Node
 from core.cluster.waiting import api_problem, wait_until_done
@@ -46,7 +46,7 @@ def _gateway_state(blueprint: Blueprint, node: Node) -> DesiredState:
 
 def _network_state(blueprint: Blueprint, node: Node) -> DesiredState:
     # The last daemons of a machine that used the balancer of a cluster with several control planes.
-    return drop_unneeded(blueprint, node, network_state(blueprint, node))
+    return without_unneeded_balancer(blueprint, node, network_state(blueprint, node))
 
 
 _STATES: dict[str, tuple[str, Callable[[Blueprint, Node], DesiredState]]] = {
@@ -90,7 +90,7 @@ def network_step(context: ClusterContext, node: Node, requires: Sequence[str]) -
         return single_change("wait", "Kubernetes API", problem) if problem else await _registration(context, node)
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        await wait_until_done(probe, report, KubeletRestarter(context, node, report))
+        await wait_until_done(probe, report, KubeletRestarter(context, node, report).observe)
         # Calico's controllers choose their node by its role, which a kubelet may not give itself.
         if node.role == "control-plane" and (live := await (await context.api()).get(paths.node(node.name))):
             await label_node(context, node, live)
@@ -208,7 +208,7 @@ def gateway_addresses_step(context: ClusterContext) -> Step:
 
 
 def dns_step(context: ClusterContext, requires: Sequence[str]) -> Step:
-    node = context.head
+    node = context.first_control_plane
 
     def manifests() -> list[Manifest]:
         return dns_objects(context.blueprint, context.blueprint.nameservers(node))

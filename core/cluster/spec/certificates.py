@@ -113,7 +113,7 @@ def missing_authorities(pki: Pki) -> list[str]:
     ]
 
 
-def make_authorities(pki: Pki) -> None:
+def create_authorities(pki: Pki) -> None:
     """Create the authorities, the signing key for service accounts and the key that encrypts Secrets at rest."""
     for name, common_name in AUTHORITIES.items():
         pki.make_authority(name, common_name)
@@ -123,4 +123,4 @@ def make_authorities(pki: Pki) -> None:
 
 def stale_leaves(pki: Pki, leaves: Iterable[Leaf]) -> list[Leaf]:
     """The leaves that must be issued or renewed."""
-    return [leaf for leaf in leaves if not pki.current(leaf)]
+    return [leaf for leaf in leaves if not pki.is_current(leaf)]

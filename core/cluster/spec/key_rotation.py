@@ -25,7 +25,7 @@ FIRST_AUTHORITY = "first-ca.crt"
 """The authority that the cluster began with: it identifies the cluster in its machines' marks for ever."""
 
 
-class Succession(Protocol):
+class RotatingKey(Protocol):
     """A key that can be exchanged; each change is one atomic write."""
 
     @property
@@ -34,7 +34,7 @@ class Succession(Protocol):
     def announce(self) -> None:
         """Create a successor, to be accepted beside the key in use."""
 
-    def use(self) -> None:
+    def activate(self) -> None:
         """Put the successor into use; the former key is still accepted."""
 
     def retire(self) -> None:
@@ -65,7 +65,7 @@ class Authority:
             write_private(first, self._pki.authority("ca"))
         self._pki.add_successor(self._name, AUTHORITIES[self._name])
 
-    def use(self) -> None:
+    def activate(self) -> None:
         self._pki.keep_authorities(self._name, lambda certificates: certificates[::-1])
 
     def retire(self) -> None:
@@ -87,7 +87,7 @@ class EncryptionKey:
         successor = new_key(max(key.generation for key in keyring.known) + 1)
         keyring.configure([keyring.active[0], successor], keyring.borrowed)
 
-    def use(self) -> None:
+    def activate(self) -> None:
         self._keyring.configure(self._keyring.active[::-1], self._keyring.borrowed)
 
     def retire(self) -> None:
@@ -95,20 +95,20 @@ class EncryptionKey:
         self._keyring.configure(self._keyring.active[:1])
 
 
-ROTATIONS: Mapping[str, Callable[[Pki], Sequence[Succession]]] = {
+ROTATIONS: Mapping[str, Callable[[Pki], Sequence[RotatingKey]]] = {
     "authorities": lambda pki: [Authority(pki, name) for name in AUTHORITIES],
     "encryption-key": lambda pki: [EncryptionKey(pki)],
 }
 """What can be exchanged, by the name that users give."""
 
 
-def founded_at(pki: Pki) -> float:
+def cluster_created_at(pki: Pki) -> float:
     """When the cluster got its first authority, in seconds since 1970; infinite if it has none yet."""
     first = read_private(pki.directory / FIRST_AUTHORITY) or read_private(pki.directory / "ca.crt")
     return (x509.load_pem_x509_certificate(first).not_valid_before_utc + BACKDATED).timestamp() if first else math.inf
 
 
-def has_later_authority(pki: Pki, trusted: bytes) -> bool:
+def has_newer_authority(pki: Pki, trusted: bytes) -> bool:
     """Whether a machine's file has an authority that is neither the home's nor one that the home has retired."""
     try:
         theirs, ours = x509.load_pem_x509_certificates(trusted), x509.load_pem_x509_certificates(pki.authority("ca"))
@@ -119,12 +119,12 @@ def has_later_authority(pki: Pki, trusted: bytes) -> bool:
     return any(authority not in ours and generation_of(authority) >= max(oldest, 2) for authority in theirs)
 
 
-def unfinished(pki: Pki) -> list[str]:
+def unfinished_rotations(pki: Pki) -> list[str]:
     """What is being exchanged, or was when a run was killed."""
     return [what for what, keys in ROTATIONS.items() if any(key.phase != "settled" for key in keys(pki))]
 
 
-def begin(keys: Sequence[Succession]) -> None:
+def begin(keys: Sequence[RotatingKey]) -> None:
     """Announce all successors, unless a former exchange is to be finished first."""
     if not any(key.phase == "in use" for key in keys):
         for key in keys:
@@ -132,14 +132,14 @@ def begin(keys: Sequence[Succession]) -> None:
                 key.announce()
 
 
-def turn(keys: Sequence[Succession]) -> None:
+def activate(keys: Sequence[RotatingKey]) -> None:
     """Put all announced successors into use."""
     for key in keys:
         if key.phase == "announced":
-            key.use()
+            key.activate()
 
 
-def finish(keys: Sequence[Succession]) -> None:
+def finish(keys: Sequence[RotatingKey]) -> None:
     """Retire all former keys."""
     for key in keys:
         if key.phase == "in use":

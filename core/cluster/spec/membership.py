@@ -10,7 +10,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from typing import Literal, Protocol
 
-MOST_VOTERS = 5
+MAX_VOTERS = 5
 """More voters add latency and no useful fault tolerance here; etcd recommends at most seven."""
 
 Policy = Literal["auto", "all"]
@@ -33,7 +33,7 @@ class Member:
 
 
 @dataclass(frozen=True, slots=True)
-class Move:
+class MemberChange:
     """One change of the membership; "join" means: add as learner, start, promote."""
 
     kind: Literal["join", "leave"]
@@ -68,7 +68,7 @@ def choose_voters(names: Sequence[str], policy: Policy) -> tuple[str, ...]:
     """The nodes that should vote: with "auto" the largest odd number up to five, in the given order."""
     if policy == "all":
         return tuple(names)
-    size = min(MOST_VOTERS, len(names))
+    size = min(MAX_VOTERS, len(names))
     return tuple(names[: size if size % 2 else size - 1])
 
 
@@ -92,7 +92,9 @@ def cluster_voters(machines: Sequence[Machine], policy: Policy) -> tuple[str, ..
     return choose_voters(control_planes if alone else [machine.name for machine in machines], policy)
 
 
-def plan_moves(current: Sequence[str], wanted: Sequence[str], lost: Collection[str] = ()) -> tuple[Move, ...]:
+def plan_member_changes(
+    current: Sequence[str], wanted: Sequence[str], lost: Collection[str] = ()
+) -> tuple[MemberChange, ...]:
     """The moves from the current voters to the wanted ones, in the order that is safest for the quorum.
 
     Members on `lost` machines leave first, because a join would raise the quorum while they are missing. Joins come
@@ -109,16 +111,16 @@ def plan_moves(current: Sequence[str], wanted: Sequence[str], lost: Collection[s
     return _count_voters(len(current), steps)
 
 
-def _count_voters(voters: int, steps: Sequence[tuple[Literal["join", "leave"], str]]) -> tuple[Move, ...]:
+def _count_voters(voters: int, steps: Sequence[tuple[Literal["join", "leave"], str]]) -> tuple[MemberChange, ...]:
     counted = []
     for kind, name in steps:
         after = voters + 1 if kind == "join" else voters - 1
-        counted.append(Move(kind, name, voters, after))
+        counted.append(MemberChange(kind, name, voters, after))
         voters = after
     return tuple(counted)
 
 
-def reason_against(members: Sequence[Member], kind: Literal["join", "leave"], name: str) -> str | None:
+def why_unsafe(members: Sequence[Member], kind: Literal["join", "leave"], name: str) -> str | None:
     """Why this change is unsafe now, or None if the remaining members keep a quorum.
 
     A member of unknown health counts as unhealthy. A join needs a quorum without the new member's vote, unless there
@@ -139,11 +141,11 @@ def reason_against(members: Sequence[Member], kind: Literal["join", "leave"], na
     )
 
 
-def first_unsafe_move(members: Sequence[Member], planned: Sequence[Move]) -> str | None:
+def first_unsafe_change(members: Sequence[Member], planned: Sequence[MemberChange]) -> str | None:
     """The reason against the first unsafe move, assuming that all moves before it are done; None if all are safe."""
     known = list(members)
     for move in planned:
-        if reason := reason_against(known, move.kind, move.name):
+        if reason := why_unsafe(known, move.kind, move.name):
             return reason
         known = [member for member in known if member.name != move.name]
         if move.kind == "join":

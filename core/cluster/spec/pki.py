@@ -126,7 +126,7 @@ class Pki:
         path = self.directory / file
         return Pair(path.with_suffix(".crt").read_bytes(), path.with_suffix(".key").read_bytes())
 
-    def current(self, leaf: Leaf) -> bool:
+    def is_current(self, leaf: Leaf) -> bool:
         """Whether the leaf on disk matches its spec, is signed by the current authority, and does not expire soon."""
         return not self.reason_to_issue(leaf)
 
@@ -203,7 +203,7 @@ class Pki:
         self, file: str, certificate: x509.Certificate, key: ec.EllipticCurvePrivateKey, chain: bytes = b""
     ) -> None:
         path = self.directory / file
-        # A crash between the two writes must not leave a pair that does not match, and `current` checks only the
+        # A crash between the two writes must not leave a pair that does not match, and `is_current` checks only the
         # certificate: so remove the old one before writing the new key.
         path.with_suffix(".crt").unlink(missing_ok=True)
         write_private(path.with_suffix(".key"), _pem(key))

@@ -20,7 +20,7 @@ ROLLING_BACK = "rolling-back"
 """Key in the store: machines may have newer versions than the recorded ones, and are to get those again."""
 
 
-def newest(*tables: Mapping[str, str]) -> dict[str, str]:
+def newest_versions(*tables: Mapping[str, str]) -> dict[str, str]:
     """Each component's newest version in any of the tables."""
     names = dict.fromkeys(name for table in tables for name in table)
     return {name: max((table[name] for table in tables if name in table), key=version_order) for name in names}
@@ -50,7 +50,7 @@ def version_problem(minor: str | None, installed: Mapping[str, str], wanted: str
     return ""
 
 
-def way_back(environment: str) -> str:
+def downgrade_advice(environment: str) -> str:
     """What to do instead of a downgrade."""
     return (
         "raise `version` again; to undo an upgrade, run `gondolier restore` with `--roll-back` and the snapshot or a "
@@ -69,9 +69,9 @@ def node_versions(nodes: Iterable[Mapping[str, Any]]) -> NodeVersions:
     return versions
 
 
-def lagging(nodes: NodeVersions, kubernetes: str) -> list[str]:
+def version_lags(nodes: NodeVersions, kubernetes: str) -> list[str]:
     """What nodes run that is older than the cluster's version of Kubernetes, or than what another node runs."""
-    wanted = newest({"kubernetes": kubernetes}, *nodes.values())
+    wanted = newest_versions({"kubernetes": kubernetes}, *nodes.values())
     return [
         f"{node} has {name} {version} instead of {wanted[name]}"
         for node, versions in nodes.items()
@@ -82,14 +82,14 @@ def lagging(nodes: NodeVersions, kubernetes: str) -> list[str]:
 
 def versions_condition(nodes: NodeVersions, kubernetes: str, environment: str) -> ConditionStatus:
     """Whether all nodes run the same versions, which they do unless an upgrade is unfinished."""
-    if behind := lagging(nodes, kubernetes):
+    if behind := version_lags(nodes, kubernetes):
         message = f"an upgrade is not finished: {'; '.join(behind)}; `gondolier deploy {environment}` finishes it"
         return ConditionStatus("VersionsMatch", "False", "MixedVersions", message)
-    running = newest({"kubernetes": kubernetes}, *nodes.values())["kubernetes"]
+    running = newest_versions({"kubernetes": kubernetes}, *nodes.values())["kubernetes"]
     return ConditionStatus("VersionsMatch", "True", "SameVersions", f"all nodes run Kubernetes {running}")
 
 
-def left_behind(nodes: NodeVersions, wanted: str) -> list[str]:
+def nodes_skipping_a_minor(nodes: NodeVersions, wanted: str) -> list[str]:
     """The nodes that would skip a minor version on their way to this version of Kubernetes."""
     lowest = version_order(wanted)[1] - 1
     return [node for node, versions in nodes.items() if version_order(versions["kubernetes"])[1] < lowest]

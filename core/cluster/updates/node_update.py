@@ -26,9 +26,9 @@ from core.machines.state import DesiredState
 from core.support.errors import Trouble
 
 UPDATING = "gondolier.io/updating"
-"""Annotation of a node whose turn has begun: a `Mark` as JSON."""
+"""Annotation of a node whose turn has begun: a `UpdateMark` as JSON."""
 
-PODS_SECONDS = 300.0
+WORKLOADS_TIMEOUT = 300.0
 """How long the workloads that lost a pod may take to be complete again."""
 
 _RUN_PODS = frozenset(
@@ -42,7 +42,7 @@ _RUN_PODS = frozenset(
 )
 
 
-class Mark(msgspec.Struct, frozen=True):
+class UpdateMark(msgspec.Struct, frozen=True):
     """What has to be undone at the end of a turn.
 
     `cordoned` is false for a node that somebody else had cordoned. `workloads` are the API paths of the complete
@@ -53,7 +53,7 @@ class Mark(msgspec.Struct, frozen=True):
     workloads: tuple[str, ...] = ()
 
 
-def must_leave(changes: Collection[Change]) -> bool:
+def needs_drain(changes: Collection[Change]) -> bool:
     """Whether pods must leave a node before these changes.
 
     New versions of what runs the pods demand it ("In-place minor version kubelet upgrades are not supported",
@@ -63,14 +63,14 @@ def must_leave(changes: Collection[Change]) -> bool:
     return any(change.action == "update" and change.subject in _RUN_PODS for change in changes)
 
 
-def turn_step(context: ClusterContext, node: Node, steps: Sequence[Step]) -> Step:
+def begin_update_step(context: ClusterContext, node: Node, steps: Sequence[Step]) -> Step:
     """Begin the node's turn if one of its steps has something to change."""
     own = frozenset(step.id for step in steps)
     requires = frozenset(need for step in steps for need in step.requires) - own
     after = frozenset(need for step in steps for need in step.after) - own
 
     def drains(changes: Collection[Change]) -> bool:
-        return must_leave(changes) and not context.as_installed
+        return needs_drain(changes) and not context.as_installed
 
     async def pending() -> list[Change]:
         found = await asyncio.gather(*(step.probe() for step in steps))
@@ -119,14 +119,14 @@ async def _begin(context: ClusterContext, node: Node, report: Report, *, leaves:
     known = _mark_of(live)
     cordoned = known.cordoned if known else not live["spec"].get("unschedulable", False)
     moved = await complete_workloads(api, (await pods_to_move(context, node, live)).moved) if drained else ()
-    mark = Mark(cordoned, tuple(dict.fromkeys((*(known.workloads if known else ()), *moved))))
+    mark = UpdateMark(cordoned, tuple(dict.fromkeys((*(known.workloads if known else ()), *moved))))
     annotation = {UPDATING: msgspec.json.encode(mark).decode()}
     await api.patch(paths.node(node.name), {"metadata": {"annotations": annotation}})
     if drained:
         await drain_node(context, node, report)
 
 
-async def end_turn(api: Cluster, node: str, report: Report) -> None:
+async def finish_update(api: Cluster, node: str, report: Report) -> None:
     """Take a node into service again, and wait until the workloads that lost a pod are complete."""
     live = await api.get(paths.node(node))
     mark = _mark_of(live) if live else None
@@ -140,7 +140,7 @@ async def end_turn(api: Cluster, node: str, report: Report) -> None:
 
 async def _pods_back(api: Cluster, node: str, workloads: Sequence[str], report: Report) -> None:
     """Wait until the workloads are complete; those whose pods no node takes are reported and left alone."""
-    lacking = await wait_until_complete(api, workloads, PODS_SECONDS)
+    lacking = await wait_until_complete(api, workloads, WORKLOADS_TIMEOUT)
     if lacking.unplaced:
         report(f"no node takes pods of {workload_names(lacking.unplaced)}: going on without them", "warning")
     if lacking.waiting:
@@ -151,13 +151,13 @@ async def _pods_back(api: Cluster, node: str, workloads: Sequence[str], report: 
         )
 
 
-def _mark_of(live: Object) -> Mark | None:
+def _mark_of(live: Object) -> UpdateMark | None:
     text = live["metadata"].get("annotations", {}).get(UPDATING)
     try:
-        return None if text is None else msgspec.json.decode(text, type=Mark)
+        return None if text is None else msgspec.json.decode(text, type=UpdateMark)
     except msgspec.DecodeError:
         # Somebody else wrote it: the node is taken into service, as after a turn without a drain.
-        return Mark()
+        return UpdateMark()
 
 
 async def _others_take_pods(api: Cluster, node: Node) -> bool:

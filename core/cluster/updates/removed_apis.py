@@ -9,7 +9,7 @@ from core.kube.objects.deprecated import DeprecatedApi, describe_users, requeste
 from core.model.schema.versions import minor_of, version_order
 
 
-def removals(context: ClusterContext, installed: Mapping[str, str]) -> list[str]:
+def removal_notes(context: ClusterContext, installed: Mapping[str, str]) -> list[str]:
     """A sentence with its source for everything that the minor versions on the way take away."""
     before, after = map(version_order, _minors(context, installed))
     return [
@@ -26,7 +26,7 @@ def _minors(context: ClusterContext, installed: Mapping[str, str]) -> tuple[str,
     return minor_of(installed.get("kubernetes", after)), minor_of(after)
 
 
-async def used_removals(context: ClusterContext, installed: Mapping[str, str]) -> list[str]:
+async def removed_apis_in_use(context: ClusterContext, installed: Mapping[str, str]) -> list[str]:
     """A sentence for each API that clients still use and the new version does not serve."""
     before, after = _minors(context, installed)
     if before == after:

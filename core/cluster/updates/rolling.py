@@ -11,7 +11,7 @@ from typing import Literal
 
 from core.cluster.context import ClusterContext
 from core.cluster.spec.layout import Node
-from core.cluster.updates.node_update import UPDATING, turn_step
+from core.cluster.updates.node_update import UPDATING, begin_update_step
 from core.engine.step import Step
 from core.kube.client.api import Object
 from core.machines.steps import Unknown
@@ -24,19 +24,19 @@ RESTARTING = ("runtime", "balancer", "kubelet", "network", "gateway")
 _PATIENCE = 10.0
 """Seconds for the API to say which nodes serve."""
 
-Standing = Literal["serving", "changing", "away"]
+NodeState = Literal["serving", "changing", "away"]
 """What a registered node does: it serves, its change has begun, or it is not ready or does not answer."""
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class UpdateOrder:
     """The names of the nodes that wait for each other; all others are changed at once."""
 
     batches: tuple[tuple[str, ...], ...] = ()
     _places: Mapping[str, int] = field(default_factory=lambda: MappingProxyType({}))
 
     @classmethod
-    def of(cls, batches: Sequence[Sequence[str]]) -> Line:
+    def of(cls, batches: Sequence[Sequence[str]]) -> UpdateOrder:
         places = {name: place for place, batch in enumerate(batches) for name in batch}
         return cls(tuple(map(tuple, batches)), MappingProxyType(places))
 
@@ -49,7 +49,7 @@ class Line:
         return self.batches[place - 1] if place else ()
 
 
-def line_up(nodes: Sequence[Node], standings: Mapping[str, Standing], most: int) -> Line:
+def batch_nodes(nodes: Sequence[Node], standings: Mapping[str, NodeState], most: int) -> UpdateOrder:
     """Nodes whose change has begun come first; then control planes, workers and gateways.
 
     At most `most` workers are changed together, less those that are away, and never all of them: somebody has to take
@@ -63,24 +63,24 @@ def line_up(nodes: Sequence[Node], standings: Mapping[str, Standing], most: int)
         for role, size in (("control-plane", 1), ("worker", at_once), ("gateway", 1)):
             names = [node.name for node in nodes if node.role == role and standings.get(node.name) == standing]
             batches += _batches(names, size)
-    return Line.of(batches)
+    return UpdateOrder.of(batches)
 
 
 def _batches(names: Sequence[str], size: int) -> Iterator[Sequence[str]]:
     return (names[start : start + size] for start in range(0, len(names), size))
 
 
-async def observed_line(context: ClusterContext) -> Line:
+async def observe_update_order(context: ClusterContext) -> UpdateOrder:
     """The line of the nodes as they are now; empty if the API does not answer, as nothing is ready then."""
     if not context.api_exists or _has_moved(context):
-        return Line()
+        return UpdateOrder()
     try:
         async with asyncio.timeout(_PATIENCE):
             listed = await (await context.api()).get("/api/v1/nodes")
     except (Trouble, OSError, Unknown):
-        return Line()
+        return UpdateOrder()
     standings = {item["metadata"]["name"]: _standing(context, item) for item in (listed or {}).get("items", [])}
-    return line_up(context.blueprint.layout.nodes, standings, context.blueprint.cluster.updates.max_unavailable)
+    return batch_nodes(context.blueprint.layout.nodes, standings, context.blueprint.cluster.updates.max_unavailable)
 
 
 def _has_moved(context: ClusterContext) -> bool:
@@ -90,7 +90,7 @@ def _has_moved(context: ClusterContext) -> bool:
     return not others and known is not None and known.address != blueprint.addresses.get(first.name)
 
 
-def _standing(context: ClusterContext, live: Object) -> Standing:
+def _standing(context: ClusterContext, live: Object) -> NodeState:
     if live["metadata"]["name"] not in context.blueprint.quirks:
         return "away"
     if UPDATING in live["metadata"].get("annotations", {}):
@@ -100,7 +100,7 @@ def _standing(context: ClusterContext, live: Object) -> Standing:
     return "serving" if ready else "away"
 
 
-def in_line(context: ClusterContext, line: Line, steps: Sequence[Step]) -> list[Step]:
+def order_updates(context: ClusterContext, line: UpdateOrder, steps: Sequence[Step]) -> list[Step]:
     """The cluster's steps, with a turn for each node in the line before its daemons are restarted.
 
     A turn ends when the node is ready: that step takes it into service again. API servers are changed before, one after
@@ -109,7 +109,7 @@ def in_line(context: ClusterContext, line: Line, steps: Sequence[Step]) -> list[
     found = {step.id: step for step in steps}
     # All others come after the head's anyway.
     planes = [node for node in context.blueprint.layout.control_planes if node.name in line]
-    planes.sort(key=lambda node: node != context.head)
+    planes.sort(key=lambda node: node != context.first_control_plane)
     servers = [context.id("control-plane", node) for node in planes]
     for ahead, server in pairwise(servers):
         found[server] = replace(found[server], behind=frozenset({ahead}))
@@ -124,7 +124,7 @@ def _turn(context: ClusterContext, node: Node, found: Mapping[str, Step], behind
     restarting = [found[name] for phase in RESTARTING if (name := context.id(phase, node)) in found]
     # The turn asks the same as these steps: together, they ask once.
     restarting = [replace(step, probe=SharedRequest(step.probe).answer) for step in restarting]
-    turn = replace(turn_step(context, node, restarting), behind=behind)
+    turn = replace(begin_update_step(context, node, restarting), behind=behind)
     yield turn
     for step in restarting:
         yield replace(step, requires=step.requires | {turn.id}, behind=behind)

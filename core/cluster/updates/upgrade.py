@@ -13,10 +13,10 @@ from dataclasses import replace
 
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.downloads import needed_artifacts
-from core.cluster.etcd.restore_order import pending_restore
+from core.cluster.etcd.restore_request import pending_restore
 from core.cluster.etcd.snapshots import take_snapshot
 from core.cluster.spec.versions import INSTALLED, recorded_versions
-from core.cluster.updates.removed_apis import removals, used_removals
+from core.cluster.updates.removed_apis import removal_notes, removed_apis_in_use
 from core.engine.step import Change, Report, Step
 from core.machines.facts import gather_host
 
@@ -38,7 +38,7 @@ def _ordered(context: ClusterContext, step: Step, upgrade: Step) -> Step:
     if step.phase in ("runtime", "etcd"):
         return replace(step, requires=step.requires | {upgrade.id})
     if step.phase == "kubelet":
-        planes = [node for node in context.blueprint.layout.control_planes if context.met(node)]
+        planes = [node for node in context.blueprint.layout.control_planes if context.is_reachable(node)]
         return replace(step, behind=step.behind | {context.id("control-plane", node) for node in planes})
     return step
 
@@ -61,12 +61,12 @@ def _upgrade_step(context: ClusterContext, installed: Mapping[str, str]) -> Step
         # An etcd that is still to be restored has its snapshot, and gives no other.
         if not pending_restore(context):
             await take_snapshot(context, report)
-            for text in await used_removals(context, installed):
+            for text in await removed_apis_in_use(context, installed):
                 report(text, "warning")
         values.set(context.environment, context.name, INSTALLED, wanted)
 
     async def advice() -> Sequence[str]:
-        return [*await used_removals(context, installed), *removals(context, installed)]
+        return [*await removed_apis_in_use(context, installed), *removal_notes(context, installed)]
 
     step = context.step(PHASE, f"prepare new versions for {context.name}", probe, apply, deadline=1800)
     return replace(step, advice=advice)
@@ -74,7 +74,7 @@ def _upgrade_step(context: ClusterContext, installed: Mapping[str, str]) -> Step
 
 async def download_programs(context: ClusterContext) -> None:
     """Download everything for all machines, so that nothing missing stops the upgrade half-way."""
-    nodes = [node for node in context.blueprint.layout.nodes if context.exists(node) and context.met(node)]
+    nodes = [node for node in context.blueprint.layout.nodes if context.exists(node) and context.is_reachable(node)]
     facts = [await gather_host(await context.connect(node)) for node in nodes]
     artifacts = context.artifacts
     wanted = needed_artifacts(context.blueprint, artifacts.table)

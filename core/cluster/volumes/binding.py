@@ -13,9 +13,9 @@ import json
 from collections.abc import Sequence
 from contextlib import suppress
 
-from core.cluster.volumes.fit import Pod
 from core.cluster.volumes.local import NOTE_LABEL, NOTES, VOLUMES, LocalVolume, node_affinity
-from core.cluster.volumes.places import is_active
+from core.cluster.volumes.placement import is_active
+from core.cluster.volumes.scheduling import Pod
 from core.engine.step import Report
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
@@ -47,11 +47,11 @@ async def bind(api: Cluster, volume: LocalVolume, node: str) -> None:
     await api.delete(f"{NOTES}/{_note_name(volume)}")
 
 
-async def stop_users(api: Cluster, volume: LocalVolume, report: Report, *, besides: str = "") -> list[Object]:
-    """Delete the pods that mount a volume on any node `besides` one, and return them."""
+async def stop_consumers(api: Cluster, volume: LocalVolume, report: Report, *, exclude: str = "") -> list[Object]:
+    """Delete the pods that mount a volume on any node `exclude` one, and return them."""
     namespace = volume.claim.partition("/")[0]
     pods: Sequence[Object] = await api.list(paths.pods(namespace), dict) if namespace else []
-    placed = (pod for pod in pods if is_active(pod) and pod["spec"].get("nodeName", besides) != besides)
+    placed = (pod for pod in pods if is_active(pod) and pod["spec"].get("nodeName", exclude) != exclude)
     users = [pod for pod in placed if volume.claim in Pod(namespace, {}, pod["spec"]).claims]
     for metadata in (pod["metadata"] for pod in users if "deletionTimestamp" not in pod["metadata"]):
         report(f"stopping pod {namespace}/{metadata['name']}, which uses {volume.title}")
@@ -60,7 +60,7 @@ async def stop_users(api: Cluster, volume: LocalVolume, report: Report, *, besid
     return users
 
 
-async def wait_for_end(api: Cluster, pod: Object, volume: LocalVolume) -> None:
+async def wait_for_termination(api: Cluster, pod: Object, volume: LocalVolume) -> None:
     """Wait until a deleted pod is gone. Raises `Trouble` if it stays."""
     namespace, name, uid = (pod["metadata"][key] for key in ("namespace", "name", "uid"))
     try:

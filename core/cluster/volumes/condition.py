@@ -11,7 +11,7 @@ from core.cluster.volumes.local import LOST, PARKED, LocalVolume
 
 TYPE = "VolumesIntact"
 
-REMINDED = 7 * 24 * 3600
+REMINDER_SECONDS = 7 * 24 * 3600
 """Seconds for which the condition names a claim that has started empty."""
 
 
@@ -41,7 +41,7 @@ def reminders(condition: ConditionStatus) -> tuple[str, ...]:
 
 def _recent_loss(volume: LocalVolume, now: float) -> str:
     mark = json.loads(volume.annotation(LOST) or "null")
-    if mark is None or now > mark["time"] + REMINDED:
+    if mark is None or now > mark["time"] + REMINDER_SECONDS:
         return ""
     moment = time.strftime("%Y-%m-%d %H:%M", time.localtime(mark["time"]))
     return f"{volume.title} lost its data with {mark['node']} and started empty at {moment}"

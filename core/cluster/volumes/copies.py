@@ -69,7 +69,7 @@ async def survey_volumes(context: ClusterContext) -> Survey:
 async def _look(context: ClusterContext, node: Node, directories: Sequence[str]) -> dict[str, Tree] | str:
     if not context.exists(node):
         return "it is not running or does not answer"
-    if not context.met(node):
+    if not context.is_reachable(node):
         return "it does not answer over SSH"
     try:
         async with asyncio.timeout(_PATIENCE):

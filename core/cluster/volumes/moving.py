@@ -16,7 +16,7 @@ from core.cluster.context import ClusterContext
 from core.cluster.volumes import binding
 from core.cluster.volumes.copies import Survey, empty_stamp, survey_volumes
 from core.cluster.volumes.local import LOST, PARKED, VOLUMES, LocalVolume
-from core.cluster.volumes.places import Places, read_places
+from core.cluster.volumes.placement import Placement, read_placement
 from core.engine.step import Report
 from core.kube.client.api import Cluster
 from core.machines import trees
@@ -28,7 +28,7 @@ RESERVE = 1024**3
 
 
 @dataclass(frozen=True, slots=True)
-class Move:
+class VolumeMove:
     """Volumes that go from one machine to another together; they are `parked` if their pods cannot run there."""
 
     volumes: Sequence[LocalVolume]
@@ -37,9 +37,9 @@ class Move:
     parked: bool
 
 
-async def plan_moves(
+async def plan_volume_moves(
     context: ClusterContext, survey: Survey, volumes: Sequence[LocalVolume], *, avoid: Collection[str], park: bool
-) -> list[Move]:
+) -> list[VolumeMove]:
     """A machine with enough space for each group of volumes, none of those to `avoid`.
 
     Any machine will do if the pods can run on none; with `park`, also if those on which they can run are full.
@@ -47,7 +47,7 @@ async def plan_moves(
     Raises:
         Refusal: no machine has enough space.
     """
-    places, moves = await read_places(await context.api(), survey.volumes), list[Move]()
+    places, moves = await read_placement(await context.api(), survey.volumes), list[VolumeMove]()
     waiting, promised = {volume.name: volume for volume in volumes}, dict[str, int]()
     while waiting:
         first = next(iter(waiting.values()))
@@ -57,13 +57,13 @@ async def plan_moves(
         ranked = _ranked(context, survey, places, first, {*avoid, source})
         suitable = [node for node in ranked if places.suits(first, node)]
         target = await _first_with_space(context, survey, group, ranked if park or not suitable else suitable, promised)
-        moves.append(Move(group, source, target, target not in suitable))
+        moves.append(VolumeMove(group, source, target, target not in suitable))
         places = places.moved({volume.name for volume in group}, target)
     return moves
 
 
 def _ranked(
-    context: ClusterContext, survey: Survey, places: Places, volume: LocalVolume, avoid: Collection[str]
+    context: ClusterContext, survey: Survey, places: Placement, volume: LocalVolume, avoid: Collection[str]
 ) -> list[str]:
     layout = context.blueprint.layout
     candidates = [node.name for node in layout.nodes if node.name in survey.trees and node.name not in avoid]
@@ -94,7 +94,7 @@ def _mebibytes(size: int) -> str:
     return f"{max(0, size) // 1024**2:,} MiB"
 
 
-async def carry_out(context: ClusterContext, survey: Survey, move: Move, report: Report) -> None:
+async def move_volumes(context: ClusterContext, survey: Survey, move: VolumeMove, report: Report) -> None:
     """Move the volumes. After an error, one that has not arrived is bound to its machine again."""
     for volume in move.volumes:
         try:
@@ -111,13 +111,13 @@ async def carry_out(context: ClusterContext, survey: Survey, move: Move, report:
         report(f"{move.target} keeps the data of {names} until there is a node on which its pod can run", "warning")
 
 
-async def _move(context: ClusterContext, survey: Survey, volume: LocalVolume, move: Move, report: Report) -> None:
+async def _move(context: ClusterContext, survey: Survey, volume: LocalVolume, move: VolumeMove, report: Report) -> None:
     api, directory = await context.api(), volume.directory
     source, target = await _connect(context, move.source), await _connect(context, move.target)
     await binding.withdraw(api, volume)
-    for pod in await binding.stop_users(api, volume, report):
+    for pod in await binding.stop_consumers(api, volume, report):
         if pod["spec"]["nodeName"] == source.name:
-            await binding.wait_for_end(api, pod, volume)
+            await binding.wait_for_termination(api, pod, volume)
     report(f"{volume.title}: copying its data from {source.name} to {move.target}")
     aside = await trees.copy_tree(source, directory, target, directory, survey.next_stamp(volume))
     _report_aside(volume, move.target, aside, report)
@@ -144,7 +144,7 @@ async def bind_to_data(context: ClusterContext, survey: Survey, volume: LocalVol
     """Bind a volume to the machine that has its data; other directories of it are set aside."""
     api, holder = await context.api(), survey.holder(volume)
     await binding.withdraw(api, volume)
-    await binding.stop_users(api, volume, report, besides=holder)
+    await binding.stop_consumers(api, volume, report, exclude=holder)
     # Pods will write here, so a copy on a machine that does not answer now must never count as the later one.
     await trees.stamp_tree(await _connect(context, holder), volume.directory, survey.next_stamp(volume))
     for machine in survey.trees:
@@ -163,7 +163,7 @@ async def start_empty(
 
     Its data is lost, unless it never had any.
     """
-    places = await read_places(await context.api(), survey.volumes)
+    places = await read_placement(await context.api(), survey.volumes)
     for volume in volumes:
         ranked = _ranked(context, survey, places, volume, avoid)
         if not ranked:
@@ -184,7 +184,7 @@ async def _start_empty(context: ClusterContext, volume: LocalVolume, node: str, 
     api = await context.api()
     # The note has the mark of the loss before the directory exists, after which nothing else would show it.
     await binding.withdraw(api, volume)
-    await binding.stop_users(api, volume, report)
+    await binding.stop_consumers(api, volume, report)
     await trees.create_tree(await _connect(context, node), volume.directory, stamp)
     await _bind(api, volume, node, report)
 
@@ -203,7 +203,7 @@ def _loss_mark(volume: LocalVolume) -> str:
 async def _bind(api: Cluster, volume: LocalVolume, node: str, report: Report) -> None:
     await binding.bind(api, volume, node)
     # The scheduler may have placed one by what it knew of the former volume; it could never mount this one.
-    await binding.stop_users(api, volume, report, besides=node)
+    await binding.stop_consumers(api, volume, report, exclude=node)
 
 
 def _report_aside(volume: LocalVolume, machine: str, aside: str, report: Report) -> None:

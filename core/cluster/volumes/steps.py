@@ -10,13 +10,13 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 
 from core.cluster.context import ClusterContext
-from core.cluster.etcd.restore_order import KUBELETS
+from core.cluster.etcd.restore_request import KUBELETS_PHASE
 from core.cluster.spec.layout import Node
 from core.cluster.volumes import moving
 from core.cluster.volumes.copies import Survey, survey_volumes
-from core.cluster.volumes.leaving import PHASE as MOVE
+from core.cluster.volumes.evacuation import PHASE as MOVE
 from core.cluster.volumes.local import PARKED, LocalVolume, local_volumes
-from core.cluster.volumes.places import read_places
+from core.cluster.volumes.placement import read_placement
 from core.engine.step import Change, Loss, Report, Step
 from core.machines.trees import LONGEST
 
@@ -29,7 +29,7 @@ _KUBELETS_MODE = 0o755
 
 
 @dataclass(frozen=True, slots=True)
-class Around:
+class DeploymentFacts:
     """What the rest of a deployment means for a cluster's volumes.
 
     `manifests` are the ids of the steps that apply raw objects, `waiting` of those that wait for pods with claims.
@@ -42,7 +42,7 @@ class Around:
     restoring: bool
 
 
-def with_cluster_volumes(context: ClusterContext, around: Around, steps: Sequence[Step]) -> list[Step]:
+def with_cluster_volumes(context: ClusterContext, around: DeploymentFacts, steps: Sequence[Step]) -> list[Step]:
     """The steps of a deployment, with those for the volumes of a cluster that has run before."""
     layout, lost = context.blueprint.layout, _Losing(context, around)
     own = [
@@ -62,15 +62,18 @@ def with_cluster_volumes(context: ClusterContext, around: Around, steps: Sequenc
     ]
 
 
-def _order(context: ClusterContext, around: Around) -> dict[str, list[str]]:
+def _order(context: ClusterContext, around: DeploymentFacts) -> dict[str, list[str]]:
     """For steps by id, those that they come after."""
     layout = context.blueprint.layout
     starting = _starting(context)
-    serving = [node for node in layout.nodes if context.met(node) or node in starting]
+    serving = [node for node in layout.nodes if context.is_reachable(node) or node in starting]
     moves = _ids(context, MOVE, layout.leaving)
     return {
         context.id(BIND): _ids(context, "ssh", starting),
-        **{kubelet: [context.id(LOSE)] for kubelet in (context.id(KUBELETS), *_ids(context, "kubelet", layout.nodes))},
+        **{
+            kubelet: [context.id(LOSE)]
+            for kubelet in (context.id(KUBELETS_PHASE), *_ids(context, "kubelet", layout.nodes))
+        },
         **dict.fromkeys(moves, _ids(context, "ready", [node for node in starting if node.role == "worker"])),
         context.id(UNPARK): [*_ids(context, "ready", serving), *moves, *around.manifests],
         **{waiting: [context.id(UNPARK)] for waiting in (context.id("conditions"), *around.waiting)},
@@ -95,7 +98,7 @@ class _Binding:
     """Finishes an interrupted move, and corrects what a restored etcd says about volumes that have moved since."""
 
     context: ClusterContext
-    around: Around
+    around: DeploymentFacts
 
     async def probe(self) -> Sequence[Change]:
         if not self.context.api_exists:
@@ -124,7 +127,7 @@ class _Losing:
     """Announces the volumes whose data is on no machine. `told` are those that are not ours to create again."""
 
     context: ClusterContext
-    around: Around
+    around: DeploymentFacts
     told: set[str] = field(default_factory=set)
 
     async def probe(self) -> Sequence[Change]:
@@ -194,13 +197,13 @@ class _Unparking:
         survey = await survey_volumes(self.context)
         staying, moves = await self._plan(survey)
         for move in moves:
-            await moving.carry_out(self.context, survey, move, report)
+            await moving.move_volumes(self.context, survey, move, report)
         for volume in staying:
             await moving.unpark(self.context, volume)
 
-    async def _plan(self, survey: Survey) -> tuple[list[LocalVolume], list[moving.Move]]:
+    async def _plan(self, survey: Survey) -> tuple[list[LocalVolume], list[moving.VolumeMove]]:
         """The parked volumes that are well where they are, and the moves of those for which there is a better node."""
-        places = await read_places(await self.context.api(), survey.volumes)
+        places = await read_placement(await self.context.api(), survey.volumes)
         parked = [volume for volume in survey.volumes if _is_parked(volume) and survey.holder(volume) == volume.node]
         layout = self.context.blueprint.layout
         nodes = [node.name for node in layout.nodes if node.name in survey.trees]
@@ -210,7 +213,7 @@ class _Unparking:
         going = [stray for stray in strays if survey.holder(stray) == stray.node]
         staying = [volume for volume in parked if volume not in strays and places.suits(volume, volume.node)]
         going += [each for each in parked if each not in staying and any(places.suits(each, node) for node in nodes)]
-        return staying, await moving.plan_moves(self.context, survey, going, avoid=(), park=False)
+        return staying, await moving.plan_volume_moves(self.context, survey, going, avoid=(), park=False)
 
 
 def _is_parked(volume: LocalVolume) -> bool:

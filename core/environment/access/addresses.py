@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from core.environment.access.logins import entry, with_login
+from core.environment.access.logins import declared_access, with_login
 from core.environment.access.ssh_keys import host_key
 from core.machines.access import Access
 from core.machines.routes import BASTION, Route, route
@@ -18,7 +18,7 @@ _HOST = "host "
 """Prefix of connection names for inventory hosts, which exist before they become machines."""
 
 
-class Ways:
+class MachineAccess:
     """Access to an environment's machines.
 
     `records` lists their database records, `record` finds one by name, `former` the login of a host that an inventory
@@ -40,14 +40,14 @@ class Ways:
         self._former = former
 
     def access(self, name: str) -> Access:
-        """Access to a machine, or to a host named by `host_way`. Raises `Trouble` if its address is unknown."""
+        """Access to a machine or an inventory host, by connection name. Raises `Trouble` if its address is unknown."""
         if name.startswith(_HOST) and (host := self._jump(name.removeprefix(_HOST))):
             return host
         record = self._record(name)
         if record is None or record.address is None or record.host_key is None:
             raise Trouble("this machine has no address yet", where=name, fix="deploy the environment")
         declared = self._login(record.cloud_id)
-        found = self.way(record)
+        found = self.route_to(record)
         access = Access(
             name=name,
             address=found.address,
@@ -59,7 +59,7 @@ class Ways:
         )
         return with_login(access, declared) if declared else access
 
-    def way(self, record: MachineRecord) -> Route:
+    def route_to(self, record: MachineRecord) -> Route:
         """The address of a machine, and its jump host."""
         return route(self._environment.provider.cloud_reach, record, self._records())
 
@@ -83,14 +83,18 @@ class Ways:
         if provider.cloud_reach is not None:
             return _bastion(provider.bastion_login) if label == BASTION else self.access(label)
         declared = self._login(label)
-        return entry(host_way(declared.label), declared, self._jump(declared.jump_label)) if declared else None
+        return (
+            declared_access(host_connection_name(declared.label), declared, self._jump(declared.jump_label))
+            if declared
+            else None
+        )
 
 
-def host_way(label: str) -> str:
+def host_connection_name(label: str) -> str:
     """The connection name of an inventory host; machine names contain no blank."""
     return f"{_HOST}{label}"
 
 
 def _bastion(declared: Login | None) -> Access | None:
     # Machine names contain no blank, so this one is free.
-    return entry(f"bastion {declared.address}", declared, None) if declared else None
+    return declared_access(f"bastion {declared.address}", declared, None) if declared else None

@@ -100,7 +100,7 @@ class ExistingCluster:
             fix = "create it, or set `provider.create_namespace: true`"
             raise Refusal(f"namespace {self.namespace} does not exist", where=self.provider.context, fix=fix)
 
-    async def look_again(self) -> None:
+    async def close(self) -> None:
         """Close all connections; the next use finds out again what there is."""
         async with self._opening:
             opened, self._opened = self._opened, None
@@ -152,7 +152,7 @@ class ExistingCluster:
             raise AnotherCluster(self._environment, self.provider.context, found.server, before.server)
 
 
-def place_of_objects(store: Store, environment: Environment) -> str:
+def describe_location(store: Store, environment: Environment) -> str:
     """Where the environment's objects are in a cluster that exists, in words; "" if it has machines instead."""
     provider = environment.provider
     if not isinstance(provider, Kubeconfig):

@@ -39,7 +39,7 @@ def with_login(access: Access, declared: Login) -> Access:
     )
 
 
-def entry(name: str, declared: Login, jump: Access | None = None) -> Access:
+def declared_access(name: str, declared: Login, jump: Access | None = None) -> Access:
     """Access to a machine whose address is declared."""
     found = declared_place(declared)
     return with_login(Access(name, found.address, found.port, found.user, declared.host_key, None, jump), declared)
@@ -62,7 +62,7 @@ async def refuse_unusable_keys(environment: Environment) -> None:
         raise Refusal("; ".join(troubles))
 
 
-async def unlock(environment: Environment, ask: Ask) -> None:
+async def unlock_keys(environment: Environment, ask: Ask) -> None:
     """Ask for the passphrases of key files that need one; other problems are reported elsewhere."""
     for declared, *_ in _by_key(environment):
         for _ in range(_TRIES):
@@ -92,7 +92,7 @@ def _by_key(environment: Environment) -> Iterable[Sequence[Login]]:
 async def _tried(declared: Login) -> None:
     from core.machines.login_keys import login_keys
 
-    async with login_keys(entry("", declared)):
+    async with login_keys(declared_access("", declared)):
         pass
 
 

@@ -14,7 +14,7 @@ from zipfile import ZipFile
 
 from core.cluster.etcd.snapshots import cluster_of
 from core.engine.lock import acquire
-from core.environment.machine_ownership import EXPORTED, place_of
+from core.environment.access.ownership_marks import EXPORTED, home_location
 from core.providers.state_files import assignments_file
 from core.store.documents import is_simulated
 from core.store.export_file import FORMAT, Label, new_archive
@@ -39,14 +39,14 @@ def export_to(store: Store, environment: str, file: Path, passphrase: str, snaps
     store.environments.require(environment)
     lock = acquire(store, environment)
     try:
-        with writing(store, environment, file, passphrase, snapshots):
+        with export_archive(store, environment, file, passphrase, snapshots):
             return describe_file(environment, file)
     finally:
         lock.release()
 
 
 @contextmanager
-def writing(
+def export_archive(
     store: Store, environment: str, file: Path, passphrase: str, snapshots: Sequence[Path], *, volumes: int = 0
 ) -> Iterator[ZipFile]:
     """Write the environment, whose lock the caller holds; the block adds so many `volumes` to the archive.
@@ -95,7 +95,7 @@ def _manifest(store: Store, environment: str) -> dict[str, Any]:
         "gondolier": version("gondolier"),
         "environment": environment,
         "home": home_identity(store.home),
-        "place": place_of(store.home),
+        "place": home_location(store.home),
         "time": time.time(),
         "bound": _is_bound(store, environment),
     }

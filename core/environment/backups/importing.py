@@ -11,8 +11,8 @@ from pathlib import Path, PurePosixPath
 from typing import IO, Any
 from zipfile import BadZipFile
 
+from core.environment.access.ownership_marks import EXPORTED, IMPORT_COUNT
 from core.environment.backups.exporting import HOSTS, KEYS, MANIFEST, ROWS, SNAPSHOTS
-from core.environment.machine_ownership import EXPORTED, TERM
 from core.providers.openstack.objects.names import MADE_IN
 from core.providers.state_files import assignments_file
 from core.store.export_file import ExportFile, unlock, whole
@@ -23,10 +23,10 @@ from core.store.transfer import read_rows
 from core.support.errors import Refusal
 from core.support.scratch import is_scratch
 
-__all__ = ["Carried", "whole"]
+__all__ = ["UnlockedExport", "whole"]
 
 
-class Carried:
+class UnlockedExport:
     """An environment from a file, checked completely before anything is stored; large members stay in the file."""
 
     def __init__(self, export: ExportFile, passphrase: str) -> None:
@@ -74,7 +74,7 @@ class Carried:
             with self.member(f"{SNAPSHOTS}{name}") as content, private_draft(target) as file:
                 shutil.copyfileobj(content, file)
 
-    def take_in(self, store: Store, *, anew: bool = False) -> None:
+    def import_into(self, store: Store, *, anew: bool = False) -> None:
         """Store everything; the environment appears only with its keys, since it counts as lost without them.
 
         Args:
@@ -102,7 +102,7 @@ class Carried:
         return bool(self._manifest["bound"]) and self._manifest["home"] != home_identity(store.home)
 
     def refuse(self, store: Store, *, anew: bool = False) -> None:
-        """Raises the `Refusal` that `take_in` would, and writes nothing."""
+        """Raises the `Refusal` that `import_into` would, and writes nothing."""
         name, keys = self.environment, keys_directory(store.home, self.environment)
         other_keys = self._keys_only_in(keys)
         if store.environments.get(name):
@@ -132,14 +132,14 @@ class Carried:
             return
         values, name = store.values, self.environment
         values.delete(name, "", EXPORTED)
-        values.set(name, "", TERM, values.get(name, "", TERM, 0) + 1)
+        values.set(name, "", IMPORT_COUNT, values.get(name, "", IMPORT_COUNT, 0) + 1)
         values.set(name, "", MADE_IN, values.get(name, "", MADE_IN, self._manifest["home"]))
 
 
 class _Below(Mapping[str, bytes]):
     """The members with a prefix, by the rest of their names."""
 
-    def __init__(self, carried: Carried, prefix: str) -> None:
+    def __init__(self, carried: UnlockedExport, prefix: str) -> None:
         self._carried, self._prefix = carried, prefix
         self._names = [name.removeprefix(prefix) for name in carried.members if name.startswith(prefix)]
 

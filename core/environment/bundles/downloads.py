@@ -10,8 +10,8 @@ from typing import Any
 from core.cluster.context import ClusterContext
 from core.cluster.daemons import downloads as cluster_needs
 from core.cluster.daemons.network import network_images
-from core.environment import docker_host
 from core.environment.context import EnvironmentContext
+from core.environment.docker_hosts import engine
 from core.machines.artifacts.table import ARCHITECTURES
 from core.machines.bundle.archive import Bundle, Engine, image_member, package_member, program_member
 from core.machines.bundle.repository import check_system
@@ -24,7 +24,7 @@ _SHOWN = 5
 
 
 @dataclass(frozen=True, slots=True)
-class Needs:
+class Downloads:
     """Artifacts with their versions, packages, and images with the registry settings of a component that needs each."""
 
     artifacts: set[tuple[str, str]] = field(default_factory=set)
@@ -32,13 +32,13 @@ class Needs:
     images: dict[tuple[Engine, str], Registry] = field(default_factory=dict)
 
 
-def needs_of(context: EnvironmentContext, further: tuple[str, ...]) -> Needs:
+def required_downloads(context: EnvironmentContext, further: tuple[str, ...]) -> Downloads:
     """The needs of all components; `further` are images for every cluster.
 
     Raises:
         Refusal: a Docker host's image is named by its digest.
     """
-    found = Needs()
+    found = Downloads()
     for cluster in context.clusters.values():
         blueprint = cluster.blueprint
         found.artifacts.update(cluster_needs.needed_artifacts(blueprint, context.artifacts.table))
@@ -46,7 +46,7 @@ def needs_of(context: EnvironmentContext, further: tuple[str, ...]) -> Needs:
         for image in (*pod_images(context, cluster, further), *network_images(blueprint)):
             found.images["containerd", image] = blueprint.cluster.registry
     for host in context.environment.hosts():
-        found.packages.update(docker_host.PACKAGES, docker_host.AGENT_PACKAGES)
+        found.packages.update(engine.PACKAGES, engine.AGENT_PACKAGES)
         for image in (application.image for application in host.applications):
             if "@" in image:
                 raise Refusal(f"Docker cannot load {image} from a file", where=host.name, fix="name it by a tag alone")
@@ -109,7 +109,7 @@ async def refuse_unfit_bundle(context: EnvironmentContext) -> None:
 
 def _missing(context: EnvironmentContext, bundle: Bundle) -> list[str]:
     index, table = bundle.index, context.artifacts.table
-    needs = needs_of(context, index.further)
+    needs = required_downloads(context, index.further)
     members = {image_member(*one): f"the image {one[1]}" for one in needs.images}
     members |= {program_member(table.release(*one, index.arch).path): " ".join(one) for one in sorted(needs.artifacts)}
     members |= {package_member(name): f"the package {name}" for name in sorted(needs.packages) if index.system}

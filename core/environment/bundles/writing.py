@@ -9,8 +9,9 @@ from pathlib import Path
 
 from core.cluster.spec.trusted_authorities import authority_host, read_authorities
 from core.engine.step import Report
-from core.environment.bundles.downloads import Needs, needs_of
-from core.environment.context import EnvironmentContext, open_artifacts
+from core.environment.artifacts import open_artifacts
+from core.environment.bundles.downloads import Downloads, required_downloads
+from core.environment.context import EnvironmentContext
 from core.machines.artifacts.checks import file_digest
 from core.machines.bundle.archive import Index, image_member, program_member, write_bundle
 from core.machines.bundle.images import ImageSource, copy_image
@@ -26,7 +27,7 @@ from core.support.scratch import scratch_directory
 
 
 @dataclass(frozen=True, slots=True)
-class BundleOrder:
+class BundleOptions:
     """The machines' architecture, `further` images for all nodes, and whether to include packages."""
 
     arch: str
@@ -34,18 +35,18 @@ class BundleOrder:
     packages: bool = True
 
 
-async def make_bundle(context: EnvironmentContext, file: Path, order: BundleOrder, report: Report) -> str:
+async def make_bundle(context: EnvironmentContext, file: Path, order: BundleOptions, report: Report) -> str:
     """Write the bundle, completely or not at all, and describe it. No machine or cloud is asked.
 
     Raises:
         Refusal: the environment has no real machines, or something cannot be verified.
         Trouble: something cannot be downloaded.
     """
-    context.recall()
+    context.load_components()
     if context.cloud.simulated or not (context.clusters or context.hosts):
         raise Refusal("it has no real machines, so it needs no bundle", where=context.name)
     index = Index(order.arch, local_system() if order.packages else "", tuple(map(full_name, order.further)))
-    needs = needs_of(context, index.further)
+    needs = required_downloads(context, index.further)
     # Beside the bundle, where there has to be room anyway.
     with scratch_directory(file.absolute().parent) as folder:
         files = await _images(needs, order.arch, folder, report) | await _programs(context, needs, order.arch, report)
@@ -62,7 +63,7 @@ async def make_bundle(context: EnvironmentContext, file: Path, order: BundleOrde
     return f"{file}: {counts}, {file.stat().st_size / 1e6:.0f} MB\nSHA-256 {digest}"
 
 
-async def _programs(context: EnvironmentContext, needs: Needs, arch: str, report: Report) -> dict[str, Path]:
+async def _programs(context: EnvironmentContext, needs: Downloads, arch: str, report: Report) -> dict[str, Path]:
     """From mirrors and publishers, even if the document already names the bundle."""
     if needs.artifacts:
         report(f"downloading {', '.join(' '.join(one) for one in sorted(needs.artifacts))}")
@@ -74,7 +75,7 @@ async def _programs(context: EnvironmentContext, needs: Needs, arch: str, report
     return {program_member(file.relative_to(artifacts.cache).as_posix()): file for file in files}
 
 
-async def _images(needs: Needs, arch: str, folder: Path, report: Report) -> dict[str, Path]:
+async def _images(needs: Downloads, arch: str, folder: Path, report: Report) -> dict[str, Path]:
     files = {}
     for number, ((engine, image), registry) in enumerate(needs.images.items()):
         report(f"downloading {image}")

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from core.cluster.fixed_options import forbidden_changes
-from core.cluster.spec.versions import DOWNGRADE, way_back
+from core.cluster.immutable_options import forbidden_changes
+from core.cluster.spec.versions import DOWNGRADE, downgrade_advice
 from core.model.environment import Environment
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.declaration import declared_machines
@@ -34,7 +34,7 @@ def refuse_changes(store: Store, environment: Environment) -> None:
     found += _taken_names(store, environment)
     if found:
         downgrade = all(DOWNGRADE in reason for reason in found)
-        fix = way_back(environment.name) if downgrade else "undo the change, or create another cluster"
+        fix = downgrade_advice(environment.name) if downgrade else "undo the change, or create another cluster"
         raise Refusal("; ".join(found), where=environment.name, fix=fix)
 
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import asdict, replace
 from functools import partial
 
-from core.environment.access.addresses import Ways
+from core.environment.access.addresses import MachineAccess
 from core.environment.access.former_hosts import former_hosts, former_login
 from core.environment.context import EnvironmentContext
-from core.environment.docker_host import HostContext
-from core.environment.docker_hosts.volume_handover import inherited_by
+from core.environment.docker_hosts.volume_handover import volumes_by_former_owner
+from core.environment.host_context import HostContext
 from core.machines.connection import Connection
 from core.store.machines import MachineRecord
 
@@ -23,33 +23,35 @@ def former_machines(context: EnvironmentContext, host: HostContext) -> list[Mach
     renamed = [record for record in records if record.name != host.node.name]
     inherited = [
         record
-        for gone in inherited_by(context, host.component)
+        for gone in volumes_by_former_owner(context, host.component)
         for record in context.store.machines.list(context.name, gone)
     ]
-    return [*renamed, *inherited, *_kept(context, host), *exchanged_now(context, host)]
+    return [*renamed, *inherited, *_kept(context, host), *being_replaced(context, host)]
 
 
-def exchanged_now(context: EnvironmentContext, host: HostContext) -> list[MachineRecord]:
+def being_replaced(context: EnvironmentContext, host: HostContext) -> list[MachineRecord]:
     """The host's own record, if the inventory has another machine instead and the record is about to be replaced."""
     record = context.store.machines.get(context.name, host.node.name)
     if record is None or not context.cloud.keeps_machines or record in _stored(context, host):
         return []
-    gone = former_hosts([record], context.machines, lambda machine: context.ways.pinned(machine.name, machine.id, ""))
+    gone = former_hosts(
+        [record], context.machines, lambda machine: context.machine_access.pinned(machine.name, machine.id, "")
+    )
     return [record] if gone else []
 
 
-def remember_exchanged(context: EnvironmentContext, host: HostContext) -> None:
+def remember_replaced(context: EnvironmentContext, host: HostContext) -> None:
     """Keep the way to a machine whose record is about to be replaced."""
-    records = [*_stored(context, host), *exchanged_now(context, host)]
+    records = [*_stored(context, host), *being_replaced(context, host)]
     context.store.values.set(context.name, host.component, _EXCHANGED, [asdict(record) for record in records])
 
 
-def forget_exchanged(context: EnvironmentContext, host: HostContext) -> None:
+def forget_replaced(context: EnvironmentContext, host: HostContext) -> None:
     """Forget the exchanged machines, once nothing of the host is only on them."""
     context.store.values.delete(context.name, host.component, _EXCHANGED)
 
 
-def has_exchanged(context: EnvironmentContext, host: HostContext) -> bool:
+def has_replaced(context: EnvironmentContext, host: HostContext) -> bool:
     """Whether exchanged machines are remembered."""
     return bool(_stored(context, host))
 
@@ -60,7 +62,7 @@ async def connect_former(context: EnvironmentContext, record: MachineRecord) -> 
         partial(context.store.machines.list, context.name),
         partial(former_login, context.store, context.name),
     )
-    access = Ways(context.environment, context.keys, records, lambda _: record, logins).access(record.name)
+    access = MachineAccess(context.environment, context.keys, records, lambda _: record, logins).access(record.name)
     return await context.connections.to(replace(access, name=f"{record.name} at {record.address}"))
 
 

@@ -9,12 +9,13 @@ from functools import partial
 
 from core.api.status import ComponentStatus, ConditionStatus, InstanceStatus, NodeStatus, Truth
 from core.engine.step import Step
+from core.environment.applications.endpoints import record_endpoints
+from core.environment.applications.variables import value_sources
+from core.environment.cloud_network import ports_steps, published_ports
 from core.environment.context import EnvironmentContext
-from core.environment.docker_host import HostContext, cgroup_parent, machine_steps, smaller_mtu
+from core.environment.docker_hosts.engine import cgroup_parent, machine_steps, smaller_mtu
 from core.environment.docker_hosts.volumes import lost_volumes_condition, with_host_volumes
-from core.environment.endpoints import record_endpoints
-from core.environment.network_steps import ports_steps, published_ports
-from core.environment.variables import surroundings
+from core.environment.host_context import HostContext
 from core.model.ports.endpoint import GatewayAddress
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.providers.machine_context import Node
@@ -58,7 +59,7 @@ def _open_ports(context: EnvironmentContext, host: DockerStandaloneHost, inside:
 def host_site(context: EnvironmentContext, host: HostContext) -> HostSite:
     """The place of a host's applications."""
     return HostSite(
-        sources=surroundings(context),
+        sources=value_sources(context),
         host=host.host,
         connect=lambda: host.connect(host.node),
         exists=lambda: host.exists(host.node) and host.quirks is not None,
@@ -76,7 +77,7 @@ def _addresses(host: HostContext) -> GatewayAddress:
     return GatewayAddress(machine.address or "", machine.floating)
 
 
-async def look_at_host(context: HostContext) -> ComponentStatus:
+async def probe_host(context: HostContext) -> ComponentStatus:
     """The current status of a host, its machine and its containers."""
     host, node = context.host, context.node
     if not context.exists(node):

@@ -9,20 +9,20 @@ from core.store.documents import parsed
 from core.support.errors import Trouble
 
 
-def heirs_of(context: EnvironmentContext, former: str) -> dict[str, set[str]]:
+def volumes_by_new_owner(context: EnvironmentContext, former: str) -> dict[str, set[str]]:
     """The names of the volumes that each declared host takes over; not those that it had of its own already."""
     before = _claims_when_declared(context, former)
     claimed = {host.name: _claims(host) - before.get(host.name, set()) for host in context.environment.hosts()}
     return {host: names for host, new in claimed.items() if (names := new & before.get(former, set()))}
 
 
-def inherited_by(context: EnvironmentContext, host: str) -> dict[str, set[str]]:
+def volumes_by_former_owner(context: EnvironmentContext, host: str) -> dict[str, set[str]]:
     """The names of the volumes that a host takes over, by the former host that still has a machine."""
     recorded = {
         record.component for record in context.store.machines.list(context.name) if record.role == "docker-host"
     }
     gone = sorted(recorded - {declared.name for declared in context.environment.hosts()})
-    return {former: names for former in gone if (names := heirs_of(context, former).get(host))}
+    return {former: names for former in gone if (names := volumes_by_new_owner(context, former).get(host))}
 
 
 def _claims_when_declared(context: EnvironmentContext, former: str) -> dict[str, set[str]]:

@@ -12,13 +12,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from core.api.status import ConditionStatus
-from core.cluster.volumes.condition import REMINDED, TYPE
+from core.cluster.volumes.condition import REMINDER_SECONDS, TYPE
 from core.engine.step import Change, Loss, Report, Step
-from core.environment.backups.volumes.order import restores_volumes
+from core.environment.backups.volumes.restore_request import is_restoring_volumes
 from core.environment.context import EnvironmentContext
-from core.environment.docker_host import HostContext
 from core.environment.docker_hosts import former_machines as former
-from core.environment.docker_hosts.volume_handover import inherited_by
+from core.environment.docker_hosts.volume_handover import volumes_by_former_owner
+from core.environment.host_context import HostContext
 from core.machines import trees
 from core.machines.connection import Connection
 from core.machines.trees import Tree
@@ -46,7 +46,7 @@ def with_host_volumes(context: EnvironmentContext, host: HostContext, steps: Seq
     """A host's steps, with those for its volumes if its machine changes."""
     record = context.store.machines.get(context.name, host.node.name)
     is_gone = record is not None and bool(record.cloud_id) and host.node.name not in context.machines
-    if not (is_gone or former.former_machines(context, host) or former.has_exchanged(context, host)):
+    if not (is_gone or former.former_machines(context, host) or former.has_replaced(context, host)):
         return list(steps)
     note, moving = (
         _note_step(context, host, vanished=is_gone and not context.cloud.keeps_machines),
@@ -64,7 +64,7 @@ def with_host_volumes(context: EnvironmentContext, host: HostContext, steps: Seq
 def lost_volumes_condition(host: HostContext) -> list[ConditionStatus]:
     """For some days after a loss, a condition that names the volumes."""
     lost = host.store.values.get(host.environment, host.component, _LOST)
-    if lost is None or time.time() > lost["time"] + REMINDED:
+    if lost is None or time.time() > lost["time"] + REMINDER_SECONDS:
         return []
     texts = (f"volume {name} lost its data with {lost['machine']} and started empty" for name in lost["names"])
     return [ConditionStatus(TYPE, "True", "StartedEmpty", "; ".join(texts))]
@@ -72,18 +72,20 @@ def lost_volumes_condition(host: HostContext) -> list[ConditionStatus]:
 
 def _note_step(context: EnvironmentContext, host: HostContext, *, vanished: bool) -> Step:
     """Before a new machine gets the name, record what is known of the one that had it."""
-    missing = _claimed(host) if vanished and not restores_volumes(context.store, context.name) else []
+    missing = _claimed(host) if vanished and not is_restoring_volumes(context.store, context.name) else []
 
     async def probe() -> Sequence[Change]:
-        exchanged = [Change("update", f"record of machine {each.name}") for each in former.exchanged_now(context, host)]
+        exchanged = [
+            Change("update", f"record of machine {each.name}") for each in former.being_replaced(context, host)
+        ]
         return [*exchanged, *(Change("update", f"volume {name}", after="starts empty") for name in missing)]
 
     async def losses() -> Sequence[Loss]:
         return [_loss(host, name, f"{host.node.name} does not exist any more") for name in missing]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        if former.exchanged_now(context, host):
-            former.remember_exchanged(context, host)
+        if former.being_replaced(context, host):
+            former.remember_replaced(context, host)
         _record_loss(host, missing, host.node.name, report)
         missing.clear()
 
@@ -149,7 +151,7 @@ class _Move:
                 Change("update", f"volume {volume.name}", f"on {volume.connection.name}", f"on {self.host.node.name}")
             )
         changes += [Change("delete", f"data of volume {name}") for name in self._lost(formers, present)]
-        remembered = former.has_exchanged(self.context, self.host)
+        remembered = former.has_replaced(self.context, self.host)
         return changes or ([Change("delete", "record of the former machine")] if remembered else [])
 
     async def losses(self) -> Sequence[Loss]:
@@ -170,7 +172,7 @@ class _Move:
         for sentence in self._fallbacks(formers, present):
             report(sentence, "warning")
         self.told.update(lost)
-        former.forget_exchanged(self.context, self.host)
+        former.forget_replaced(self.context, self.host)
 
     @property
     def _owner(self) -> Owner:
@@ -226,7 +228,7 @@ class _Move:
             containers, names = await engine.containers(owner), await engine.volume_names()
             directories = await volume_directories(engine, owner, self.host.host.applications)
         others = [name for name in names if name not in directories and not _ANONYMOUS.fullmatch(name)]
-        if inherited := inherited_by(self.context, self.host.component).get(record.component):
+        if inherited := volumes_by_former_owner(self.context, self.host.component).get(record.component):
             # The rest is lost with the former host, whose removal says so.
             directories, others = {name: path for name, path in directories.items() if name in inherited}, []
         volumes = await _with_content(connection, directories)
@@ -234,7 +236,7 @@ class _Move:
 
     async def _present(self) -> dict[str, _Volume]:
         """The volumes of the host's own machine; none before it has an engine."""
-        if not self.host.exists(self.host.node) or former.exchanged_now(self.context, self.host):
+        if not self.host.exists(self.host.node) or former.being_replaced(self.context, self.host):
             return {}
         connection = await self.host.connect(self.host.node)
         if not await trees.find_trees(connection, [_DOCKERS]):

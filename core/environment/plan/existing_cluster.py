@@ -7,8 +7,8 @@ from dataclasses import replace
 
 from core.engine.step import Change, Report, Step
 from core.environment.access.existing_cluster import ExistingCluster
+from core.environment.applications.pod_sites import existing_site
 from core.environment.context import EnvironmentContext
-from core.environment.pods import existing_site
 from core.kube.client.api import Object
 from core.workloads.manifests.foreign_objects import reasons_to_keep
 from core.workloads.manifests.live import find_live, remove
@@ -66,7 +66,7 @@ def _place_step(context: EnvironmentContext, existing: ExistingCluster) -> Step:
             await apply_owned(found.api, body, existing.place.owns)
             report(f"namespace {existing.namespace} created")
         existing.record(found.identity)
-        await existing.look_again()
+        await existing.close()
 
     return Step(f"{name}/place", name, name, "place", f"namespace {existing.namespace}", probe, apply)
 

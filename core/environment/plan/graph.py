@@ -11,38 +11,43 @@ from functools import partial
 from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.daemons.etcd import list_members
 from core.cluster.etcd.quorum_recovery import lost_voters
-from core.cluster.etcd.restore_order import pending_restore
-from core.cluster.installed_versions import keep_versions, running_versions, settle_versions
+from core.cluster.etcd.restore_request import pending_restore
 from core.cluster.nodes.bundled_images import with_bundled_images
 from core.cluster.plan.addons import addon_steps, installed_addons
-from core.cluster.plan.etcd import etcd_moves
+from core.cluster.plan.etcd import etcd_member_changes
 from core.cluster.plan.graph import cluster_steps
 from core.cluster.plan.restore import with_restore
-from core.cluster.spec.membership import Member, all_voters_started, first_unsafe_move
-from core.cluster.spec.versions import lagging, recorded_versions
+from core.cluster.spec.membership import Member, all_voters_started, first_unsafe_change
+from core.cluster.spec.versions import recorded_versions, version_lags
 from core.cluster.updates.draining import BlockedDrain
-from core.cluster.updates.rolling import observed_line
+from core.cluster.updates.installed_versions import pin_running_versions, resolve_versions, running_versions
+from core.cluster.updates.rolling import observe_update_order
 from core.cluster.updates.upgrade import with_upgrade
 from core.engine.plan import PlannedStep, plan
 from core.engine.step import Graph, Step
 from core.environment.access.logins import refuse_unusable_keys
-from core.environment.as_installed import is_there, restrained
-from core.environment.backups.volumes.order import VolumeOrder, refuse_unfinished_volumes
-from core.environment.backups.volumes.steps import with_volumes
+from core.environment.applications.pod_sites import pod_site
+from core.environment.backups.volumes.restore_request import VolumeRestore, refuse_unfinished_volumes
+from core.environment.backups.volumes.restore_steps import with_volume_restore
 from core.environment.bundles.downloads import pod_images, refuse_unfit_bundle
 from core.environment.checks.document import refuse_host_paths
 from core.environment.checks.named_files import refuse_unreadable
 from core.environment.checks.permitted_changes import refuse_changes
+from core.environment.cloud_network import ports_steps, published_ports, with_network_step
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.steps import all_host_steps
-from core.environment.machine_ownership import refuse_displaced_nodes, refuse_newer_authorities, refuse_others
-from core.environment.network_steps import ports_steps, published_ports, with_network_step
+from core.environment.machine_ownership import refuse_displaced_nodes, refuse_foreign_machines, refuse_newer_authorities
 from core.environment.plan.existing_cluster import existing_cluster_steps
 from core.environment.plan.published import published_steps
-from core.environment.plan.removal import abandoned_steps
-from core.environment.plan.replacements import has_unwanted, refuse_replacements, replaced_places, replacement_graph
+from core.environment.plan.removal import removed_component_steps
+from core.environment.plan.replacements import (
+    has_replacement_request,
+    refuse_replacements,
+    replacement_graph,
+    replacement_groups,
+)
 from core.environment.plan.volumes import refuse_stranded_volumes, with_volume_steps
-from core.environment.pods import pod_site
+from core.environment.restricted_deployment import is_usable, restrict_steps
 from core.model.checks.addons import ingress_ports
 from core.model.schema.declaration import declared_machines
 from core.providers.base import Obstacle
@@ -67,40 +72,44 @@ _CONCERNED = {
 """The kinds of a document's objects that need an add-on, or for which it may have to make way."""
 
 
-async def deployment_graph(context: EnvironmentContext, volumes: VolumeOrder | None = None) -> Graph:
+async def deployment_graph(context: EnvironmentContext, volumes: VolumeRestore | None = None) -> Graph:
     """All steps of a deployment, which may put a backup's `volumes` back.
 
     Raises:
         Refusal: something stands in the way before anything is created.
     """
     await context.observe()
-    await check(context)
+    await preflight(context)
     steps = [step for cluster in context.clusters.values() for step in await _cluster_steps(context, cluster)]
     if context.as_installed is None:
-        return Graph.of(with_volumes(context, [*await _with_the_rest(context, steps), *abandoned_steps(context)]))
+        return Graph.of(
+            with_volume_restore(context, [*await _with_the_rest(context, steps), *removed_component_steps(context)])
+        )
     if context.as_installed.rebuild:
         return Graph.of(
-            with_volumes(context, restrained(context.name, await _with_the_rest(context, steps), ()), volumes)
+            with_volume_restore(
+                context, restrict_steps(context.name, await _with_the_rest(context, steps), ()), volumes
+            )
         )
     for cluster in context.clusters.values():
         steps += await addon_steps(cluster, context.environment)
-    return Graph.of(restrained(context.name, with_volume_steps(context, steps), absent_nodes(context)))
+    return Graph.of(restrict_steps(context.name, with_volume_steps(context, steps), absent_nodes(context)))
 
 
 def absent_nodes(context: EnvironmentContext) -> list[str]:
     """The declared nodes whose machines a deployment would have to create."""
     nodes = (node for cluster in context.clusters.values() for node in cluster.blueprint.layout.nodes)
-    return [node.name for node in nodes if not is_there(context.machines.get(node.name))]
+    return [node.name for node in nodes if not is_usable(context.machines.get(node.name))]
 
 
 async def _cluster_steps(context: EnvironmentContext, cluster: ClusterContext) -> list[Step]:
     spec = partial(context.machine_spec, cluster.blueprint.cluster)
-    members, line = await asyncio.gather(observed_members(cluster, context.assumed_gone), observed_line(cluster))
+    members, line = await asyncio.gather(observed_members(cluster, context.assumed_gone), observe_update_order(cluster))
     installed: Mapping[str, str] = {}
     if cluster.as_installed:
-        await keep_versions(cluster)
+        await pin_running_versions(cluster)
     else:
-        installed = await settle_versions(cluster, members or ())
+        installed = await resolve_versions(cluster, members or ())
     own = cluster_steps(cluster, spec, members, line)
     if bundle := context.artifacts.bundle:
         own = with_bundled_images(cluster, bundle, pod_images(context, cluster, bundle.index.further), line, own)
@@ -115,7 +124,7 @@ async def _with_the_rest(context: EnvironmentContext, of_clusters: Sequence[Step
         site = pod_site(context, cluster)
         raw = manifest_steps(site, _before_pods(cluster))
         # Pods may need raw objects, such as storage classes and service accounts.
-        pods = _after_new_workers(cluster, judged_late(cluster, pod_steps(site, frozenset({raw[-1].id}))))
+        pods = _after_new_workers(cluster, ready_after_known_nodes(cluster, pod_steps(site, frozenset({raw[-1].id}))))
         steps += await _with_addons(cluster, site, raw, _after_forced_drains(cluster, site, pods))
         steps += published_steps(context, cluster)
         steps += _open_ports(context, cluster)
@@ -132,11 +141,11 @@ async def planned_steps(
     """
     if context.cloud.keeps_machines:
         await context.find_machines()
-    if not (context.former or has_unwanted(context)):
+    if not (context.former or has_replacement_request(context)):
         return await plan(await deployment_graph(context))
     await context.observe()
-    await check(context)
-    places = replaced_places(context)
+    await preflight(context)
+    places = replacement_groups(context)
     removal = await plan(await replacement_graph(context, places))
     context.assumed_gone = frozenset(node.name for _, nodes in places for node in nodes)
     known = {planned.step.id for planned in removal}
@@ -182,7 +191,7 @@ async def _with_addons(cluster: ClusterContext, site: Site, raw: Sequence[Step],
     ]
 
 
-def judged_late(cluster: ClusterContext, steps: Sequence[Step]) -> list[Step]:
+def ready_after_known_nodes(cluster: ClusterContext, steps: Sequence[Step]) -> list[Step]:
     """Check pods after the steps of the machines that existed before.
 
     Of the pods on a machine that was lost, Kubernetes goes on saying what held there, until the kubelet of the one in
@@ -225,10 +234,10 @@ async def refuse_early(context: EnvironmentContext) -> None:
         await context.existing.require_namespace()
     await context.find_machines()
     declared = {name for names in declared_machines(context.environment).values() for name in names}
-    differs = declared ^ context.machines.keys() or has_unwanted(context)
+    differs = declared ^ context.machines.keys() or has_replacement_request(context)
     if context.cloud.keeps_machines or differs or context.artifacts.bundle:
         await context.observe()
-        await check(context)
+        await preflight(context)
         await refuse_replacements(context)
     if context.machines.keys() - declared:
         await asyncio.gather(*(observed_members(cluster) for cluster in context.clusters.values()))
@@ -240,12 +249,12 @@ async def refuse_early(context: EnvironmentContext) -> None:
 async def _refuse_blocked_drains(context: EnvironmentContext) -> None:
     """Refuse an upgrade, a scale-down or a replacement whose plan shows that it would stop at a drain."""
     if not context.clusters:
-        context.recall()
+        context.load_components()
     draining = [name for name, cluster in context.clusters.items() if await _may_drain(cluster)]
     if draining and not context.facts:
         await context.observe()
     steps = [step for name in draining for step in await _cluster_steps(context, context.clusters[name])]
-    steps += (await replacement_graph(context, replaced_places(context))).steps
+    steps += (await replacement_graph(context, replacement_groups(context))).steps
     probes = (step.probe() for step in steps if step.phase in ("turn", "drain"))
     # Whatever else a probe raises may pass, or is reported by the run.
     results = await asyncio.gather(*probes, return_exceptions=True)
@@ -263,10 +272,10 @@ async def _may_drain(cluster: ClusterContext) -> bool:
     if cluster.blueprint.layout.leaving or any(wanted[name] != version for name, version in recorded.items()):
         return True
     failed = store.environments.require(cluster.environment).status not in ("ready", "pending")
-    return failed and bool(lagging(await running_versions(cluster), wanted["kubernetes"]))
+    return failed and bool(version_lags(await running_versions(cluster), wanted["kubernetes"]))
 
 
-async def check(context: EnvironmentContext) -> None:
+async def preflight(context: EnvironmentContext) -> None:
     """Raises `Refusal` with all obstacles, before anything is created."""
     refuse_changes(context.store, context.environment)
     refuse_host_paths(context.environment)
@@ -279,7 +288,7 @@ async def check(context: EnvironmentContext) -> None:
     for cluster in context.clusters.values():
         await installed_addons(cluster, context.environment)
     # A cloud has room for a replaced machine's successor; an inventory needs another host.
-    replaced = {node.name for _, nodes in replaced_places(context) for node in nodes if context.cloud.keeps_machines}
+    replaced = {node.name for _, nodes in replacement_groups(context) for node in nodes if context.cloud.keeps_machines}
     missing = [spec for spec in context.machine_specs() if spec.name not in context.machines.keys() - replaced]
     obstacles, others = list[Obstacle](), dict[str, str]()
     creates = context.as_installed is None or context.as_installed.rebuild
@@ -287,7 +296,7 @@ async def check(context: EnvironmentContext) -> None:
         obstacles = await context.cloud.preflight(missing) if missing and creates else []
     except AlreadyOwned as taken:
         others = taken.owners
-    refuse_others(context, others)
+    refuse_foreign_machines(context, others)
     refuse_newer_authorities(context)
     refuse_displaced_nodes(context)
     if obstacles:
@@ -340,7 +349,7 @@ async def _list(cluster: ClusterContext) -> Sequence[Member]:
 async def _quorum_stays(cluster: ClusterContext, found: Sequence[Member]) -> None:
     """Refuse a change before machines are drained for it; a member that fails briefly gets time to recover."""
     for _ in range(_LOOKS):
-        reason = first_unsafe_move(found, etcd_moves(cluster, found))
+        reason = first_unsafe_change(found, etcd_member_changes(cluster, found))
         if reason is None:
             return
         await asyncio.sleep(_LOOK_PAUSE)

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from core.engine.step import Change, Report, Step
-from core.environment.component_losses import last_document
 from core.environment.context import EnvironmentContext
-from core.environment.trash.discarding import trash_cluster, whereabouts
+from core.environment.plan.removal_losses import last_document
+from core.environment.trash.discarding import restore_hint, trash_cluster
 from core.model.ports.connections import application_hosts
 from core.model.schema.declaration import declared_machines
 from core.store.trash import DAYS
 
 
-def gone_clusters(context: EnvironmentContext) -> list[str]:
+def removed_components(context: EnvironmentContext) -> list[str]:
     """Clusters and Docker hosts that left the document and still have keys or records here."""
     recorded = {record.component for record in context.store.machines.list(context.name)}
     with_keys = {path.parent.name for path in context.keys.glob("clusters/*/ca.key")}
@@ -32,7 +32,7 @@ def forget_step(context: EnvironmentContext, cluster: str, requires: frozenset[s
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         entry = trash_cluster(context.store, context.name, cluster, last_document(context, cluster))
-        report(f"cluster {cluster} was removed; {whereabouts(entry)}" if entry else f"{cluster} was removed")
+        report(f"cluster {cluster} was removed; {restore_hint(entry)}" if entry else f"{cluster} was removed")
 
     return Step(f"{cluster}/forget", cluster, cluster, "forget", f"forget {cluster}", probe, apply, requires)
 

@@ -5,28 +5,28 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from core.cluster.nodes.cleanup import retire
+from core.cluster.nodes.cleanup import clean_up_machine
 from core.engine.step import Change, Graph, Report, Step
-from core.environment.component_losses import removal_gate
+from core.environment.cloud_network import cleanup_steps
 from core.environment.context import EnvironmentContext
-from core.environment.docker_hosts.volume_handover import inherited_by
+from core.environment.docker_hosts.volume_handover import volumes_by_former_owner
 from core.environment.docker_hosts.volumes import move_id
 from core.environment.machine_ownership import current_owner
-from core.environment.network_steps import cleanup_steps
 from core.environment.plan.existing_cluster import removal_steps
-from core.environment.plan.leftovers import endpoints_step, forget_step, gone_clusters
+from core.environment.plan.last_snapshot import last_snapshot_steps
+from core.environment.plan.leftovers import endpoints_step, forget_step, removed_components
+from core.environment.plan.removal_losses import removal_gate
 from core.environment.trash.discarding import forget_values, trash_environment
-from core.environment.trash.last_snapshot import last_snapshot_steps
 from core.providers.ownership import AlreadyOwned
 from core.store.keys import delete_host_key
 
 
-def abandoned_steps(context: EnvironmentContext) -> list[Step]:
+def removed_component_steps(context: EnvironmentContext) -> list[Step]:
     """Steps for clusters that left the document: release their machines, then move their keys to the trash."""
     steps = [endpoints_step(context), *_renamed(context)]
-    for cluster in gone_clusters(context):
+    for cluster in removed_components(context):
         records = context.store.machines.list(context.name, cluster)
-        heirs = [host for host in context.environment.hosts() if cluster in inherited_by(context, host.name)]
+        heirs = [host for host in context.environment.hosts() if cluster in volumes_by_former_owner(context, host.name)]
         gate = replace(removal_gate(context, cluster), requires=frozenset(map(move_id, heirs)))
         before = [gate, *last_snapshot_steps(context, cluster, frozenset({gate.id}))]
         released = [_after(before, _release(context, cluster, record.name)) for record in records]
@@ -79,7 +79,7 @@ def _release(context: EnvironmentContext, component: str, name: str) -> Step:
                 raise AlreadyOwned({name: whose}, fix="only its owner can remove it")
             report(f"{name} is not touched: it belongs to {whose}", "warning")
         elif context.cloud.keeps_machines and name in context.machines:
-            await retire(context.connections, context.name, name, report)
+            await clean_up_machine(context.connections, context.name, name, report)
         await context.connections.drop(name)
         await context.cloud.delete(name, report)
         delete_host_key(context.store.home, context.name, name)
@@ -99,7 +99,7 @@ def _clear(context: EnvironmentContext, requires: frozenset[str]) -> Step:
     async def apply(changes: Sequence[Change], report: Report) -> None:
         nonlocal cleared
         await context.cloud.remove_all(report)
-        clusters = [*gone_clusters(context), *(declared.name for declared in context.environment.clusters())]
+        clusters = [*removed_components(context), *(declared.name for declared in context.environment.clusters())]
         if context.keys.exists():
             trash_environment(context.store, context.name, "destroyed")
         for cluster in clusters:

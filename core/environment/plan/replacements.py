@@ -8,24 +8,24 @@ from dataclasses import replace
 
 from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.daemons.etcd import list_members
-from core.cluster.nodes.replacement import replacement_moves, replacement_steps
+from core.cluster.nodes.replacement import replacement_member_changes, replacement_steps
 from core.cluster.spec.layout import Node
-from core.cluster.spec.membership import Member, first_unsafe_move
+from core.cluster.spec.membership import Member, first_unsafe_change
 from core.engine.step import Graph
 from core.environment.context import EnvironmentContext
 from core.store.replacements import is_unwanted, unwanted
 from core.support.errors import Refusal, Trouble
 
-Place = tuple[ClusterContext, tuple[Node, ...]]
+ReplacementGroup = tuple[ClusterContext, tuple[Node, ...]]
 """Nodes of a cluster whose machines go together."""
 
 
-def replaced_places(context: EnvironmentContext) -> list[Place]:
+def replacement_groups(context: EnvironmentContext) -> list[ReplacementGroup]:
     """The nodes whose machines have to go although they stay declared: all that are dead, then each that lives.
 
     The environment must have been observed.
     """
-    places: list[Place] = []
+    places: list[ReplacementGroup] = []
     for cluster in context.clusters.values():
         nodes = [node for node in cluster.blueprint.layout.nodes if _must_go(context, cluster, node)]
         dead = tuple(node for node in nodes if node.name not in context.facts)
@@ -34,7 +34,7 @@ def replaced_places(context: EnvironmentContext) -> list[Place]:
     return places
 
 
-def has_unwanted(context: EnvironmentContext) -> bool:
+def has_replacement_request(context: EnvironmentContext) -> bool:
     """Whether a user wants a machine to be replaced."""
     stored = (unwanted(context.store, context.name, cluster.name) for cluster in context.environment.clusters())
     return context.replacing is not None or any(stored)
@@ -49,7 +49,7 @@ def _must_go(context: EnvironmentContext, cluster: ClusterContext, node: Node) -
     return node.name in context.former or record == context.replacing or is_unwanted(context.store, record)
 
 
-async def replacement_graph(context: EnvironmentContext, places: Sequence[Place]) -> Graph:
+async def replacement_graph(context: EnvironmentContext, places: Sequence[ReplacementGroup]) -> Graph:
     """The steps that free these places.
 
     Raises:
@@ -68,7 +68,7 @@ async def replacement_graph(context: EnvironmentContext, places: Sequence[Place]
 
 async def refuse_replacements(context: EnvironmentContext) -> None:
     """Raises `Refusal` if etcd needs a machine that is to be replaced, or does not answer."""
-    for cluster, nodes in replaced_places(context):
+    for cluster, nodes in replacement_groups(context):
         await _members(cluster, nodes)
 
 
@@ -79,10 +79,10 @@ async def _members(cluster: ClusterContext, nodes: Sequence[Node]) -> Sequence[M
         return None
     try:
         async with asyncio.timeout(30):
-            found = await list_members(await cluster.voter(besides=nodes[0].name))
+            found = await list_members(await cluster.voter(exclude=nodes[0].name))
     except (Trouble, OSError, TimeoutError) as trouble:
         what = f"{names} cannot be replaced while etcd does not answer: {trouble or 'no answer'}"
         raise Refusal(what, where=cluster.name, fix="start etcd again on enough voters for a quorum") from trouble
-    if reason := first_unsafe_move(found, replacement_moves(nodes, found)):
+    if reason := first_unsafe_change(found, replacement_member_changes(nodes, found)):
         raise Refusal(f"{names} cannot be replaced: {reason}", where=cluster.name, fix="repair the other voters first")
     return found

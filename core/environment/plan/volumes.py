@@ -8,14 +8,14 @@ from contextlib import suppress
 from dataclasses import replace
 
 from core.cluster.context import ETCD_STARTED, ClusterContext
-from core.cluster.etcd.restore_order import pending_restore
-from core.cluster.volumes.leaving import Leaving
+from core.cluster.etcd.restore_request import pending_restore
+from core.cluster.volumes.evacuation import Evacuation
 from core.cluster.volumes.local import local_volumes
-from core.cluster.volumes.steps import LOSE, Around, with_cluster_volumes
+from core.cluster.volumes.steps import LOSE, DeploymentFacts, with_cluster_volumes
 from core.engine.step import Step
+from core.environment.applications.pod_sites import pod_site
 from core.environment.context import EnvironmentContext
-from core.environment.plan.replacements import replaced_places
-from core.environment.pods import pod_site
+from core.environment.plan.replacements import replacement_groups
 from core.model.schema.container import ClaimVolume
 from core.model.schema.pod import KubernetesPod
 from core.support.errors import Refusal, Trouble
@@ -29,7 +29,9 @@ def with_volume_steps(context: EnvironmentContext, steps: Sequence[Step]) -> lis
     for cluster in filter(_has_run, context.clusters.values()):
         manifests = known & {f"{part.name}/manifests" for part in pod_site(context, cluster).manifests}
         waiting = [f"{pod.name}/ready" for pod in context.environment.pods(cluster.name) if _has_claims(pod)]
-        around = Around(manifests, waiting, context.assumed_gone, restoring=pending_restore(cluster) is not None)
+        around = DeploymentFacts(
+            manifests, waiting, context.assumed_gone, restoring=pending_restore(cluster) is not None
+        )
         steps = with_cluster_volumes(cluster, around, steps)
     if context.as_installed and context.as_installed.rebuild:
         # What a restore finds missing was lost before it; the step still has to name the claims, and mark them.
@@ -52,11 +54,11 @@ async def refuse_stranded_volumes(context: EnvironmentContext) -> None:
     The space of machines that are yet to be created is not known: then the move itself checks before it begins.
     """
     leaving = [(cluster, node) for cluster in context.clusters.values() for node in cluster.blueprint.layout.leaving]
-    leaving += [(cluster, node) for cluster, nodes in replaced_places(context) for node in nodes]
+    leaving += [(cluster, node) for cluster, nodes in replacement_groups(context) for node in nodes]
     for cluster, node in leaving:
         if _has_run(cluster) and all(cluster.exists(staying) for staying in cluster.blueprint.layout.nodes):
             try:
-                await Leaving(cluster, node).check_space()
+                await Evacuation(cluster, node).check_space()
             except Refusal:
                 raise
             except Trouble:
@@ -69,7 +71,7 @@ async def nodes_with_data(context: EnvironmentContext, cluster: str) -> set[str]
     with suppress(Trouble, OSError):
         async with asyncio.timeout(_PATIENCE):
             await context.find_machines()
-            context.recall()
+            context.load_components()
             if context.clusters[cluster].api_exists:
                 return {volume.node for volume in await local_volumes(await context.api(cluster)())}
     return set()

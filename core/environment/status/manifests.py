@@ -39,7 +39,7 @@ def cluster_unavailable(context: EnvironmentContext, cluster: str) -> ConditionS
     return api_unavailable(context.clusters[cluster], f"cluster {cluster} does not exist")
 
 
-async def look_at_manifest(context: EnvironmentContext, component: KubernetesManifest) -> ComponentStatus:
+async def probe_manifest(context: EnvironmentContext, component: KubernetesManifest) -> ComponentStatus:
     """The current status of a component's raw objects."""
     if away := cluster_unavailable(context, component.cluster):
         return replace(manifest_status(component, away), seen=None if away.status == "False" else 0.0)

@@ -12,8 +12,8 @@ from core.catalogue import with_known_replicas
 from core.cluster.context import ClusterContext
 from core.cluster.health.conditions import api_unavailable, observe_cluster
 from core.environment.context import EnvironmentContext
-from core.environment.docker_hosts.steps import host_status, look_at_host
-from core.environment.status.manifests import cluster_unavailable, look_at_manifest, manifest_status
+from core.environment.docker_hosts.steps import host_status, probe_host
+from core.environment.status.manifests import cluster_unavailable, manifest_status, probe_manifest
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows import PodRow
@@ -88,8 +88,8 @@ async def _component(context: EnvironmentContext, component: Component) -> Compo
     if isinstance(component, KubernetesPod):
         return await _look_at_pod(context, component)
     if isinstance(component, KubernetesManifest):
-        return await look_at_manifest(context, component)
-    return await look_at_host(context.hosts[component.name])
+        return await probe_manifest(context, component)
+    return await probe_host(context.hosts[component.name])
 
 
 async def _look_at_cluster(context: ClusterContext) -> ComponentStatus:

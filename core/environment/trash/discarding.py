@@ -61,7 +61,7 @@ def forget_values(store: Store, environment: str, cluster: str) -> None:
             store.values.delete(environment, cluster, key)
 
 
-def whereabouts(entry: Entry) -> str:
+def restore_hint(entry: Entry) -> str:
     """The words that tell where the remains are."""
     return f"its keys and snapshots are in the trash for {DAYS} days: `gondolier trash restore {entry.id}`"
 

@@ -26,7 +26,8 @@ from core.api.printer import Printer
 from core.backend import Backend
 from core.engine.journal import Journal
 from core.engine.step import Change, Graph, Report, Step
-from core.environment.backups.contents import Source, take_snapshots
+from core.environment.backups.restore_source import RestoreSource
+from core.environment.backups.snapshots import take_snapshots
 from core.kube.client.library import load_library
 from core.store.journal import StepEvent
 from core.store.store import Store
@@ -144,7 +145,7 @@ async def _restore(backend: Backend, environment: str, printer: Printer) -> bool
     """Save the clusters, and take them back to that."""
     async with backend.records.context(backend.records.deployed(environment)) as context:
         taken = await take_snapshots(context, "", lambda text, level="info": None)
-    source = Source(environment, [path.name for path in taken])
+    source = RestoreSource(environment, [path.name for path in taken])
     return (await backend.restores.restore(source, printer)).good
 
 

@@ -12,7 +12,7 @@ from click.testing import CliRunner
 
 from core.api.status import ComponentStatus
 from core.cli.simulator import simulator
-from core.environment.status import changes
+from core.environment.status import watcher
 from core.store.store import Store
 from core.support.errors import Trouble
 from tests.simulator.home import document
@@ -116,8 +116,8 @@ async def test_gateways_keep_working_without_the_api(lab: Lab) -> None:
 
 
 async def test_a_refresh_notifies_listeners_at_once(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(changes, "LONGEST", 1000.0)
-    monkeypatch.setattr(changes.Changes, "_watch", lambda _: None)
+    monkeypatch.setattr(watcher, "MAX_INTERVAL", 1000.0)
+    monkeypatch.setattr(watcher.StatusWatcher, "_watch", lambda _: None)
     async with asyncio.timeout(30), aclosing(lab.backend.environments.changes("lab")) as statuses:  # type: ignore[type-var]
         assert all(map(_holds, (await anext(statuses)).components))
         await lab.inject("etcd-member-down", "kube-2")

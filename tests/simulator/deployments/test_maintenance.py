@@ -10,9 +10,9 @@ import pytest
 import yaml
 
 from core.cluster.spec import pki
-from core.cluster.spec.key_rotation import ROTATIONS, begin, turn
+from core.cluster.spec.key_rotation import ROTATIONS, activate, begin
 from core.engine.lock import holding
-from core.environment.maintenance import Keep
+from core.environment.maintenance import Retention
 from core.machines.artifacts import version_table
 from core.operations.guards import READ_ONLY
 from core.store.keys import keys_directory
@@ -46,7 +46,7 @@ async def test_maintenance_renews_saves_and_checks(lab: OperatedLab, monkeypatch
     assert "ends on" in (await lab.condition("CertificatesValid"))[1]
     for renewing in (True, False):
         report = Lines()
-        outcome = await lab.backend.maintenance.maintain("lab", report, Keep(count=1))
+        outcome = await lab.backend.maintenance.maintain("lab", report, Retention(count=1))
         assert outcome.good, "\n".join([*report.texts, outcome.message])
         assert ("renew-certificates finished" in report.texts) is renewing
         assert [text.partition(":")[0] for text in (report.texts[0], *report.texts[-3:])] == [
@@ -78,7 +78,7 @@ async def test_a_read_only_environment_gets_its_snapshot_and_no_change(
         await make_due(lab, monkeypatch)
     before = store.deployments.latest("lab")
     store.values.set("lab", "", READ_ONLY, True)
-    outcome = await lab.backend.maintenance.maintain("lab", report := Lines(), Keep())
+    outcome = await lab.backend.maintenance.maintain("lab", report := Lines(), Retention())
     store.values.delete("lab", "", READ_ONLY)
     assert (saved(report), outcome.good, "is read-only" in outcome.message) == (True, not due, due)
     assert store.deployments.latest("lab") == before
@@ -89,7 +89,7 @@ async def test_a_full_disk_stops_neither_the_snapshot_nor_the_jobs_after_the_ren
 ) -> None:
     await make_due(lab, monkeypatch)
     await lab.inject("disk-full", "kube-1")
-    outcome = await lab.backend.maintenance.maintain("lab", report := Lines(), Keep())
+    outcome = await lab.backend.maintenance.maintain("lab", report := Lines(), Retention())
     await lab.clear()
     assert report.texts[0].startswith("etcd: no snapshot from kube-1")
     assert (saved(report), outcome.good, "renew-certificates failed" in report.texts) == (True, False, True)
@@ -101,7 +101,7 @@ async def test_a_renewal_brings_no_newer_version(lab: OperatedLab, monkeypatch: 
     row = dict(version_table().versions("1.36"))
     newer = row | {"kubernetes": "1.36.99", "coredns": "1.14.99", "metrics-server": "0.8.99"}
     (table := lab.home / "versions.yaml").write_text(yaml.safe_dump({"kubernetes": {"1.36": newer}}))
-    outcome = await lab.backend.maintenance.maintain("lab", report := Lines(), Keep())
+    outcome = await lab.backend.maintenance.maintain("lab", report := Lines(), Retention())
     assert outcome.good, report.texts
     assert "renew-certificates finished" in report.texts
     assert "1.36.99" in str(await lab.plan())
@@ -114,7 +114,7 @@ async def test_upkeep_creates_no_machine(lab: OperatedLab, monkeypatch: pytest.M
     await lab.inject("machine-vanished", "kube-2")
     with pytest.raises(Refusal, match="machines that do not exist: kube-2"):
         await lab.backend.maintenance.rotate("lab", "", "authorities", Lines())
-    outcome = await lab.backend.maintenance.maintain("lab", report := Lines(), Keep())
+    outcome = await lab.backend.maintenance.maintain("lab", report := Lines(), Retention())
     assert (saved(report), "machines that do not exist: kube-2" in outcome.message) == (True, True)
     assert any(text.startswith("kube-1: restarted kube-apiserver") for text in report.texts), report.texts
     await lab.clear()
@@ -125,8 +125,8 @@ async def test_upkeep_creates_no_machine(lab: OperatedLab, monkeypatch: pytest.M
 async def test_maintenance_keeps_away_from_a_run(lab: OperatedLab) -> None:
     async with holding(lab.backend.store, "lab"):
         with pytest.raises(Refusal, match="has been active"):
-            await lab.backend.maintenance.maintain("lab", Lines(), Keep())
-    assert (await lab.backend.maintenance.maintain("lab", Lines(), Keep())).good
+            await lab.backend.maintenance.maintain("lab", Lines(), Retention())
+    assert (await lab.backend.maintenance.maintain("lab", Lines(), Retention())).good
 
 
 async def test_an_exchange_that_was_killed_between_two_phases_is_finished(lab: OperatedLab) -> None:
@@ -134,7 +134,7 @@ async def test_an_exchange_that_was_killed_between_two_phases_is_finished(lab: O
     begin(keys)
     assert (await lab.deploy()).good
     # Killed as soon as the new key is in use here, before any machine knows.
-    turn(keys)
+    activate(keys)
     assert "run `gondolier rotate lab encryption-key`" in (await lab.condition("CertificatesValid"))[1]
     report = Lines()
     outcome = await lab.backend.maintenance.rotate("lab", "", "encryption-key", report)

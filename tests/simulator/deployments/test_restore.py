@@ -16,7 +16,7 @@ from click.testing import CliRunner
 
 from core.cli.main import main
 from core.cluster.context import ClusterContext
-from core.cluster.etcd.snapshots import is_whole, list_snapshots, take_snapshot, thin_out_snapshots
+from core.cluster.etcd.snapshots import is_intact, list_snapshots, prune_snapshots, take_snapshot
 from core.cluster.plan import restore
 from core.environment.context import EnvironmentContext
 from core.kube.client.api import Cluster
@@ -97,15 +97,15 @@ async def test_a_snapshot_is_a_private_file_of_the_home(home: Path) -> None:
         alpha: ClusterContext = context.clusters["alpha"]
         file = await take_snapshot(alpha, lambda text, level="info": texts.append(text))
         assert list_snapshots(alpha) == [file]
-        assert thin_out_snapshots(alpha, count=0, days=0) == [], "the newest one stays"
+        assert prune_snapshots(alpha, count=0, days=0) == [], "the newest one stays"
         await context.close()
     assert file.parent == home / "snapshots" / "lab"
     assert file.name.startswith("alpha-")
-    assert (file.stat().st_mode & 0o777, is_whole(file)) == (0o600, True)
+    assert (file.stat().st_mode & 0o777, is_intact(file)) == (0o600, True)
     assert f" is in {file}: revision " in texts[0]
     damaged = gzip.decompress(file.read_bytes()).replace(b"\0\0", b"\0\1", 1)
     file.write_bytes(gzip.compress(damaged))
-    assert not is_whole(file)
+    assert not is_intact(file)
 
 
 def test_a_deleted_namespace_comes_back(home: Path, backup: Path) -> None:

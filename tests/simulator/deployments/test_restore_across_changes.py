@@ -14,10 +14,10 @@ from pathlib import Path
 import pytest
 
 from core.cluster.context import ClusterContext
-from core.cluster.etcd.restore_order import LEAP
+from core.cluster.etcd.restore_request import REVISION_BUMP
 from core.cluster.plan import restore
 from core.cluster.spec.layout import Node
-from core.cluster.updates.node_update import turn_step
+from core.cluster.updates.node_update import begin_update_step
 from core.engine.step import Step
 from core.machines.state import File
 from core.providers.marks import UNREADABLE, read_mark
@@ -82,7 +82,7 @@ def test_a_snapshot_without_a_label_is_restored_and_the_revision_leaps_again(sto
     assert "does not say which versions" in story.refused("restore", old, "--yes", "--roll-back")
     before = revision(story)
     story.run("restore", old, "--yes")
-    assert revision(story) > before + LEAP // 2
+    assert revision(story) > before + REVISION_BUMP // 2
     assert story.secrets() == {"first"}
 
 
@@ -104,7 +104,7 @@ def test_a_deployment_finishes_a_way_back_that_was_interrupted(
 def test_an_upgrade_that_stopped_is_undone_with_its_snapshot(story: Story) -> None:
     story.apply(TEXT.replace("1.35", "1.36"))
     with pytest.MonkeyPatch.context() as patched:
-        patched.setattr("core.cluster.updates.rolling.turn_step", _failing_on_the_worker())
+        patched.setattr("core.cluster.updates.rolling.begin_update_step", _failing_on_the_worker())
         story.run("deploy", "lab", status=1)
     assert versions(story) == {"1.35", "1.36"}
     way_back = story.snapshots()[-1]
@@ -120,7 +120,7 @@ def _failing_on_the_worker() -> Callable[..., Step]:
         raise Refusal("it does not come back")
 
     def step(context: ClusterContext, node: Node, restarting: Sequence[Step]) -> Step:
-        turn = turn_step(context, node, restarting)
+        turn = begin_update_step(context, node, restarting)
         return replace(turn, apply=fail) if node.role == "worker" else turn
 
     return step

@@ -54,7 +54,7 @@ def test_the_machines_stay_those_of_the_deployed_document(story: Story) -> None:
 
 def test_a_snapshot_from_the_middle_of_a_rotation_gets_both_keys(story: Story) -> None:
     key = EncryptionKey(Pki(story.home / "keys/lab/clusters/alpha"))
-    for change in (key.announce, key.use):
+    for change in (key.announce, key.activate):
         change()
         story.run("deploy", "lab")
     story.make_secret("second")

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from core.environment.maintenance import Keep
+from core.environment.maintenance import Retention
 from core.kube.client.api import Cluster
 from core.store.store import Store
 from core.store.trash import files_below
@@ -60,7 +60,7 @@ async def deploy(lab: Lab, text: str | None = None) -> None:
 
 
 async def test_a_removed_cluster_comes_back_and_is_not_mixed_up_with_a_new_one(lab: Lab) -> None:
-    assert (await lab.backend.maintenance.maintain("lab", Lines(), Keep())).good
+    assert (await lab.backend.maintenance.maintain("lab", Lines(), Retention())).good
     await write_secret(lab, "after-the-night")
     await deploy(lab, CUT)
     (entry,) = lab.backend.trash.listed()

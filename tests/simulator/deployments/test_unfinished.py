@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from core.cluster.spec import pki
-from core.environment.maintenance import Keep
+from core.environment.maintenance import Retention
 from core.machines.artifacts import version_table
 from core.store.store import Store
 from core.support.errors import Refusal
@@ -127,7 +127,7 @@ async def test_a_renewal_keeps_mixed_versions_and_the_draft(lab: OperatedLab, mo
     with monkeypatch.context() as patched:
         patched.setattr(pki, "LEAF_LIFE", timedelta(days=80))
         await lab.expire()
-    outcome = await lab.backend.maintenance.maintain("lab", report := Lines(), Keep())
+    outcome = await lab.backend.maintenance.maintain("lab", report := Lines(), Retention())
     assert "renew-certificates finished" in report.texts, report.texts
     assert not outcome.good
     assert "VersionsMatch" in outcome.message

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-from core.environment.docker_host import AGENT_PACKAGES, liveness_state
+from core.environment.docker_hosts.engine import AGENT_PACKAGES, liveness_state
 from core.simulator.docker.records import Container
 from tests.simulator.docker.box import Box, box
 

@@ -7,7 +7,7 @@ import json
 import pytest
 
 from core.cluster.spec.blueprint import Quirks
-from core.environment.docker_host import DAEMON, daemon_settings
+from core.environment.docker_hosts.engine import DAEMON, daemon_settings
 from core.model.schema.registry import Registry
 from core.support.errors import Refusal
 from tests.simulator.docker.box import Box, box

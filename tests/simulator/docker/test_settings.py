@@ -7,7 +7,7 @@ import json
 import pytest
 
 from core.cluster.spec.blueprint import Quirks
-from core.environment.docker_host import DAEMON, check_mirror, daemon_settings
+from core.environment.docker_hosts.engine import DAEMON, check_mirror, daemon_settings
 from core.model.schema.registry import Registry
 from core.simulator.docker.settings import refusal
 from core.simulator.machine.machine import Machine

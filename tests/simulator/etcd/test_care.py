@@ -9,7 +9,7 @@ import pytest
 
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.etcd import etcdctl
-from core.cluster.etcd.maintenance import Database, cure, list_alarms, tidy_etcd
+from core.cluster.etcd.maintenance import Database, defragment_etcd, describe_alarm, list_alarms
 from core.support.errors import Trouble
 from tests.simulator.etcd.lab import World
 
@@ -30,9 +30,9 @@ class Asked(World):
 
 async def test_only_databases_with_much_unused_space_are_rewritten() -> None:
     world = Asked()
-    assert await tidy_etcd(world.context) == "etcd's databases: 0.0 MB, nothing to reclaim"
+    assert await defragment_etcd(world.context) == "etcd's databases: 0.0 MB, nothing to reclaim"
     next(iter(world.cluster.members.values())).unused = 300_000_000
-    assert await tidy_etcd(world.context) == "etcd's databases: 0.0 MB; 1 rewritten, 300.0 MB reclaimed"
+    assert await defragment_etcd(world.context) == "etcd's databases: 0.0 MB; 1 rewritten, 300.0 MB reclaimed"
     assert Database("", 200 << 20, 150 << 20, leader=False).wasteful is False
 
 
@@ -42,7 +42,7 @@ async def test_no_member_pauses_while_another_one_is_down() -> None:
         member.unused = 300_000_000
     world.machine("c").powered = False
     with pytest.raises(Trouble, match="while members are down: c"):
-        await tidy_etcd(world.context)
+        await defragment_etcd(world.context)
 
 
 async def test_a_full_etcd_accepts_changes_again() -> None:
@@ -52,8 +52,8 @@ async def test_a_full_etcd_accepts_changes_again() -> None:
     with pytest.raises(Trouble, match="database space exceeded"):
         await etcdctl(machine, "put /x y")
     [alarm] = await list_alarms(machine)
-    assert cure(alarm, "a", "lab").endswith("delete what is not needed, then `gondolier maintain lab`")
-    assert "3 rewritten" in await tidy_etcd(world.context)
+    assert describe_alarm(alarm, "a", "lab").endswith("delete what is not needed, then `gondolier maintain lab`")
+    assert "3 rewritten" in await defragment_etcd(world.context)
     await etcdctl(machine, "put /x y")
 
 
@@ -61,8 +61,8 @@ async def test_a_member_with_other_data_keeps_its_alarm_until_it_is_gone() -> No
     world = Asked()
     damaged = next(member.id for member in world.cluster.members.values() if member.name == "c")
     world.cluster.alarms.add((damaged, CORRUPT))
-    await tidy_etcd(world.context)
+    await defragment_etcd(world.context)
     assert world.cluster.alarms
     del world.cluster.members[damaged]
-    await tidy_etcd(world.context)
+    await defragment_etcd(world.context)
     assert not world.cluster.alarms

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from core.cluster import registration
+from core.cluster.nodes import registration
 from core.cluster.spec import pki
 from core.cluster.spec.certificates import ADMINISTRATORS
 from core.cluster.spec.pki import Leaf, Pki

@@ -74,7 +74,7 @@ async def _with_context(
         context = EnvironmentContext(store, parse(yaml.safe_dump(document), "lab.yaml"))
         try:
             await context.find_machines()
-            context.recall()
+            context.load_components()
             return await work(context)
         finally:
             await context.close()

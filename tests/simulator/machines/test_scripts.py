@@ -15,7 +15,7 @@ from core.cluster.etcd import quorum_recovery
 from core.cluster.nodes import prefetch
 from core.cluster.nodes.cleanup import _SCRIPT as RETIRE
 from core.cluster.plan import steps
-from core.environment import docker_host
+from core.environment.docker_hosts import engine as docker_host
 from core.machines import kernel
 from core.machines.connection import _STREAM, Connection
 from core.machines.scripts import script

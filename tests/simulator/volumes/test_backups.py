@@ -12,9 +12,9 @@ import pytest
 from click.testing import CliRunner
 
 from core.cli.main import main
-from core.environment.backups.volumes import steps
+from core.environment.backups.volumes import restore_steps
+from core.environment.backups.volumes.consumers import consumers_of
 from core.environment.backups.volumes.saving import find_volumes
-from core.environment.backups.volumes.users import users_of
 from core.kube.client import paths
 from core.simulator.client import Client
 from core.store import sealed
@@ -110,7 +110,9 @@ async def test_writers_are_found_and_a_cinder_claim_is_named(lab: Applications) 
         await api.create(claims, {"metadata": {"name": "photos"}, "spec": room | wish})
         while (await api.get("/api/v1/persistentvolumes/disk") or {})["status"]["phase"] != "Bound":
             await asyncio.sleep(0.05)
-        users = await users_of(context, await find_volumes(context, "", lambda text, level="info": told.append(text)))
+        users = await consumers_of(
+            context, await find_volumes(context, "", lambda text, level="info": told.append(text))
+        )
     assert {volume.path: ids for volume, ids in users.items()} == {
         "alpha/default/ledger": await lab.uids("db"),
         "box/ledger": {(await lab.container("store"))["Id"]},
@@ -168,7 +170,7 @@ def test_a_restore_that_ends_while_unpacking_changes_no_data(
     home: Path, backup: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     in_both(home, "echo later > /data/f")
-    monkeypatch.setattr(steps._Place, "_require_docker_volume", interrupted)
+    monkeypatch.setattr(restore_steps._MachineRestore, "_require_docker_volume", interrupted)
     run(home, "restore", backup, "--yes", code=1)
     run(home, "deploy", "lab")
     assert in_both(home, "cat /data/f") == ["later\n"] * 2
@@ -178,7 +180,7 @@ def test_a_deployment_finishes_a_restore_that_has_stopped_the_users(
     home: Path, backup: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as patch:
-        patch.setattr(steps, "place_tree", interrupted)
+        patch.setattr(restore_steps, "place_tree", interrupted)
         run(home, "restore", backup, "--yes", code=1)
     assert "`gondolier deploy lab` finishes it" in run(home, "rotate", "lab", "encryption-key", code=4)
     assert "`gondolier deploy lab` finishes it" in run(home, "backup", "lab", home / "half", "--volumes", code=4)
@@ -209,7 +211,7 @@ def test_new_machines_start_nothing_before_they_have_the_data(
 ) -> None:
     run(home, "destroy", "lab", "--yes")
     with monkeypatch.context() as patch:
-        patch.setattr(steps, "unpack_tree", interrupted)
+        patch.setattr(restore_steps, "unpack_tree", interrupted)
         assert "claim alpha/default/ledger gets" in run(elsewhere, "restore", backup, answer="lab", code=1)
     assert f"run `gondolier restore {backup}` again" in run(elsewhere, "deploy", "lab", code=4)
     assert "lost: alpha/default/ledger" not in run(elsewhere, "restore", backup, "--yes")

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from core.environment.backups.volumes import steps
+from core.environment.backups.volumes import restore_steps
 from tests.simulator.applications.documents import Part, application, document, host, pod
 from tests.simulator.lab import deployed
 from tests.simulator.story import Story
@@ -36,7 +36,7 @@ def test_a_roll_back_brings_the_data_with_its_passwords(story: Story, monkeypatc
     assert not {*passwords} & {*in_both(story.home, "echo $PASSWORD")}
 
     with monkeypatch.context() as patch:
-        patch.setattr(steps, "unpack_tree", interrupted)
+        patch.setattr(restore_steps, "unpack_tree", interrupted)
         story.run("restore", backup, "--yes", "--roll-back", status=1)
     assert f"run `gondolier restore {backup}` again" in story.refused("deploy", "lab")
     awaited = story.snapshots()[0]
@@ -60,6 +60,6 @@ def test_a_draft_that_a_restore_deploys_protects_and_its_missing_host_is_named(
 ) -> None:
     story.run("destroy", "lab", "--yes")
     story.apply(json.dumps(json.loads(document(CLUSTER)) | {"protected": True}))
-    monkeypatch.setattr("core.environment.restoring.stages.make_ready", interrupted)
+    monkeypatch.setattr("core.environment.restore.stages.prepare_restores", interrupted)
     assert "volume box/ledger is not restored" in story.run("restore", story.home / "lab.backup", "--yes", status=1)
     assert "it is protected" in story.refused("abandon", "lab", "--yes")

@@ -5,7 +5,8 @@ from __future__ import annotations
 import asyncio
 
 from core.cluster.volumes.local import local_volumes
-from core.environment.backups.contents import Source, take_snapshots
+from core.environment.backups.restore_source import RestoreSource
+from core.environment.backups.snapshots import take_snapshots
 from core.kube.client import paths
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, pod
@@ -29,7 +30,7 @@ async def node_of(lab: Applications, claim: str) -> str:
 async def restore(lab: Applications) -> str:
     """Go back to the first snapshot; returns the report."""
     lab.report.texts.clear()
-    outcome = await lab.backend.restores.restore(Source("lab", SNAPSHOTS), lab.report)
+    outcome = await lab.backend.restores.restore(RestoreSource("lab", SNAPSHOTS), lab.report)
     assert outcome.good, "\n".join(lab.report.texts)
     return "\n".join(lab.report.texts)
 

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from core.cluster.daemons.api_server import api_files, api_flags, named_server
-from core.cluster.daemons.flags import control_plane_flags, unit_words
+from core.cluster.daemons.api_server import api_files, api_flags, declared_api_url
+from core.cluster.daemons.flags import control_plane_flags, unit_arguments
 from core.cluster.daemons.kubelet import kubelet_configuration
 from core.cluster.spec.blueprint import Quirks
 from core.cluster.spec.certificates import node_leaves
@@ -55,11 +55,11 @@ def test_further_names_are_in_the_certificate_and_the_first_in_kubeconfigs(names
     plan = blueprint(api={"names": names})
     leaf = next(leaf for leaf in node_leaves(plan, head()) if leaf.file == "apiserver")
     assert set(plan.cluster.api.names) <= set(leaf.names)
-    assert named_server(plan.cluster) == server
+    assert declared_api_url(plan.cluster) == server
 
 
 def test_systemd_reads_a_value_as_it_was_written() -> None:
-    (word,) = unit_words({"name": '50% of $HOME "and" \\ more'})
+    (word,) = unit_arguments({"name": '50% of $HOME "and" \\ more'})
     assert shlex.split(word.replace("%%", "%").replace("$$", "$")) == ['--name=50% of $HOME "and" \\ more']
 
 

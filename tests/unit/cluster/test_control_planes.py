@@ -74,7 +74,7 @@ def needs(found: dict[str, Step], step: str) -> set[str]:
 def test_a_dead_control_plane_holds_up_no_other(make_context: MakeContext) -> None:
     planes = [head(), other(2), other(3)]
     context = make_context([*planes, worker(2)])
-    context.boots = {"control-2": "b", "control-3": "c", "kube-2": "d"}
+    context.boot_ids = {"control-2": "b", "control-3": "c", "kube-2": "d"}
     found = graph(context, *planes)
     for step in ("alpha/kube-2/ready", "alpha/control-3/ready", "alpha/dns", "alpha/calico"):
         assert not any(need.startswith("alpha/kube-1/") for need in needs(found, step)), step

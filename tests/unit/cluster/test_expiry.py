@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.health.certificate_expiry import Validity, certificates_condition, first_to_end, read_certificates
+from core.cluster.health.certificate_expiry import Validity, certificates_condition, first_to_expire, read_certificates
 from core.cluster.nodes.certificates import pki_step
 from core.cluster.spec import pki as pki_module
-from core.cluster.spec.certificates import cluster_leaves, make_authorities
+from core.cluster.spec.certificates import cluster_leaves, create_authorities
 from core.cluster.spec.pki import Leaf, Pki
 from tests.unit.cluster.conftest import MakeContext, head, quiet
 
@@ -49,7 +49,7 @@ def test_a_machine_whose_clock_is_far_off_is_named() -> None:
 
 def test_certificates_of_a_machine_are_read_with_its_clock(tmp_path: Path) -> None:
     pki = Pki(tmp_path)
-    make_authorities(pki)
+    create_authorities(pki)
     pki.issue(Leaf("kubelet", "ca", "system:node:kube-2"))
 
     embedded = base64.b64encode(pki.pair("kubelet").certificate)
@@ -57,7 +57,7 @@ def test_certificates_of_a_machine_are_read_with_its_clock(tmp_path: Path) -> No
     found = list(read_certificates(said, "kube-2"))
     assert [one.name for one in found] == ["authority etcd-ca on kube-2", "certificate system:node:kube-2 on kube-2"]
     assert {one.clock for one in found} == {NOW}
-    last = first_to_end(found)
+    last = first_to_expire(found)
     assert last is not None
     assert last.ends == pytest.approx(time.time() + 365 * DAY, abs=60)
 

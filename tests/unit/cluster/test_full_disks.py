@@ -8,7 +8,7 @@ import json
 import pytest
 
 from core.cluster.daemons.kubelet import kubelet_configuration
-from core.cluster.health.node_status import node_status, shortages
+from core.cluster.health.node_status import node_status, pressure_warnings
 from core.cluster.spec.blueprint import quirks_of
 from core.machines.facts_text import parse_host_facts
 from tests.unit.cluster.blueprints import blueprint
@@ -58,4 +58,4 @@ def test_a_ready_node_says_what_it_is_short_of(disk: str, memory: str, said: lis
     live = {"metadata": {}, "status": {"conditions": [{"type": kind, "status": it} for kind, it in conditions.items()]}}
     found = node_status(head(), "10.0.0.11", live)
     assert found.ready
-    assert shortages([found]) == said
+    assert pressure_warnings([found]) == said

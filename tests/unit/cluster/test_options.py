@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from core.cluster.fixed_options import (
+from core.cluster.immutable_options import (
     OPTIONS,
     VERSION,
-    fixed_options,
     forbidden_changes,
+    immutable_options,
     options_step,
     with_service_range,
 )
-from core.cluster.spec.versions import INSTALLED, newest
+from core.cluster.spec.versions import INSTALLED, newest_versions
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.providers import Nspawn
 from core.store.store import Store
@@ -23,7 +23,7 @@ def cluster(**fields: object) -> KubernetesCluster:
 
 def remembered(**fields: object) -> dict[str, object]:
     made = cluster(**fields)
-    return {OPTIONS: fixed_options(made), VERSION: made.version}
+    return {OPTIONS: immutable_options(made), VERSION: made.version}
 
 
 def test_a_new_cluster_can_have_any_options() -> None:
@@ -69,7 +69,7 @@ def test_an_interrupted_upgrade_is_finished_before_the_next_minor() -> None:
 
 
 def test_a_deployed_cluster_keeps_its_service_range() -> None:
-    old = {OPTIONS: fixed_options(cluster(service_cidr="10.32.0.0/24"))}
+    old = {OPTIONS: immutable_options(cluster(service_cidr="10.32.0.0/24"))}
     assert with_service_range(cluster(), Nspawn(), old).service_cidr == "10.32.0.0/24"
     assert forbidden_changes(cluster(), old) == []
     assert "service_cidr" in forbidden_changes(cluster(service_cidr="10.32.0.0/16"), old)[0]
@@ -80,7 +80,7 @@ def test_a_component_keeps_its_newest_version() -> None:
         {"etcd": "3.6.9", "flannel-cni": "1.9.1-flannel2"},
         {"etcd": "3.6.16", "flannel-cni": "1.9.1-flannel1"},
     )
-    assert newest(row, installed) == {"etcd": "3.6.16", "flannel-cni": "1.9.1-flannel2"}
+    assert newest_versions(row, installed) == {"etcd": "3.6.16", "flannel-cni": "1.9.1-flannel2"}
 
 
 def test_a_new_cluster_gets_the_widest_free_service_range() -> None:

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from core.cluster.nodes.removal import drain_step, machine_step
+from core.cluster.nodes.removal import drain_step, release_machine_step
 from core.kube.client.api import Cluster
 from core.support.errors import Refusal
 from tests.unit.cluster.conftest import MakeContext, head, quiet, worker
@@ -78,5 +78,5 @@ async def test_a_machine_with_a_new_owner_is_not_retired(
     monkeypatch.setattr("core.cluster.nodes.removal.retire", retire)
     keeper: Any = Keeper(owner)
     context = replace(make_context([head()], [worker(2)], cloud=keeper), connections=keeper, ownership=keeper)
-    await machine_step(context, worker(2), []).apply([], quiet)
+    await release_machine_step(context, worker(2), []).apply([], quiet)
     assert found == retired

@@ -8,8 +8,8 @@ import pytest
 
 from core.cluster.plan.graph import cluster_steps
 from core.cluster.spec.layout import Node
-from core.cluster.updates.node_update import must_leave
-from core.cluster.updates.rolling import RESTARTING, Line, Standing, line_up
+from core.cluster.updates.node_update import needs_drain
+from core.cluster.updates.rolling import RESTARTING, NodeState, UpdateOrder, batch_nodes
 from core.engine.step import Change, Graph
 from tests.unit.cluster.conftest import MakeContext, gateway, head, worker
 
@@ -17,10 +17,12 @@ OTHER = Node("gateway-2", "gateway", 2, "10.0.0.31")
 NODES = [head(), *map(worker, range(2, 7)), gateway(), OTHER]
 
 
-def batches(most: int, **others: Standing) -> Sequence[Sequence[str]]:
-    standings: dict[str, Standing] = {node.name: "serving" for node in NODES}
+def batches(most: int, **others: NodeState) -> Sequence[Sequence[str]]:
+    standings: dict[str, NodeState] = {node.name: "serving" for node in NODES}
     standings |= {name.replace("_", "-"): standing for name, standing in others.items()}
-    return [" ".join(name.removeprefix("kube-") for name in batch) for batch in line_up(NODES, standings, most).batches]
+    return [
+        " ".join(name.removeprefix("kube-") for name in batch) for batch in batch_nodes(NODES, standings, most).batches
+    ]
 
 
 def test_control_planes_workers_in_batches_then_one_gateway_after_another() -> None:
@@ -42,12 +44,12 @@ def test_a_change_that_has_begun_is_finished_first() -> None:
 
 
 def test_new_nodes_join_at_once() -> None:
-    assert line_up(NODES, {}, 1) == Line.of([])
+    assert batch_nodes(NODES, {}, 1) == UpdateOrder.of([])
 
 
 def test_api_servers_are_changed_one_after_another_and_kubelets_after_all(make_context: MakeContext) -> None:
     planes = [head(), *(Node(f"control-{number}", "control-plane", number, f"10.0.0.4{number}") for number in (2, 3))]
-    line = Line.of([["control-2"], ["kube-1"], ["control-3"], ["kube-2"]])
+    line = UpdateOrder.of([["control-2"], ["kube-1"], ["control-3"], ["kube-2"]])
     graph = Graph.of(cluster_steps(make_context([*planes, worker(2)]), lambda node: None, None, line))  # type: ignore[arg-type, return-value]
     steps = {step.id: step for step in graph.steps}
     servers = [f"alpha/{name}/control-plane" for name in ("kube-1", "control-2", "control-3")]
@@ -57,7 +59,7 @@ def test_api_servers_are_changed_one_after_another_and_kubelets_after_all(make_c
 
 def test_everything_that_restarts_a_daemon_waits_for_the_batch_before(make_context: MakeContext) -> None:
     context = make_context([head(), worker(2), worker(3), gateway()])
-    line = Line.of([["kube-1"], ["kube-2"], ["gateway-1"]])
+    line = UpdateOrder.of([["kube-1"], ["kube-2"], ["gateway-1"]])
     graph = Graph.of(cluster_steps(context, lambda node: None, None, line))  # type: ignore[arg-type, return-value]
     steps = {step.id: step for step in graph.steps}
     for name, ahead in (("kube-2", "kube-1"), ("gateway-1", "kube-2")):
@@ -80,4 +82,4 @@ def test_everything_that_restarts_a_daemon_waits_for_the_batch_before(make_conte
     ],
 )
 def test_pods_leave_for_new_versions_only(action: str, subject: str, leave: bool) -> None:
-    assert must_leave([Change("update", "file /etc/hosts"), Change(action, subject)]) is leave  # type: ignore[arg-type]
+    assert needs_drain([Change("update", "file /etc/hosts"), Change(action, subject)]) is leave  # type: ignore[arg-type]

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.encryption.label import Label, read_label
-from core.cluster.encryption.snapshot_keys import Needs, needs_of
+from core.cluster.encryption.snapshot_keys import RequiredKeys, required_keys
+from core.cluster.encryption.snapshot_label import SnapshotLabel, read_label
 from core.cluster.spec.keyring import ENCRYPTION, Key, Keyring, configuration, new_key
 from core.support.errors import Refusal
 
@@ -24,7 +24,7 @@ LABELLED = (
 
 
 def labelled(*keys: Key) -> io.BytesIO:
-    label = Label("lab", "alpha.db.gz", {key.fingerprint: key.name for key in keys})
+    label = SnapshotLabel("lab", "alpha.db.gz", {key.fingerprint: key.name for key in keys})
     return io.BytesIO(label.encoded() + gzip.compress(b"etcd"))
 
 
@@ -36,7 +36,7 @@ def unlabelled(*values: tuple[bytes, bytes, bytes], at: int = 0) -> io.BytesIO:
 
 def test_a_stored_label_is_read_and_gzip_ignores_it() -> None:
     content = LABELLED + gzip.compress(b"etcd")
-    label = Label("lab", "alpha.db.gz", {"0123": "key-1"}, {"network": "calico"}, {"etcd": "3.6.8"})
+    label = SnapshotLabel("lab", "alpha.db.gz", {"0123": "key-1"}, {"network": "calico"}, {"etcd": "3.6.8"})
     assert read_label(io.BytesIO(content)) == label
     assert subprocess.run(["gzip", "-dc"], input=content, capture_output=True, check=True).stdout == b"etcd"
     with pytest.raises(Refusal, match="label is damaged"):
@@ -44,19 +44,21 @@ def test_a_stored_label_is_read_and_gzip_ignores_it() -> None:
 
 
 def test_a_label_tells_a_key_from_its_namesake() -> None:
-    assert needs_of(labelled(FIRST, SECOND), [FIRST, NAMESAKE, SECOND]) == Needs([FIRST, SECOND], [])
-    assert needs_of(labelled(FIRST, SECOND), [FIRST, NAMESAKE]) == Needs([FIRST], ["key-2"])
+    assert required_keys(labelled(FIRST, SECOND), [FIRST, NAMESAKE, SECOND]) == RequiredKeys([FIRST, SECOND], [])
+    assert required_keys(labelled(FIRST, SECOND), [FIRST, NAMESAKE]) == RequiredKeys([FIRST], ["key-2"])
 
 
 def test_without_a_label_the_latest_values_name_the_keys() -> None:
     rewritten = (b"a", b"\x81\x01", b"key-2"), (b"a", b"\x7f", b"key-1")
-    assert needs_of(unlabelled(*rewritten), [SECOND, NAMESAKE]) == Needs([SECOND, NAMESAKE], [], [])
-    assert needs_of(unlabelled(*rewritten), [FIRST]) == Needs([], ["key-2"], [])
-    assert needs_of(unlabelled(*rewritten, (b"b", b"\x09", b"key-1")), [SECOND]) == Needs([SECOND], [], ["key-1"])
+    assert required_keys(unlabelled(*rewritten), [SECOND, NAMESAKE]) == RequiredKeys([SECOND, NAMESAKE], [], [])
+    assert required_keys(unlabelled(*rewritten), [FIRST]) == RequiredKeys([], ["key-2"], [])
+    assert required_keys(unlabelled(*rewritten, (b"b", b"\x09", b"key-1")), [SECOND]) == RequiredKeys(
+        [SECOND], [], ["key-1"]
+    )
 
 
 def test_a_value_is_found_across_two_pieces() -> None:
-    assert needs_of(unlabelled((b"a", b"\x09", b"key-1"), at=(1 << 20) - 30), []).missing == ["key-1"]
+    assert required_keys(unlabelled((b"a", b"\x09", b"key-1"), at=(1 << 20) - 30), []).missing == ["key-1"]
 
 
 def test_a_key_leaves_the_keyring_only_when_it_is_forgotten(tmp_path: Path) -> None:

@@ -7,13 +7,13 @@ from typing import Any
 import pytest
 
 from core.cluster.context import ClusterContext
-from core.cluster.installed_versions import settle_versions
 from core.cluster.plan.graph import cluster_steps
 from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member
 from core.cluster.spec.versions import INSTALLED
-from core.cluster.updates.removed_apis import removals
-from core.cluster.updates.rolling import RESTARTING, Line
+from core.cluster.updates.installed_versions import resolve_versions
+from core.cluster.updates.removed_apis import removal_notes
+from core.cluster.updates.rolling import RESTARTING, UpdateOrder
 from core.cluster.updates.upgrade import with_upgrade
 from core.engine.step import Graph
 from core.machines.artifacts import version_table
@@ -52,7 +52,7 @@ def deployed(make_context: MakeContext, kubelet: str) -> ClusterContext:
 async def test_nothing_goes_back_to_what_the_table_says(make_context: MakeContext) -> None:
     context = deployed(make_context, "1.36.9")
     members = [Member("1", "kube-1", "", version="3.6.99"), Member("2", "", "")]
-    assert await settle_versions(context, members) == {
+    assert await resolve_versions(context, members) == {
         "kubernetes": "1.36.9",
         "runc": "1.4.3",
         "etcd": "3.6.99",
@@ -64,12 +64,12 @@ async def test_nothing_goes_back_to_what_the_table_says(make_context: MakeContex
 
 async def test_a_cluster_that_is_newer_than_its_document_is_refused(make_context: MakeContext) -> None:
     with pytest.raises(Refusal, match=r"cannot be downgraded from 1\.37\.1 to 1\.36"):
-        await settle_versions(deployed(make_context, "1.37.1"), ())
+        await resolve_versions(deployed(make_context, "1.37.1"), ())
 
 
 def test_all_software_is_changed_after_the_preparation(make_context: MakeContext) -> None:
     context = deployed(make_context, "1.35.12")
-    line = Line.of([["kube-1"], ["control-2"], ["control-3"], ["kube-2"], ["gateway-1"]])
+    line = UpdateOrder.of([["kube-1"], ["control-2"], ["control-3"], ["kube-2"], ["gateway-1"]])
     steps = cluster_steps(context, lambda node: None, [], line)  # type: ignore[arg-type, return-value]
     assert with_upgrade(context, {}, steps) == steps
     needs: dict[str, set[str]] = {}
@@ -87,7 +87,7 @@ def test_what_is_removed_on_the_way_is_listed(make_context: MakeContext) -> None
         table = version_table()
 
     context.artifacts = Known()  # type: ignore[assignment]
-    found = removals(context, {"kubernetes": "1.35.12"})
+    found = removal_notes(context, {"kubernetes": "1.35.12"})
     assert len(found) == len(version_table().removals["1.36"])
     assert found[0].startswith("Kubernetes 1.36 ends volumes of type gitRepo")
-    assert removals(context, {"kubernetes": "1.36.1"}) == []
+    assert removal_notes(context, {"kubernetes": "1.36.1"}) == []

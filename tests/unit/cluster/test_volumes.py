@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 
-from core.cluster.volumes.condition import REMINDED, volumes_condition
+from core.cluster.volumes.condition import REMINDER_SECONDS, volumes_condition
 from core.cluster.volumes.copies import Survey, empty_stamp
-from core.cluster.volumes.fit import Pod
 from core.cluster.volumes.local import HOSTNAME, LOST, ROOTS, LocalVolume
-from core.cluster.volumes.places import Places
+from core.cluster.volumes.placement import Placement
+from core.cluster.volumes.scheduling import Pod
 from core.kube.client.api import Object
 from core.machines.trees import Tree
 
@@ -91,13 +91,13 @@ def test_only_our_directories_are_moved(directory: str) -> None:
 )
 def test_a_node_suits_if_the_pod_could_run_there(fields: Object, neighbour: Object, suitable: list[str]) -> None:
     """The neighbour is pending, and will run where its own volume is."""
-    places = Places(NODES, [pod("ledger", **fields), pod("other", **neighbour)], [], [LEDGER, volume("other", "n1")])
+    places = Placement(NODES, [pod("ledger", **fields), pod("other", **neighbour)], [], [LEDGER, volume("other", "n1")])
     assert [name for name in NODES if places.suits(LEDGER, name)] == suitable
 
 
 def test_a_volume_follows_those_that_share_a_pod_with_it() -> None:
     volumes = [LEDGER, volume("log", "old"), volume("index", "n2"), volume("alone", "old")]
-    places = Places(NODES, [pod("ledger", "log"), pod("log", "index")], [], volumes)
+    places = Placement(NODES, [pod("ledger", "log"), pod("log", "index")], [], volumes)
     assert [member.name for member in places.together(LEDGER)] == ["ledger", "log", "index"]
     assert places.ranked(LEDGER, NODES, NODES)[0] == "n2"
     assert [member.name for member in places.strays(LEDGER, NODES)] == ["ledger", "log"]
@@ -106,5 +106,5 @@ def test_a_volume_follows_those_that_share_a_pod_with_it() -> None:
 
 def test_the_reminder_of_a_loss_ends() -> None:
     lost = LEDGER.annotated({LOST: json.dumps({"node": "kube-2", "time": 1000})})
-    reasons = [volumes_condition([lost], ["old"], now).reason for now in (1000, 1001 + REMINDED)]
+    reasons = [volumes_condition([lost], ["old"], now).reason for now in (1000, 1001 + REMINDER_SECONDS)]
     assert reasons == ["StartedEmpty", "OnTheirNodes"]

@@ -10,7 +10,7 @@ import pytest
 from core.cluster.context import ETCD_ROSTER, ETCD_STARTED, ClusterContext
 from core.cluster.daemons.etcd import list_members
 from core.cluster.etcd import voters
-from core.cluster.etcd.access_control import access_step
+from core.cluster.etcd.access_control import access_control_step
 from core.cluster.nodes.removal import drain_step
 from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member, all_voters_started
@@ -60,7 +60,7 @@ async def test_etcd_counts_as_started_before_it_stores_data(make_context: MakeCo
     context = connect(make_context([head()]), Machines(kube_1=answers))
     with pytest.raises(Transient):
         # The first changing command fails, as if the run were killed there.
-        await access_step(context, []).apply([], quiet)
+        await access_control_step(context, []).apply([], quiet)
     assert store.values.get("lab", "alpha", ETCD_STARTED) is True
 
 
@@ -76,7 +76,7 @@ async def test_a_lost_control_plane_uses_a_voter_that_answers(make_context: Make
     machines = Machines(kube_3={"member list": listing(*nodes)})
     store.values.set("lab", "alpha", ETCD_ROSTER, ["kube-1", "kube-2", "gone-since"])
     context = connect(make_context(nodes), machines)
-    asked = await context.voter(besides="kube-1")
+    asked = await context.voter(exclude="kube-1")
     assert asked.name == "kube-3"
 
 

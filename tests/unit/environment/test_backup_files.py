@@ -14,12 +14,12 @@ from typing import Any, cast
 
 import pytest
 
-from core.cluster.encryption.label import Label as SnapshotLabel
-from core.environment.backups.directories.keeping import regular_backups, surplus
-from core.environment.backups.exporting import writing
-from core.environment.backups.volumes.holding import sharing_users
-from core.environment.backups.volumes.saved import VOLUMES, Volume
-from core.environment.backups.volumes.users import stop_pods
+from core.cluster.encryption.snapshot_label import SnapshotLabel
+from core.environment.backups.exporting import export_archive
+from core.environment.backups.retention import expired_backups, scheduled_backups
+from core.environment.backups.volume_index import VOLUMES, Volume
+from core.environment.backups.volumes.consumers import stop_pods
+from core.environment.backups.volumes.freezing import group_by_consumers
 from core.store import sealed
 from core.store.export_file import Label, new_archive
 from core.store.keys import keys_directory, write_private
@@ -55,7 +55,10 @@ def tar() -> bytes:
 def write(file: Path, snapshot: bytes = ETCD, volume: bytes = tar()) -> Path:
     home = file.parent.parent / "ada"
     write_private(home / SNAPSHOT, snapshot)
-    with Store(home) as store, writing(store, "lab", file, "open sesame", [home / SNAPSHOT], volumes=1) as archive:
+    with (
+        Store(home) as store,
+        export_archive(store, "lab", file, "open sesame", [home / SNAPSHOT], volumes=1) as archive,
+    ):
         archive.writestr(VOLUMES, json.dumps([asdict(LEDGER)]))
         archive.writestr(LEDGER.member, volume)
     return file
@@ -118,14 +121,14 @@ def nightly(*nights: tuple[int, tuple[str, ...], int]) -> list[Label]:
 
 def test_backups_are_kept_by_count_and_age() -> None:
     labels = nightly(*((age, ("alpha",), 0) for age in (0, 1, 2, 9)))
-    assert surplus(labels, ["alpha"], count=2, days=60) == labels[2:]
-    assert surplus(labels, ["alpha"], count=14, days=5) == labels[3:]
-    assert surplus(labels[3:], ["alpha"], count=1, days=1) == []
+    assert expired_backups(labels, ["alpha"], count=2, days=60) == labels[2:]
+    assert expired_backups(labels, ["alpha"], count=14, days=5) == labels[3:]
+    assert expired_backups(labels[3:], ["alpha"], count=1, days=1) == []
 
 
 def test_the_last_backup_with_volumes_or_with_a_cluster_stays() -> None:
     labels = nightly((0, (), 0), (1, ("alpha",), 0), (2, ("alpha",), 1), (3, ("alpha", "removed"), 1))
-    assert surplus(labels, ["alpha"], count=1, days=1) == labels[3:]
+    assert expired_backups(labels, ["alpha"], count=1, days=1) == labels[3:]
 
 
 def test_only_this_environments_regular_backups_are_thinned_out(shelf: Path) -> None:
@@ -138,7 +141,7 @@ def test_only_this_environments_regular_backups_are_thinned_out(shelf: Path) -> 
         with new_archive(shelf / name, Label("lab", identity, 0), "open sesame"):
             pass
     (shelf / "lab-20260103T000000Z.backup").write_text("something else")
-    assert [path.name for path in regular_backups(shelf, "lab", "1")] == ["lab-20260101T000000Z.backup"]
+    assert [path.name for path in scheduled_backups(shelf, "lab", "1")] == ["lab-20260101T000000Z.backup"]
 
 
 @pytest.mark.parametrize("options", [("--volumes",), ("--to", "shelf")])
@@ -154,7 +157,7 @@ def test_maintain_does_nothing_without_a_directory_and_a_passphrase(
 def test_volumes_with_a_common_user_are_read_together() -> None:
     tables, log, both, other, unused = (Volume("volume", "box", name, "box", f"/v/{name}") for name in "abcde")
     users = {tables: "1", log: "2", both: "12", other: "3", unused: ""}
-    groups = sharing_users({volume: frozenset(ids) for volume, ids in users.items()})
+    groups = group_by_consumers({volume: frozenset(ids) for volume, ids in users.items()})
     assert groups == [[tables, log, both], [other], [unused]]
 
 

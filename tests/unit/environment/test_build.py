@@ -8,7 +8,7 @@ from typing import Any, cast
 from core.cluster.context import ClusterContext
 from core.cluster.spec.layout import Node
 from core.engine.step import Change, Step
-from core.environment.plan.graph import judged_late
+from core.environment.plan.graph import ready_after_known_nodes
 from core.store.machines import MachineRecord
 from core.store.store import Store
 
@@ -32,7 +32,9 @@ def test_pods_are_judged_after_the_machines_that_may_have_been_lost(store: Store
     cluster = SimpleNamespace(
         environment="lab", store=store, blueprint=blueprint, id=lambda phase, node: f"alpha/{node.name}/{phase}"
     )
-    steps = judged_late(cast("ClusterContext", cluster), [step("workload"), step("ready"), step("endpoints")])
+    steps = ready_after_known_nodes(
+        cast("ClusterContext", cluster), [step("workload"), step("ready"), step("endpoints")]
+    )
     assert {one.phase: one.after for one in steps} == {
         "workload": frozenset(),
         "ready": {"alpha/kube-1/ready", "alpha/kube-2/ready"},

@@ -7,13 +7,13 @@ from pathlib import Path
 
 import pytest
 
-from core.cluster.encryption.label import Label
-from core.cluster.encryption.snapshot_keys import Needs
-from core.environment.bundles.downloads import needs_of, refuse_unfit_bundle
+from core.cluster.encryption.snapshot_keys import RequiredKeys
+from core.cluster.encryption.snapshot_label import SnapshotLabel
+from core.environment.bundles.downloads import refuse_unfit_bundle, required_downloads
 from core.environment.bundles.writing import image_sources
 from core.environment.context import EnvironmentContext
-from core.environment.restoring.checks import Target
-from core.environment.restoring.roll_back import rolled_back
+from core.environment.restore.checks import Target
+from core.environment.restore.rollback import rolled_back
 from core.machines.artifacts import version_table
 from core.machines.bundle.archive import Index, write_bundle
 from core.model.document import DocumentError, dump, parse
@@ -48,13 +48,13 @@ def store(tmp_path: Path) -> Iterator[Store]:
 
 def opened(store: Store, text: str) -> EnvironmentContext:
     context = EnvironmentContext(store, parse(text))
-    context.recall()
+    context.load_components()
     return context
 
 
 def test_all_images_of_a_document_and_no_others(store: Store) -> None:
     text = HEAD + CLUSTER + POD % "catalogue: redis" + JOB % "image: 'team/job:2'" + HOST % "nginx"
-    needs = needs_of(opened(store, text), ("quay.io/chart/web:1",))
+    needs = required_downloads(opened(store, text), ("quay.io/chart/web:1",))
     assert {image.rpartition(":")[0] for engine, image in needs.images if engine == "containerd"} == {
         *("registry.k8s.io/pause", "registry.k8s.io/coredns/coredns", "registry.k8s.io/metrics-server/metrics-server"),
         *("docker.io/rancher/local-path-provisioner", "docker.io/library/busybox"),
@@ -75,7 +75,7 @@ def test_all_images_of_a_document_and_no_others(store: Store) -> None:
 )
 def test_an_image_that_would_be_pulled_all_the_same_is_refused(store: Store, part: str, reason: str) -> None:
     with pytest.raises(Refusal, match=reason):
-        needs_of(opened(store, HEAD + CLUSTER + part), ())
+        required_downloads(opened(store, HEAD + CLUSTER + part), ())
 
 
 async def test_a_bundle_that_lacks_something_is_refused(store: Store, tmp_path: Path) -> None:
@@ -87,12 +87,12 @@ async def test_a_bundle_that_lacks_something_is_refused(store: Store, tmp_path: 
 
 def test_a_roll_back_needs_the_former_programs_and_not_the_present_ones(store: Store) -> None:
     context, former = opened(store, HEAD + CLUSTER), version_table().versions("1.35")
-    present = needs_of(context, ()).artifacts
-    target = Target("a", "a.db.gz", Label("lab", "a.db.gz", {}, versions=dict(former)), Needs((), ()))
-    assert needs_of(rolled_back(context, [target]), ()) == needs_of(
+    present = required_downloads(context, ()).artifacts
+    target = Target("a", "a.db.gz", SnapshotLabel("lab", "a.db.gz", {}, versions=dict(former)), RequiredKeys((), ()))
+    assert required_downloads(rolled_back(context, [target]), ()) == required_downloads(
         opened(store, HEAD + CLUSTER.replace("36", "35")), ()
     )
-    assert needs_of(context, ()).artifacts == present
+    assert required_downloads(context, ()).artifacts == present
 
 
 def test_the_field_is_for_real_machines() -> None:

@@ -12,9 +12,9 @@ from click.testing import CliRunner, Result
 
 from core.cli.main import main
 from core.engine.lock import acquire
-from core.environment.backups.contents import Source, source_of, taken_in
 from core.environment.backups.exporting import export_to
-from core.environment.backups.importing import Carried, whole
+from core.environment.backups.importing import UnlockedExport, whole
+from core.environment.backups.restore_source import RestoreSource, backup_source, provisional_import
 from core.model.document import parse
 from core.providers.factory import ProviderContext, open_provider
 from core.providers.openstack.objects.names import Marks
@@ -285,25 +285,25 @@ def test_lost_keys_come_back_with_a_backup_but_never_those_of_another_cluster(fi
     keys = keys_directory(tmp_path / "ada", "lab") / "clusters/alpha"
     write_private(keys / "ca.crt", b"the authority")
     content = whole(backed_up(tmp_path))
-    source = source_of(Carried(content, "open sesame"))
+    source = backup_source(UnlockedExport(content, "open sesame"))
     assert (source.environment, source.snapshots) == ("lab", [SNAPSHOT])
     (keys / "ca.key").unlink()
     with Store(tmp_path / "ada") as ada:
-        with pytest.raises(Refusal), taken_in(ada, source, ["alpha"]):
+        with pytest.raises(Refusal), provisional_import(ada, source, ["alpha"]):
             raise Refusal("something stands in the way")
         assert not (keys / "ca.key").exists()
-        with taken_in(ada, source, ["alpha"]):
+        with provisional_import(ada, source, ["alpha"]):
             assert (keys / "ca.key").read_bytes() == b"the authority's key"
         (keys / "ca.key").unlink()
         write_private(keys / "ca.crt", b"of a cluster that was made later")
-        with taken_in(ada, source, ["alpha"]):
+        with provisional_import(ada, source, ["alpha"]):
             assert not (keys / "ca.key").exists()
 
 
 def test_a_refused_restore_leaves_no_environment_in_a_new_home(file: Path, tmp_path: Path) -> None:
-    source = source_of(Carried(whole(backed_up(tmp_path)), "open sesame"))
+    source = backup_source(UnlockedExport(whole(backed_up(tmp_path)), "open sesame"))
     with Store(tmp_path / "bob") as bob:
-        with pytest.raises(Refusal, match="in the way"), taken_in(bob, source, []):
+        with pytest.raises(Refusal, match="in the way"), provisional_import(bob, source, []):
             raise Refusal(f"something stands in the way of {bob.environments.require('lab').name}")
         assert bob.environments.get("lab") is None
     assert not list((tmp_path / "bob").glob("*/lab*"))
@@ -311,6 +311,10 @@ def test_a_refused_restore_leaves_no_environment_in_a_new_home(file: Path, tmp_p
 
 def test_a_restore_without_snapshots_is_refused_with_its_reason_in_a_new_home(file: Path, tmp_path: Path) -> None:
     """A backup of Docker hosts has none."""
-    source = Source("lab", [], Carried(whole(file), "open sesame"))
-    with Store(tmp_path / "bob") as bob, pytest.raises(Refusal, match="in the way"), taken_in(bob, source, []):
+    source = RestoreSource("lab", [], UnlockedExport(whole(file), "open sesame"))
+    with (
+        Store(tmp_path / "bob") as bob,
+        pytest.raises(Refusal, match="in the way"),
+        provisional_import(bob, source, []),
+    ):
         raise Refusal("something stands in the way")

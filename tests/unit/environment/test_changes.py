@@ -13,7 +13,7 @@ import pytest
 
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus, Truth
 from core.environment.context import EnvironmentContext
-from core.environment.status.changes import LONGEST, SOON, Changes, next_wait
+from core.environment.status.watcher import MAX_INTERVAL, RETRY_INTERVAL, StatusWatcher, next_wait
 from core.kube.client.watch import Lost
 from core.workloads.place import OWN
 
@@ -21,7 +21,7 @@ READY = EnvironmentStatus("lab", "ready", "simulated", True)
 
 
 async def test_what_is_known_without_a_look_is_told_before_a_slow_one_is_over() -> None:
-    changes = Changes(cast(EnvironmentContext, SimpleNamespace(clusters={}, existing=None, place=OWN)))
+    changes = StatusWatcher(cast(EnvironmentContext, SimpleNamespace(clusters={}, existing=None, place=OWN)))
     looks, goes_on = [READY, replace(READY, status="deploying", taken=7)], asyncio.Event()
 
     async def look() -> EnvironmentStatus:
@@ -31,7 +31,7 @@ async def test_what_is_known_without_a_look_is_told_before_a_slow_one_is_over() 
 
     async with aclosing(changes.statuses(look, lambda status: replace(status, status="deploying"))) as statuses:
         assert await anext(statuses) == READY
-        changes.tell()
+        changes.notify()
         assert await anext(statuses) == replace(READY, status="deploying")
         goes_on.set()
         assert (await anext(statuses)).taken == 7
@@ -44,15 +44,15 @@ def _found(truth: Truth) -> EnvironmentStatus:
 
 def test_what_does_not_answer_is_looked_at_soon_and_what_does_not_hold_ever_less_often() -> None:
     holds, fails, unknown = _found("True"), _found("False"), _found("Unknown")
-    assert next_wait(holds, holds, SOON) == LONGEST
-    assert [next_wait(unknown, unknown, wait) for wait in (0, SOON, LONGEST)] == [SOON] * 3
-    assert next_wait(holds, replace(holds, trouble="no route"), LONGEST) == SOON
-    assert next_wait(unknown, fails, LONGEST) == SOON
-    assert [next_wait(fails, fails, wait) for wait in (0, SOON, 2 * SOON, LONGEST)] == [
-        SOON,
-        2 * SOON,
-        4 * SOON,
-        LONGEST,
+    assert next_wait(holds, holds, RETRY_INTERVAL) == MAX_INTERVAL
+    assert [next_wait(unknown, unknown, wait) for wait in (0, RETRY_INTERVAL, MAX_INTERVAL)] == [RETRY_INTERVAL] * 3
+    assert next_wait(holds, replace(holds, trouble="no route"), MAX_INTERVAL) == RETRY_INTERVAL
+    assert next_wait(unknown, fails, MAX_INTERVAL) == RETRY_INTERVAL
+    assert [next_wait(fails, fails, wait) for wait in (0, RETRY_INTERVAL, 2 * RETRY_INTERVAL, MAX_INTERVAL)] == [
+        RETRY_INTERVAL,
+        2 * RETRY_INTERVAL,
+        4 * RETRY_INTERVAL,
+        MAX_INTERVAL,
     ]
 
 
@@ -63,9 +63,9 @@ async def test_an_api_that_is_lost_is_looked_at_at_once(monkeypatch: pytest.Monk
     async def api() -> object:
         return object()
 
-    monkeypatch.setattr("core.environment.status.changes.watch", lost)
+    monkeypatch.setattr("core.environment.status.watcher.watch", lost)
     context = SimpleNamespace(clusters={"alpha": None}, existing=None, place=OWN, api=lambda cluster: api)
-    changes = Changes(cast(EnvironmentContext, context))
+    changes = StatusWatcher(cast(EnvironmentContext, context))
     looks = [READY, replace(READY, trouble="away")]
 
     async def look() -> EnvironmentStatus:

@@ -8,6 +8,7 @@ from typing import Any, cast
 import pytest
 
 from core.environment import machine_ownership as ownership
+from core.environment.access.ownership_marks import EXPORTED
 from core.providers.base import CloudMachine
 from core.providers.ownership import AlreadyOwned
 from core.store.machines import MachineRecord
@@ -25,7 +26,7 @@ async def destroyed(
     for name in said:
         store.machines.upsert(MachineRecord("lab", "alpha", name, "worker", 1, 1, "192.0.2.1"))
     if exported:
-        store.values.set("lab", "", ownership.EXPORTED, True)
+        store.values.set("lab", "", EXPORTED, True)
 
     machines = {name: CloudMachine(name, name, "running", "192.0.2.1") for name in said}
 

@@ -6,9 +6,9 @@ from dataclasses import replace
 
 import pytest
 
-from core.cluster.nodes.replacement import replacement_moves
+from core.cluster.nodes.replacement import replacement_member_changes
 from core.cluster.spec.layout import Node
-from core.cluster.spec.membership import Member, first_unsafe_move
+from core.cluster.spec.membership import Member, first_unsafe_change
 from core.environment.access.former_hosts import former_hosts
 from core.providers.base import CloudMachine
 from core.store.machines import MachineRecord
@@ -41,7 +41,7 @@ def test_a_record_without_a_host_was_never_finished() -> None:
 
 def test_a_healthy_voter_is_not_replaced_while_another_is_down() -> None:
     members = [Member(name, name, "", healthy=name != "kube-3") for name in ("kube-1", "kube-2", "kube-3")]
-    healthy, down = (replacement_moves([Node(name, "worker", 1)], members) for name in ("kube-2", "kube-3"))
+    healthy, down = (replacement_member_changes([Node(name, "worker", 1)], members) for name in ("kube-2", "kube-3"))
     assert [(move.name, move.voters_after) for move in healthy] == [("kube-2", 2)]
-    assert "only 1 are healthy (down: kube-3)" in (first_unsafe_move(members, healthy) or "")
-    assert first_unsafe_move(members, down) is None
+    assert "only 1 are healthy (down: kube-3)" in (first_unsafe_change(members, healthy) or "")
+    assert first_unsafe_change(members, down) is None

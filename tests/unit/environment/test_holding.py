@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from core.environment.backups.volumes.holding import SCRIPT
+from core.environment.backups.volumes.freezing import SCRIPT
 
 HIERARCHIES = {
     "v2": [Path("/sys/fs/cgroup/cgroup.controllers"), Path("/sys/fs/cgroup/unified/cgroup.controllers")],

@@ -22,7 +22,7 @@ components:
 
 async def test_new_hosts_and_those_that_are_away_wait_for_nobody(store: Store) -> None:
     context = EnvironmentContext(store, parse(DOCUMENT))
-    context.recall()
+    context.load_components()
     for name, host in context.hosts.items():
         host.quirks = None if name == "away" else Quirks()
         if name != "new":

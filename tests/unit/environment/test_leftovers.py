@@ -6,8 +6,8 @@ from core.cluster.context import ETCD_STARTED
 from core.cluster.spec.pki import Pki
 from core.engine.step import Graph
 from core.environment.context import EnvironmentContext
-from core.environment.plan.leftovers import gone_clusters
-from core.environment.plan.removal import abandoned_steps
+from core.environment.plan.leftovers import removed_components
+from core.environment.plan.removal import removed_component_steps
 from core.model.document import parse
 from core.store.endpoints import EndpointRecord
 from core.store.machines import MachineRecord
@@ -25,7 +25,7 @@ async def test_a_gone_cluster_is_forgotten_after_its_machines(store: Store) -> N
     store.machines.upsert(MachineRecord("lab", "beta", "beta-1", "worker", 1))
     Pki(context.keys / "clusters" / "beta").make_authority("ca", "kubernetes-ca")
     store.values.set("lab", "beta", ETCD_STARTED, True)
-    graph = Graph.of(abandoned_steps(context))
+    graph = Graph.of(removed_component_steps(context))
     last = graph.steps[-1]
     assert (last.id, last.requires) == ("beta/forget", frozenset({"beta/beta-1/delete"}))
     await last.apply(await last.probe(), quiet)
@@ -36,14 +36,14 @@ async def test_a_gone_cluster_is_forgotten_after_its_machines(store: Store) -> N
 async def test_a_run_killed_before_it_forgot_is_made_good_by_the_next(store: Store) -> None:
     context = environment(store)
     Pki(context.keys / "clusters" / "beta").make_authority("ca", "kubernetes-ca")
-    assert gone_clusters(context) == ["beta"]
+    assert removed_components(context) == ["beta"]
 
 
 async def test_a_declared_cluster_is_not_gone(store: Store) -> None:
     context = environment(store)
     Pki(context.keys / "clusters" / "alpha").make_authority("ca", "kubernetes-ca")
     store.machines.upsert(MachineRecord("lab", "alpha", "kube-1", "control-plane", 1))
-    assert gone_clusters(context) == []
+    assert removed_components(context) == []
 
 
 async def test_endpoints_of_pods_that_left_are_forgotten(store: Store) -> None:
@@ -51,7 +51,7 @@ async def test_endpoints_of_pods_that_left_are_forgotten(store: Store) -> None:
     for component in ("web", "old"):
         record = EndpointRecord(component, "site", "10.0.0.1", 80, "public", "public", 80, "TCP")
         store.endpoints.replace("lab", component, [record])
-    step = Graph.of(abandoned_steps(context)).steps[0]
+    step = Graph.of(removed_component_steps(context)).steps[0]
     changes = await step.probe()
     assert [change.subject for change in changes] == ["endpoints of old"]
     await step.apply(changes, quiet)

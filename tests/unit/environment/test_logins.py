@@ -11,7 +11,7 @@ import asyncssh
 import pytest
 
 from core.environment.access import logins
-from core.environment.access.logins import entry, refuse_unusable_keys, unlock
+from core.environment.access.logins import declared_access, refuse_unusable_keys, unlock_keys
 from core.model.environment import Environment
 from core.model.schema.providers import Inventory
 from core.support.errors import Refusal
@@ -62,12 +62,12 @@ async def test_a_passphrase_is_asked_for_once_and_again_where_it_was_wrong(locke
         return answers.pop(0)
 
     wanted = environment(locked, locked)
-    await unlock(wanted, ask)
-    await unlock(wanted, ask)
+    await unlock_keys(wanted, ask)
+    await unlock_keys(wanted, ask)
     await refuse_unusable_keys(wanted)
     assert asked == [f"Passphrase of {locked}: "] * 2
     assert isinstance(wanted.provider, Inventory)
-    assert entry("m1", wanted.provider.machines[0]).passphrase == PASSPHRASE
+    assert declared_access("m1", wanted.provider.machines[0]).passphrase == PASSPHRASE
 
 
 async def test_nobody_is_asked_for_a_passphrase_that_the_document_leads_to(
@@ -78,7 +78,7 @@ async def test_nobody_is_asked_for_a_passphrase_that_the_document_leads_to(
 
     monkeypatch.setenv("PHRASE", PASSPHRASE)
     wanted = environment(locked, passphrase={"env": "PHRASE"})
-    await unlock(wanted, ask)
+    await unlock_keys(wanted, ask)
     await refuse_unusable_keys(wanted)
 
 

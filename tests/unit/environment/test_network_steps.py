@@ -6,8 +6,8 @@ from types import SimpleNamespace
 from typing import Any, cast
 
 from core.engine.step import Change, Step
+from core.environment.cloud_network import cleanup_steps, ports_steps, published_ports, with_network_step
 from core.environment.context import EnvironmentContext
-from core.environment.network_steps import cleanup_steps, ports_steps, published_ports, with_network_step
 from core.model.schema.providers import OpenStack
 from core.providers.base import ManagesNetwork, OpenPort
 from core.providers.openstack.objects.names import Marks

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from core.cluster.fixed_options import OPTIONS, fixed_options
+from core.cluster.immutable_options import OPTIONS, immutable_options
 from core.environment.checks.permitted_changes import refuse_changes
 from core.model.document import parse
 from core.store.machines import MachineRecord
@@ -19,7 +19,7 @@ def test_a_new_environment_is_permitted(store: Store) -> None:
 
 def test_a_changed_network_is_refused_with_the_clusters_name(store: Store) -> None:
     declared = parse(DOCUMENT)
-    store.values.set("lab", "alpha", OPTIONS, fixed_options(declared.clusters()[0]))
+    store.values.set("lab", "alpha", OPTIONS, immutable_options(declared.clusters()[0]))
     refuse_changes(store, declared)
     changed = parse(DOCUMENT.replace('version: "1.36"', 'version: "1.36", network: flannel'))
     with pytest.raises(Refusal, match="alpha: network cannot be changed from calico to flannel"):

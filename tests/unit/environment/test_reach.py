@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from core.environment.access.addresses import Ways
+from core.environment.access.addresses import MachineAccess
 from core.machines.routes import BASTION, Route, route
 from core.model.environment import Environment
 from core.model.schema.machine_names import MachineName, machines
@@ -27,8 +27,8 @@ def environment(**provider: object) -> Environment:
     return Environment.model_validate({"environment": "lab", "provider": BASE | provider, "components": [cluster]})
 
 
-def ways(*records: MachineRecord) -> Ways:
-    return Ways(environment(), Path("/keys"), lambda: records, {record.name: record for record in records}.get)
+def ways(*records: MachineRecord) -> MachineAccess:
+    return MachineAccess(environment(), Path("/keys"), lambda: records, {record.name: record for record in records}.get)
 
 
 def test_a_floating_address_is_dialled_and_machines_without_one_are_reached_through_a_gateway() -> None:

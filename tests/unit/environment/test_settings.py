@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from core.environment.context import open_artifacts
+from core.environment.artifacts import open_artifacts
 from core.machines.artifacts import version_table
 from core.store.settings import Settings, read_settings
 from core.support.errors import Refusal

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from core.environment.access.addresses import Ways
+from core.environment.access.addresses import MachineAccess
 from core.machines.connections import Connections
 from core.machines.outcome import WrongHostKey
 from core.model.environment import Environment
@@ -15,7 +15,7 @@ from tests.unit.machines.conftest import SshdMaker
 from tests.unit.machines.sshd import Sshd
 
 
-def ways(bastion: Sshd, machine: Sshd, pinned: Path) -> Ways:
+def ways(bastion: Sshd, machine: Sshd, pinned: Path) -> MachineAccess:
     """The addresses of an environment with one machine; `pinned` is the public host key of its bastion."""
     entry = bastion.access()
     provider = {
@@ -40,7 +40,7 @@ def ways(bastion: Sshd, machine: Sshd, pinned: Path) -> Ways:
         "lab", "alpha", "kube-1", "control-plane", 1,
         address=inner.address, floating="198.51.100.1", user=inner.user, port=inner.port, host_key=inner.host_key,
     )  # fmt: skip
-    return Ways(declared, machine.folder, lambda: [record], {record.name: record}.get)
+    return MachineAccess(declared, machine.folder, lambda: [record], {record.name: record}.get)
 
 
 async def test_a_machine_is_reached_through_the_bastion_at_its_fixed_address(new_sshd: SshdMaker) -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from core.environment.access.logins import entry
+from core.environment.access.logins import declared_access
 from core.machines.connection import Connection
 from core.machines.outcome import LoginRefused, WrongHostKey
 from core.machines.ssh_config import SshHost, declared_place
@@ -47,7 +47,7 @@ def _host(sshd: Sshd, name: str = "web-1", more: str = "") -> str:
 
 async def _way_in(machine: InventoryMachine) -> str:
     """The port that we are at, as the machine says it."""
-    connection = Connection(entry("m1", machine))
+    connection = Connection(declared_access("m1", machine))
     try:
         return (await connection.run("echo $SSH_CONNECTION")).stdout.split()[-1]
     finally:
@@ -110,7 +110,7 @@ def test_ssh_uses_the_same_entry(new_sshd: SshdMaker, configure: Configure, tmp_
     configure(
         _host(inner, more="ProxyJump entry") + _host(jump, "entry", f"UserKnownHostsFile {tmp_path}/.ssh/known_hosts")
     )
-    command = ssh_command(entry("m1", _machine(inner)), tmp_path / "known")
+    command = ssh_command(declared_access("m1", _machine(inner)), tmp_path / "known")
     command[1:1] = ["-F", str(tmp_path / ".ssh/config")]
     done = subprocess.run([*command, "echo $SSH_CONNECTION"], capture_output=True, text=True, timeout=30, check=False)
     assert done.stdout.split()[-1:] == [str(inner.port)], done.stderr

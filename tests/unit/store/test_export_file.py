@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from core.environment.backups.importing import Carried
+from core.environment.backups.importing import UnlockedExport
 from core.store import sealed
 from core.store.export_file import Label, inspect, new_archive, unlock, whole
 from core.store.sealed import CHUNK, Sealer, Unsealer, read_key
@@ -49,7 +49,7 @@ def file(tmp_path: Path, quickly: None) -> Path:
 def test_a_stored_file_opens_however_its_passphrase_is_spelled(sample: str, passphrase: str, tmp_path: Path) -> None:
     """`format-1` was sealed with the composed passphrase, the others with the decomposed one."""
     with Store(tmp_path) as store:
-        Carried(whole(SAMPLES / f"{sample}.backup"), passphrase).take_in(store)
+        UnlockedExport(whole(SAMPLES / f"{sample}.backup"), passphrase).import_into(store)
         assert [machine.name for machine in store.machines.list("lab")] == ["kube-1"]
     assert (tmp_path / "keys/lab/clusters/alpha/ca.key").read_bytes() == b"the authority's key"
     assert [path.name for path in (tmp_path / "snapshots/lab").iterdir()] == ["alpha-20260102T030405Z-77.db.gz"]

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from core.environment.docker_host import liveness_state
+from core.environment.docker_hosts.engine import liveness_state
 from core.workloads.docker import agent
 
 PROGRAMS = [path for path in sorted(Path(agent.__file__).parent.glob("*.py")) if path.name != "__init__.py"]

@@ -4,17 +4,17 @@ from __future__ import annotations
 
 from itertools import product
 
-from core.environment.backups.volumes.order import VolumeOrder
+from core.environment.applications.variables import value_sources
+from core.environment.backups.volumes.restore_request import VolumeRestore
 from core.environment.context import EnvironmentContext
-from core.environment.variables import surroundings
 from core.model.ports.connections import application_hosts, scope_id
 from core.model.schema.env_values import GeneratedValue
 from core.workloads.place import OWN
 
 
-def restore_credentials(context: EnvironmentContext, order: VolumeOrder) -> None:
+def restore_credentials(context: EnvironmentContext, order: VolumeRestore) -> None:
     """Let applications get the credentials that open the restored data; an environment deployed anew has others."""
-    vault, saved = surroundings(context).vault, {context.keys / name: key for name, key in order.backup.keys.items()}
+    vault, saved = value_sources(context).vault, {context.keys / name: key for name, key in order.backup.keys.items()}
     restored = {(volume.component, volume.name.removeprefix(f"{OWN.namespace}/")) for volume in order.members}
     for holder in application_hosts(context.environment).values():
         place = scope_id(holder)

@@ -13,12 +13,12 @@ from core.cluster.volumes.local import VOLUMES as PERSISTENT_VOLUMES
 from core.cluster.volumes.local import local_volumes
 from core.engine.step import Report
 from core.environment.backups.exporting import large_member
-from core.environment.backups.volumes.holding import held, sharing_users
-from core.environment.backups.volumes.order import refuse_unfinished_volumes
-from core.environment.backups.volumes.saved import VOLUMES, Volume
-from core.environment.backups.volumes.users import users_of
+from core.environment.backups.volume_index import VOLUMES, Volume
+from core.environment.backups.volumes.consumers import consumers_of
+from core.environment.backups.volumes.freezing import freeze_consumers, group_by_consumers
+from core.environment.backups.volumes.restore_request import refuse_unfinished_volumes
 from core.environment.context import EnvironmentContext
-from core.environment.docker_host import HostContext
+from core.environment.host_context import HostContext
 from core.machines.connection import Connection
 from core.machines.trees import find_trees, read_tree
 from core.support.errors import Trouble
@@ -84,7 +84,7 @@ async def save_volumes(
     context: EnvironmentContext, volumes: Sequence[Volume], archive: ZipFile, report: Report
 ) -> None:
     """Add the volumes to a backup, one group after another. Raises `Trouble` if one cannot be read consistently."""
-    for group in sharing_users(await users_of(context, volumes)):
+    for group in group_by_consumers(await consumers_of(context, volumes)):
         await _save_group(context, group, archive, report)
     if volumes:
         archive.writestr(VOLUMES, json.dumps([asdict(volume) for volume in volumes], indent=2))
@@ -92,14 +92,14 @@ async def save_volumes(
 
 async def _save_group(context: EnvironmentContext, group: Sequence[Volume], archive: ZipFile, report: Report) -> None:
     async def users() -> frozenset[str]:
-        return frozenset[str]().union(*(await users_of(context, group)).values())
+        return frozenset[str]().union(*(await consumers_of(context, group)).values())
 
     async def require_no_newcomer() -> None:
         if await users() - frozen:
             raise Trouble(f"{group[0].title} got another user while it was read", fix="try again")
 
     connection, frozen = await context.connections.get(group[0].machine), await users()
-    async with held(connection, frozen, group) as copied:
+    async with freeze_consumers(connection, frozen, group) as copied:
         await require_no_newcomer()
         for volume in group:
             report(f"reading {volume.title} on {volume.machine}" + (f"; {_FROZEN}" if frozen and not copied else ""))

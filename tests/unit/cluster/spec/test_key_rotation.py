@@ -12,8 +12,8 @@ import yaml
 
 from core.cluster.spec import key_rotation
 from core.cluster.spec import pki as pki_module
-from core.cluster.spec.certificates import AUTHORITIES, make_authorities
-from core.cluster.spec.key_rotation import Authority, EncryptionKey, Succession, begin, finish, phase_of, turn
+from core.cluster.spec.certificates import AUTHORITIES, create_authorities
+from core.cluster.spec.key_rotation import Authority, EncryptionKey, RotatingKey, activate, begin, finish, phase_of
 from core.cluster.spec.pki import Leaf, Pki
 from core.simulator.certificates import is_trusted
 from core.store.keys import write_private
@@ -24,12 +24,12 @@ SERVER = Leaf("apiserver", "ca", "kube-apiserver", uses=("server",), names=("10.
 @pytest.fixture
 def pki(tmp_path: Path) -> Pki:
     found = Pki(tmp_path / "keys")
-    make_authorities(found)
+    create_authorities(found)
     found.issue(SERVER)
     return found
 
 
-def authorities(pki: Pki) -> list[Succession]:
+def authorities(pki: Pki) -> list[RotatingKey]:
     return [Authority(pki, name) for name in AUTHORITIES]
 
 
@@ -44,10 +44,10 @@ def test_the_order_in_the_file_is_the_state() -> None:
 
 def test_everybody_accepts_the_servers_certificate_in_every_phase(pki: Pki) -> None:
     keys, former = authorities(pki), pki.authority("ca")
-    for change in (begin, turn, finish):
+    for change in (begin, activate, finish):
         known = pki.authority("ca")
         change(keys)
-        if not pki.current(SERVER):
+        if not pki.is_current(SERVER):
             pki.issue(SERVER)
         # Machines that this phase has not reached yet, machines that it has, and pods that have never read anew.
         assert accepted(pki, known)
@@ -59,7 +59,7 @@ def test_everybody_accepts_the_servers_certificate_in_every_phase(pki: Pki) -> N
 
 def test_a_second_exchange_follows_the_first(pki: Pki) -> None:
     for generation in (2, 3):
-        for change in (begin, turn, finish):
+        for change in (begin, activate, finish):
             change(authorities(pki))
         assert pki.generations("ca") == [generation]
     pki.issue(SERVER)
@@ -91,12 +91,12 @@ def test_an_exchange_that_is_killed_at_any_write_is_taken_up(
     with monkeypatch.context() as patched:
         kill_at(patched, number)
         with pytest.raises(Killed):
-            for change in (begin, turn, finish):
+            for change in (begin, activate, finish):
                 change(authorities(pki))
     pki.issue(SERVER)
     assert accepted(pki, pki.authority("ca"))
     assert accepted(pki, former)
-    for change in (begin, turn, finish):
+    for change in (begin, activate, finish):
         change(authorities(pki))
     assert [pki.generations(name) for name in AUTHORITIES] == [[2]] * 3
 
@@ -104,7 +104,7 @@ def test_an_exchange_that_is_killed_at_any_write_is_taken_up(
 def test_the_encryption_key_is_exchanged_in_three_steps(pki: Pki) -> None:
     key = EncryptionKey(pki)
     names = []
-    for change in (begin, turn, finish):
+    for change in (begin, activate, finish):
         change([key])
         names.append([each["name"] for each in _keys(pki)])
     assert names == [["key-1", "key-2"], ["key-2", "key-1"], ["key-2"]]

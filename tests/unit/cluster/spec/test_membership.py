@@ -7,14 +7,14 @@ from hypothesis import strategies as st
 
 from core.cluster.spec.membership import (
     Member,
-    Move,
+    MemberChange,
     choose_voters,
     cluster_voters,
-    first_unsafe_move,
-    plan_moves,
+    first_unsafe_change,
+    plan_member_changes,
     quorum,
-    reason_against,
     tolerance,
+    why_unsafe,
 )
 from core.model.schema.machine_names import MachineName
 
@@ -64,7 +64,7 @@ def test_moves_lead_from_the_current_voters_to_the_wanted_ones(
     current: list[str], wanted: list[str], lost: set[str]
 ) -> None:
     voters = list(current)
-    for move in plan_moves(current, wanted, lost):
+    for move in plan_member_changes(current, wanted, lost):
         assert move.voters_before == len(voters)
         if move.kind == "join":
             assert move.name not in voters
@@ -77,22 +77,22 @@ def test_moves_lead_from_the_current_voters_to_the_wanted_ones(
 
 @given(some_names, some_names)
 def test_joins_precede_the_removal_of_healthy_members(current: list[str], wanted: list[str]) -> None:
-    kinds = [move.kind for move in plan_moves(current, wanted)]
+    kinds = [move.kind for move in plan_member_changes(current, wanted)]
     assert kinds == sorted(kinds)
 
 
 def test_a_lost_member_is_removed_before_others_join() -> None:
-    found = [(move.kind, move.name) for move in plan_moves(["a", "b", "c"], ["a", "b", "d"], lost={"c"})]
+    found = [(move.kind, move.name) for move in plan_member_changes(["a", "b", "c"], ["a", "b", "d"], lost={"c"})]
     assert found == [("leave", "c"), ("join", "d")]
 
 
 def test_a_lost_member_that_is_still_wanted_rejoins() -> None:
-    found = [(move.kind, move.name) for move in plan_moves(["a", "b", "c"], ["a", "b", "c"], lost={"c"})]
+    found = [(move.kind, move.name) for move in plan_member_changes(["a", "b", "c"], ["a", "b", "c"], lost={"c"})]
     assert found == [("leave", "c"), ("join", "c")]
 
 
 def test_a_preview_shows_the_tolerance_before_and_after() -> None:
-    assert Move("join", "kube-4", 3, 4).preview() == "voters 3 → 4, tolerates the loss of 1 → 1"
+    assert MemberChange("join", "kube-4", 3, 4).preview() == "voters 3 → 4, tolerates the loss of 1 → 1"
 
 
 def _members(*healthy: bool) -> list[Member]:
@@ -100,52 +100,58 @@ def _members(*healthy: bool) -> list[Member]:
 
 
 def test_removing_a_healthy_member_while_one_is_down_is_refused() -> None:
-    reason = reason_against(_members(True, True, False), "leave", "m0")
+    reason = why_unsafe(_members(True, True, False), "leave", "m0")
     assert reason is not None
     assert "need 2" in reason
     assert "m2" in reason
 
 
 def test_removing_the_unhealthy_member_is_allowed() -> None:
-    assert reason_against(_members(True, True, False), "leave", "m2") is None
+    assert why_unsafe(_members(True, True, False), "leave", "m2") is None
 
 
 def test_the_last_voter_cannot_be_removed() -> None:
-    assert reason_against(_members(True), "leave", "m0") is not None
+    assert why_unsafe(_members(True), "leave", "m0") is not None
 
 
 def test_a_member_can_join_a_single_healthy_voter() -> None:
-    assert reason_against(_members(True), "join", "m9") is None
+    assert why_unsafe(_members(True), "join", "m9") is None
 
 
 def test_no_member_can_join_without_a_quorum() -> None:
-    assert reason_against(_members(True, False, False), "join", "m9") is not None
+    assert why_unsafe(_members(True, False, False), "join", "m9") is not None
 
 
 def test_a_sequence_with_an_unsafe_move_is_refused() -> None:
     known = [*_members(True, True, True), Member("9", "m9", "", learner=True)]
-    assert first_unsafe_move(known, plan_moves(["m0", "m1", "m2"], ["m0"])) is None
-    assert first_unsafe_move(known, plan_moves(["m0", "m1", "m2"], ["m0", "m1", "m9"])) is None
+    assert first_unsafe_change(known, plan_member_changes(["m0", "m1", "m2"], ["m0"])) is None
+    assert first_unsafe_change(known, plan_member_changes(["m0", "m1", "m2"], ["m0", "m1", "m9"])) is None
     down = _members(True, False, True)
-    assert "only 1 are healthy (down: m1)" in str(first_unsafe_move(down, plan_moves(["m0", "m1", "m2"], ["m0", "m1"])))
-    assert "need 3 of them" in str(first_unsafe_move(down, plan_moves(["m0", "m1", "m2"], ["m0", "m1", "m3"])))
-    assert first_unsafe_move(down, plan_moves(["m0", "m1", "m2"], ["m0", "m2"])) is None, "the unhealthy member leaves"
+    assert "only 1 are healthy (down: m1)" in str(
+        first_unsafe_change(down, plan_member_changes(["m0", "m1", "m2"], ["m0", "m1"]))
+    )
+    assert "need 3 of them" in str(
+        first_unsafe_change(down, plan_member_changes(["m0", "m1", "m2"], ["m0", "m1", "m3"]))
+    )
+    assert first_unsafe_change(down, plan_member_changes(["m0", "m1", "m2"], ["m0", "m2"])) is None, (
+        "the unhealthy member leaves"
+    )
 
 
 def test_a_join_needs_a_quorum_without_the_new_member() -> None:
-    assert first_unsafe_move(_members(True, True, False, True, True), [Move("join", "m9", 5, 6)]) is None
+    assert first_unsafe_change(_members(True, True, False, True, True), [MemberChange("join", "m9", 5, 6)]) is None
     two_down = _members(True, True, False, False, True)
-    assert "need 4 of them, but only 3" in str(first_unsafe_move(two_down, [Move("join", "m9", 5, 6)]))
+    assert "need 4 of them, but only 3" in str(first_unsafe_change(two_down, [MemberChange("join", "m9", 5, 6)]))
     assert "need 3 of them, but only 2" in str(
-        first_unsafe_move(_members(True, True, False), [Move("join", "m9", 3, 4)])
+        first_unsafe_change(_members(True, True, False), [MemberChange("join", "m9", 3, 4)])
     )
-    assert first_unsafe_move(two_down, [Move("leave", "m2", 5, 4), Move("join", "m9", 4, 5)]) is None
+    assert first_unsafe_change(two_down, [MemberChange("leave", "m2", 5, 4), MemberChange("join", "m9", 4, 5)]) is None
 
 
 @given(st.lists(st.booleans(), min_size=1, max_size=9), st.integers(0, 8))
 def test_an_allowed_removal_keeps_the_quorum(healthy: list[bool], victim: int) -> None:
     known = _members(*healthy)
     name = known[victim % len(known)].name
-    if reason_against(known, "leave", name) is None:
+    if why_unsafe(known, "leave", name) is None:
         staying = [member for member in known if member.name != name]
         assert sum(member.healthy for member in staying) >= quorum(len(staying))

@@ -11,7 +11,7 @@ import pytest
 from cryptography import x509
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
-from core.cluster.spec.certificates import cluster_leaves, make_authorities, missing_authorities, stale_leaves
+from core.cluster.spec.certificates import cluster_leaves, create_authorities, missing_authorities, stale_leaves
 from core.cluster.spec.pki import Leaf, Pki
 
 SERVER = Leaf("apiserver", "ca", "kube-apiserver", uses=("server",), names=("kube-1", "10.0.0.1", "::1"))
@@ -20,20 +20,20 @@ SERVER = Leaf("apiserver", "ca", "kube-apiserver", uses=("server",), names=("kub
 @pytest.fixture
 def pki(tmp_path: Path) -> Pki:
     found = Pki(tmp_path / "keys")
-    make_authorities(found)
+    create_authorities(found)
     return found
 
 
 def test_authorities_are_missing_until_they_are_created(tmp_path: Path) -> None:
     pki = Pki(tmp_path)
     assert set(missing_authorities(pki)) == {"ca", "etcd-ca", "front-proxy-ca", "sa.key", "encryption.yaml"}
-    make_authorities(pki)
+    create_authorities(pki)
     assert missing_authorities(pki) == []
 
 
 def test_an_existing_authority_is_kept(pki: Pki) -> None:
     before = pki.authority("ca")
-    make_authorities(pki)
+    create_authorities(pki)
     assert pki.authority("ca") == before
 
 
@@ -64,15 +64,15 @@ def test_certificates_are_backdated_for_slow_clocks(pki: Pki) -> None:
 )
 def test_a_certificate_with_another_spec_is_not_current(pki: Pki, changed: Leaf) -> None:
     pki.issue(SERVER)
-    assert pki.current(SERVER)
-    assert not pki.current(changed)
+    assert pki.is_current(SERVER)
+    assert not pki.is_current(changed)
 
 
 def test_a_truncated_certificate_is_not_current(pki: Pki) -> None:
     pki.issue(SERVER)
     path = pki.directory / "apiserver.crt"
     path.write_bytes(path.read_bytes()[:100])
-    assert not pki.current(SERVER)
+    assert not pki.is_current(SERVER)
 
 
 def test_issued_cluster_certificates_are_current(pki: Pki) -> None:

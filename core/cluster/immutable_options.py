@@ -1,0 +1,82 @@
+"""Options that cannot be changed after a cluster's creation: stored, and compared with its spec."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from core.cluster.context import ClusterContext
+from core.cluster.spec.versions import INSTALLED, recorded_versions, version_problem
+from core.engine.step import Change, Report, Step
+from core.model.checks.cluster import service_network
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.providers import ProviderModel
+from core.model.schema.versions import minor_of
+
+OPTIONS = "options"
+"""Key in the store: the options with which a cluster was created."""
+
+VERSION = "version"
+"""Key in the store: the Kubernetes minor version of the control plane."""
+
+_FIXED = ("network", "pod_cidr", "service_cidr", "dns_domain", "node_pattern", "gateway_pattern")
+
+
+def immutable_options(cluster: KubernetesCluster) -> dict[str, str]:
+    """The options on which running pods, addresses and names depend."""
+    return {name: str(getattr(cluster, name)) for name in _FIXED}
+
+
+def with_service_range(
+    cluster: KubernetesCluster, provider: ProviderModel, stored: Mapping[str, object]
+) -> KubernetesCluster:
+    """The cluster with its service range set; a deployed cluster keeps the default with which it was created."""
+    if "service_cidr" in cluster.model_fields_set:
+        return cluster
+    options = stored.get(OPTIONS)
+    known = options.get("service_cidr") if isinstance(options, Mapping) else None
+    return cluster.model_copy(update={"service_cidr": known or service_network(cluster, provider)})
+
+
+def forbidden_changes(cluster: KubernetesCluster, stored: Mapping[str, object]) -> list[str]:
+    """The spec's changes that are not possible, one message each; `stored` are the cluster's values in the store."""
+    options = stored.get(OPTIONS)
+    before: Mapping[str, str] = options if isinstance(options, Mapping) else {}
+    messages = [
+        f"{name} cannot be changed from {before[name]} to {value} on a deployed cluster"
+        for name, value in immutable_options(cluster).items()
+        if before.get(name, value) != value and (name != "service_cidr" or name in cluster.model_fields_set)
+    ]
+    minor = stored.get(VERSION)
+    problem = version_problem(minor if isinstance(minor, str) else None, recorded_versions(stored), cluster.version)
+    return [*messages, problem] if problem else messages
+
+
+def options_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+    """Store the cluster's options before they are used."""
+    options = {OPTIONS: immutable_options(context.blueprint.cluster)}
+    return _store_step(context, OPTIONS, "store the cluster's options", options, requires)
+
+
+def version_step(context: ClusterContext, requires: Sequence[str]) -> Step:
+    """Store the control plane's version once its API answers, and those of all components."""
+    blueprint = context.blueprint
+    versions = {VERSION: minor_of(blueprint.cluster.version), INSTALLED: dict(blueprint.versions)}
+    recorded = context.as_installed and context.store.values.get(context.environment, context.name, VERSION)
+    return _store_step(context, VERSION, "store the cluster's version", {} if recorded else versions, requires)
+
+
+def _store_step(
+    context: ClusterContext, phase: str, title: str, wanted: Mapping[str, object], requires: Sequence[str]
+) -> Step:
+    values = context.store.values
+
+    async def probe() -> Sequence[Change]:
+        known = values.all(context.environment, context.name)
+        done = all(known.get(key) == value for key, value in wanted.items())
+        return [] if done else [Change("update", f"record of the cluster's {phase}")]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        for key, value in wanted.items():
+            values.set(context.environment, context.name, key, value)
+
+    return context.step(phase, title, probe, apply, requires=frozenset(requires))

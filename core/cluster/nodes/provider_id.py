@@ -1,0 +1,59 @@
+"""Gives the successor of a lost server a Node object of its own, since a node's provider id cannot be changed.
+
+Source: `ValidateNodeUpdate` in kubernetes, pkg/apis/core/validation/validation.go.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from core.cluster.context import ClusterContext, single_change
+from core.cluster.spec.layout import Node
+from core.cluster.spec.node_labels import APPLIED
+from core.cluster.waiting import api_problem
+from core.engine.step import Change, Report, Step
+from core.kube.client import paths
+from core.kube.client.api import Object
+
+
+def recreate_node_step(context: ClusterContext, node: Node) -> Step:
+    """Replace a Node object that names a former server, before the new server's kubelet starts."""
+
+    async def outdated() -> Object | None:
+        machine = context.machines.get(node.name)
+        if machine is None or await api_problem(context):
+            return None
+        live = await (await context.api()).get(paths.node(node.name))
+        return live if live and has_stale_provider_id(live, machine.provider_id) else None
+
+    async def probe() -> Sequence[Change]:
+        return single_change("update", f"node {node.name}", "belongs to a former server") if await outdated() else []
+
+    async def apply(_: Sequence[Change], report: Report) -> None:
+        if live := await outdated():
+            api = await context.api()
+            await api.delete(paths.node(node.name), uid=live["metadata"]["uid"])
+            await api.create(paths.collection("v1", "nodes"), recreated_node(live))
+            report(f"node {node.name} created again for its new server")
+
+    requires = frozenset({context.id("create", node), context.id("access")})
+    return context.step("renew-node", f"node of {node.name}", probe, apply, node=node, requires=requires)
+
+
+def has_stale_provider_id(live: Object, provider_id: str) -> bool:
+    """Whether the node's id differs in its last part; a cloud controller of the user's may put a region before it."""
+    found = str(live["spec"].get("providerID", ""))
+    return bool(found and provider_id) and found.rpartition("/")[2] != provider_id.rpartition("/")[2]
+
+
+def recreated_node(live: Object) -> Object:
+    """A node with the labels, taints and cordon that people gave the former one; Kubernetes sets its own again."""
+    metadata, spec = live["metadata"], live["spec"]
+    annotations = {key: value for key, value in metadata.get("annotations", {}).items() if key == APPLIED}
+    taints = [taint for taint in spec.get("taints") or () if not taint["key"].startswith("node.kubernetes.io/")]
+    return {
+        "apiVersion": "v1",
+        "kind": "Node",
+        "metadata": {"name": metadata["name"], "labels": metadata.get("labels", {}), "annotations": annotations},
+        "spec": {"taints": taints, "unschedulable": bool(spec.get("unschedulable"))},
+    }

@@ -1,0 +1,112 @@
+"""The versions of a cluster's components, as recorded and as the cluster itself tells."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+
+from core.cluster.context import ClusterContext
+from core.cluster.daemons.system_objects import LABELS
+from core.cluster.spec.images import image_version
+from core.cluster.spec.membership import Member
+from core.cluster.spec.versions import (
+    DOWNGRADE,
+    ROLLING_BACK,
+    NodeVersions,
+    downgrade_advice,
+    newest_versions,
+    node_versions,
+    nodes_skipping_a_minor,
+    recorded_versions,
+    version_problem,
+)
+from core.kube.client.api import Object
+from core.machines.steps import Unknown
+from core.model.schema.versions import minor_of
+from core.support.errors import Refusal, Trouble
+
+_PATIENCE = 5.0
+"""Seconds after which the cluster's own answer is not waited for: the record says what was deployed."""
+
+_SYSTEM = "/apis/apps/v1/namespaces/kube-system/deployments"
+
+_ESSENTIAL = ("coredns", "calico")
+"""Components that run as Deployments, and that users do not replace with their own."""
+
+
+async def resolve_versions(context: ClusterContext, members: Sequence[Member]) -> dict[str, str]:
+    """Raise the blueprint's versions to those that the cluster has, and return the latter; empty if it is new.
+
+    Raises:
+        Refusal: the document's Kubernetes version is older, or the upgrade before it is not finished.
+    """
+    stored = context.store.values.all(context.environment, context.name)
+    recorded = recorded_versions(stored)
+    if ROLLING_BACK in stored and minor_of(recorded["kubernetes"]) == minor_of(context.blueprint.cluster.version):
+        context.blueprint.versions = {**context.blueprint.versions, **recorded}
+        return recorded
+    etcd = [{"etcd": member.version} for member in members if member.version]
+    nodes, images = await asyncio.gather(running_versions(context), _system_versions(context)) if stored else ({}, {})
+    found = newest_versions(recorded, *etcd, *nodes.values(), images)
+    # Others may have added nodes with another runtime.
+    installed = {name: version for name, version in found.items() if name in context.blueprint.versions}
+    if problem := version_problem(None, installed, context.blueprint.cluster.version):
+        raise Refusal(
+            problem,
+            where=context.name,
+            fix=downgrade_advice(context.environment) if DOWNGRADE in problem else "undo the change",
+        )
+    _refuse_unfinished(context, nodes, installed)
+    context.blueprint.versions = newest_versions(context.blueprint.versions, installed)
+    return installed
+
+
+async def pin_running_versions(context: ClusterContext) -> None:
+    """Give the cluster's own Deployments the versions that they run, which an unfinished upgrade has not all raised."""
+    if context.blueprint.keeps_versions and context.store.values.all(context.environment, context.name):
+        deployments = [found for found in await _listed(context, _SYSTEM) if _is_ours(found)]
+        context.blueprint.versions = {**context.blueprint.versions, **_image_versions(deployments)}
+
+
+async def running_versions(context: ClusterContext) -> NodeVersions:
+    """The versions that the nodes report; empty if the API does not answer."""
+    return node_versions(await _listed(context, "/api/v1/nodes"))
+
+
+def _refuse_unfinished(context: ClusterContext, nodes: NodeVersions, installed: Mapping[str, str]) -> None:
+    """Refuse the next minor version before the present one is complete; one that has begun must be able to end."""
+    wanted, present = minor_of(context.blueprint.cluster.version), minor_of(installed.get("kubernetes", ""))
+    staying = {node.name for node in context.blueprint.layout.nodes if context.exists(node)}
+    if wanted != present and (
+        behind := [name for name in sorted(nodes_skipping_a_minor(nodes, wanted)) if name in staying]
+    ):
+        raise Refusal(
+            f"the upgrade to {present} is not finished on {', '.join(behind)}",
+            where=context.name,
+            fix=f'deploy `version: "{present}"` until the condition VersionsMatch holds, then {wanted}',
+        )
+
+
+async def _system_versions(context: ClusterContext) -> dict[str, str]:
+    versions = _image_versions(await _listed(context, _SYSTEM))
+    return {name: version for name, version in versions.items() if name in _ESSENTIAL}
+
+
+async def _listed(context: ClusterContext, path: str) -> list[Object]:
+    if not context.api_exists:
+        return []
+    try:
+        async with asyncio.timeout(_PATIENCE):
+            listed = await (await context.api()).get(path)
+    except (Trouble, OSError, Unknown):
+        return []
+    return list((listed or {}).get("items", ()))
+
+
+def _is_ours(deployment: Object) -> bool:
+    return LABELS.items() <= dict(deployment["metadata"].get("labels") or {}).items()
+
+
+def _image_versions(deployments: Sequence[Object]) -> dict[str, str]:
+    pods = [deployment["spec"]["template"]["spec"] for deployment in deployments]
+    return newest_versions(*(image_version(container["image"]) for pod in pods for container in pod["containers"]))

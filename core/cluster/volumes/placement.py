@@ -1,0 +1,114 @@
+"""Chooses the node for volumes: one on which their pods can run, or else one that keeps them until there is one."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections import Counter
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from core.cluster.volumes.local import LocalVolume
+from core.cluster.volumes.scheduling import Pod, fits
+from core.kube.client import paths
+from core.kube.client.api import Cluster, Object
+
+_READ = (
+    ("v1", "nodes"),
+    ("v1", "pods"),
+    ("apps/v1", "deployments"),
+    ("apps/v1", "statefulsets"),
+    ("batch/v1", "cronjobs"),
+)
+_ANY_POD = Pod("", {}, {})
+
+
+@dataclass(frozen=True, slots=True)
+class Placement:
+    """A cluster's nodes by name, its pods, the templates of its workloads, and its local volumes."""
+
+    nodes: Mapping[str, Object]
+    pods: Sequence[Pod]
+    templates: Sequence[Pod]
+    volumes: Sequence[LocalVolume]
+
+    def users(self, volume: LocalVolume) -> list[Pod]:
+        """What mounts a volume. A template comes first: it is there without replicas, and says what pods will be."""
+        templates = [template for template in self.templates if volume.claim in template.claims]
+        return templates or [pod for pod in self.pods if volume.claim in pod.claims]
+
+    def together(self, volume: LocalVolume) -> list[LocalVolume]:
+        """A volume and all that have to be on the same node, because pods mount several."""
+        group = [volume]
+        for member in group:
+            claims = {claim for user in self.users(member) for claim in user.claims}
+            known = {each.name for each in group}
+            group += [other for other in self.volumes if other.claim in claims and other.name not in known]
+        return group
+
+    def suits(self, volume: LocalVolume, node: str) -> bool:
+        """Whether all pods of a volume, and of those that belong with it, could run on a node."""
+        group = self.together(volume)
+        claims = {member.claim for member in group}
+        others = [self._placed(pod) for pod in self.pods if not pod.claims & claims]
+        users = [user for member in group for user in self.users(member)]
+        return all(fits(user, node, self.nodes, others) for user in users or [_ANY_POD])
+
+    def ranked(self, volume: LocalVolume, candidates: Collection[str], workers: Collection[str]) -> list[str]:
+        """The best node first: that of the pods' other volumes, one that suits, a worker, one with few volumes."""
+        shared = {member.node for member in self.together(volume)}
+        held = Counter(each.node for each in self.volumes)
+
+        def rank(node: str) -> tuple[bool, bool, bool, int, str]:
+            return node not in shared, not self.suits(volume, node), node not in workers, held[node], node
+
+        return sorted(candidates, key=rank)
+
+    def strays(self, volume: LocalVolume, workers: Collection[str]) -> list[LocalVolume]:
+        """Those of the volumes that belong together which are not on the best of their nodes."""
+        group = self.together(volume)
+        best = self.ranked(volume, {member.node for member in group}, workers)[0]
+        return [member for member in group if member.node != best]
+
+    def moved(self, names: Collection[str], node: str) -> Placement:
+        """The cluster after these volumes have moved to a node."""
+        return replace(
+            self, volumes=[replace(each, node=node) if each.name in names else each for each in self.volumes]
+        )
+
+    def _placed(self, pod: Pod) -> Pod:
+        """A pod with a local volume is, or will be, on that volume's node."""
+        return replace(pod, node=next((each.node for each in self.volumes if each.claim in pod.claims), pod.node))
+
+
+async def read_placement(api: Cluster, volumes: Sequence[LocalVolume]) -> Placement:
+    """What decides where these volumes can go."""
+    listed = await asyncio.gather(*(api.list(paths.collection(*kind), dict) for kind in _READ))
+    nodes, pods, deployments, stateful_sets, cron_jobs = listed
+    templates = [_template(deployment, deployment["spec"]["template"]) for deployment in deployments]
+    templates += [_template(job, job["spec"]["jobTemplate"]["spec"]["template"]) for job in cron_jobs]
+    templates += [template for stateful in stateful_sets for template in _replicas(stateful, volumes)]
+    running = [replace(_template(pod, pod), node=pod["spec"].get("nodeName", "")) for pod in pods if is_active(pod)]
+    return Placement({node["metadata"]["name"]: node for node in nodes}, running, templates, volumes)
+
+
+def is_active(pod: Object) -> bool:
+    """Whether a pod runs or is about to."""
+    return pod.get("status", {}).get("phase") not in ("Succeeded", "Failed")
+
+
+def _template(owner: Object, template: Object) -> Pod:
+    return Pod(owner["metadata"]["namespace"], template.get("metadata", {}).get("labels") or {}, template["spec"])
+
+
+def _replicas(stateful: Object, volumes: Sequence[LocalVolume]) -> Iterator[Pod]:
+    """A StatefulSet's template, and its pods with their own claims: TEMPLATE-SET-ORDINAL."""
+    template, name = _template(stateful, stateful["spec"]["template"]), stateful["metadata"]["name"]
+    prefixes = [f"{claim['metadata']['name']}-{name}-" for claim in stateful["spec"].get("volumeClaimTemplates") or ()]
+    if not prefixes:
+        yield template
+        return
+    pattern = re.compile(rf"{template.namespace}/{re.escape(prefixes[0])}(\d+)")
+    for ordinal in (match[1] for volume in volumes if (match := pattern.fullmatch(volume.claim))):
+        own = [{"persistentVolumeClaim": {"claimName": f"{prefix}{ordinal}"}} for prefix in prefixes]
+        yield replace(template, spec=template.spec | {"volumes": [*(template.spec.get("volumes") or ()), *own]})

@@ -1,0 +1,46 @@
+"""The ownership marks that this home puts on an environment's machines."""
+
+from __future__ import annotations
+
+import socket
+from functools import partial
+from pathlib import Path
+
+from core.cluster.nodes.cleanup import clean_up_machine
+from core.cluster.spec.key_rotation import FIRST_AUTHORITY
+from core.machines.connections import Connections
+from core.providers.marks import Mark, fingerprint
+from core.providers.ownership import Ownership
+from core.store.home import home_identity
+from core.store.keys import keys_directory, read_private
+from core.store.store import Store
+from core.support.user import current_user
+
+IMPORT_COUNT, EXPORTED = "term", "exported"
+"""The store's keys, of the environment as a whole: how many homes had it before this one, and that another may have it
+by now.
+"""
+
+
+def ownership_of(store: Store, environment: str, connections: Connections, taken: frozenset[str]) -> Ownership:
+    """The ownership check of an environment; `taken` are the names of machines to take over."""
+
+    def known(machine: str) -> bool:
+        record = store.machines.get(environment, machine)
+        return record is not None and record.address is not None
+
+    return Ownership(partial(_mark, store, environment), known, partial(clean_up_machine, connections), taken)
+
+
+def _mark(store: Store, environment: str, component: str, machine: str) -> Mark:
+    """This environment's mark for a machine; without a fingerprint until the cluster has an authority."""
+    keys = keys_directory(store.home, environment) / "clusters" / component
+    authority = read_private(keys / FIRST_AUTHORITY) or read_private(keys / "ca.crt")
+    known_by = fingerprint(authority) if authority else ""
+    term = int(store.values.get(environment, "", IMPORT_COUNT, 0))
+    return Mark(home_identity(store.home), home_location(store.home), environment, component, machine, known_by, term)
+
+
+def home_location(home: Path) -> str:
+    """The user, computer and directory of a home."""
+    return f"{current_user()}@{socket.gethostname()}:{home}"

@@ -1,0 +1,53 @@
+"""The context of pods in their cluster."""
+
+from __future__ import annotations
+
+from core.cluster.context import ClusterContext
+from core.environment.access.existing_cluster import ExistingCluster
+from core.environment.applications.endpoints import record_endpoints
+from core.environment.applications.variables import value_sources
+from core.environment.context import EnvironmentContext
+from core.model.ports.endpoint import GatewayAddress
+from core.workloads.pods.context import AddressPatience, Site
+
+ADDRESS_PATIENCE = AddressPatience()
+
+
+def pod_site(context: EnvironmentContext, cluster: ClusterContext) -> Site:
+    """The place of a cluster's pods."""
+    return Site(
+        sources=value_sources(context),
+        name=cluster.name,
+        cluster=cluster.api,
+        exists=lambda: cluster.api_exists,
+        gateways=lambda: _gateways(cluster),
+        record=lambda component, endpoints: record_endpoints(context, component, endpoints),
+        ports=context.cloud.gateway_ports,
+    )
+
+
+def existing_site(context: EnvironmentContext, existing: ExistingCluster) -> Site:
+    """The place of the pods in a cluster that exists."""
+    return Site(
+        sources=value_sources(context),
+        name=context.name,
+        cluster=existing.api,
+        exists=lambda: True,
+        gateways=lambda: (),
+        record=lambda component, endpoints: record_endpoints(context, component, endpoints),
+        place=existing.place,
+        publish=existing.provider.publish,
+        address_patience=ADDRESS_PATIENCE,
+    )
+
+
+def _gateways(cluster: ClusterContext) -> list[GatewayAddress]:
+    if shared := cluster.blueprint.cluster.gateways.address:
+        return [GatewayAddress(shared)]
+    found = []
+    for node in cluster.blueprint.layout.of("gateway"):
+        machine = cluster.machines.get(node.name)
+        address = cluster.blueprint.addresses.get(node.name)
+        if address:
+            found.append(GatewayAddress(address, machine.floating if machine else None))
+    return found

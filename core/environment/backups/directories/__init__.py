@@ -1,1 +1,0 @@
-"""Directories of backups: written every night, thinned out, listed and verified."""

@@ -1,0 +1,52 @@
+"""Finds backups and says what they are, without a passphrase."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from pathlib import Path
+
+from core.store.export_file import Label, inspect, is_export
+from core.support.errors import Refusal
+
+SUFFIX = ".backup"
+
+
+@dataclass(frozen=True, slots=True)
+class ListedBackup:
+    """A file; `problem` is empty if none was found. One of format 1 has no label, an unreadable one no format."""
+
+    path: Path
+    size: int = 0
+    format: int | None = None
+    label: Label | None = None
+    problem: str = ""
+
+
+def list_backups(places: Iterable[Path]) -> list[ListedBackup]:
+    """The named files, and the backups and exports in the named directories; the newest first."""
+    paths = [path for place in places for path in (_backups_in(place) if place.is_dir() else [place])]
+    listed = map(_listed, dict.fromkeys(paths))
+    return sorted(listed, key=lambda backup: -backup.label.time if backup.label else 0)
+
+
+def _backups_in(directory: Path) -> list[Path]:
+    return [path for path in sorted(directory.iterdir()) if path.is_file() and _seems_backup(path)]
+
+
+def _seems_backup(path: Path) -> bool:
+    """The name counts as well, so that a backup whose beginning is damaged is not overlooked."""
+    try:
+        return path.suffix == SUFFIX or is_export(path)
+    except OSError:
+        return False
+
+
+def _listed(path: Path) -> ListedBackup:
+    try:
+        export = inspect(path)
+        return ListedBackup(path, path.stat().st_size, export.format, export.label)
+    except Refusal as refusal:
+        return ListedBackup(path, path.stat().st_size, problem=refusal.what)
+    except OSError as error:
+        return ListedBackup(path, problem=f"the file cannot be read: {error.strerror}")

@@ -1,0 +1,154 @@
+"""Backups: an exported environment with snapshots of its clusters' etcd, and what a restore takes from them."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import AbstractContextManager, ExitStack, contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import IO
+
+from core.cluster.encryption.snapshot_label import read_label
+from core.cluster.etcd.snapshots import cluster_of
+from core.cluster.spec.certificates import missing_authorities
+from core.cluster.spec.pki import Pki
+from core.engine.lock import acquire
+from core.environment.backups.exporting import SNAPSHOTS
+from core.environment.backups.importing import UnlockedExport
+from core.environment.backups.volume_index import Volume, saved_volumes
+from core.providers.state_files import assignments_file
+from core.store.keys import discard_directory, keys_directory, private_draft, read_private, write_private
+from core.store.store import Store
+from core.support.errors import Refusal
+
+
+@dataclass(frozen=True, slots=True)
+class RestoreSource:
+    """What is to be restored: snapshots by file name, in a `backup`, in a `file` of their own, or else in the home."""
+
+    environment: str
+    snapshots: Sequence[str]
+    backup: UnlockedExport | None = None
+    file: Path | None = None
+    volumes: Sequence[Volume] = ()
+    """The volumes of the backup that go back as well."""
+
+    def open(self, store: Store, snapshot: str) -> AbstractContextManager[IO[bytes]]:
+        """The content of a snapshot."""
+        if self.backup is not None:
+            return self.backup.member(f"{SNAPSHOTS}{snapshot}")
+        return (self.file or self._in_home(store, snapshot)).open("rb")
+
+    def keep(self, store: Store, snapshot: str) -> Path:
+        """Copy a snapshot to the home, if it comes from elsewhere."""
+        if self.backup or self.file:
+            with self.open(store, snapshot) as content, private_draft(self._in_home(store, snapshot)) as file:
+                shutil.copyfileobj(content, file)
+        return self._in_home(store, snapshot)
+
+    def _in_home(self, store: Store, snapshot: str) -> Path:
+        return store.home / "snapshots" / self.environment / snapshot
+
+
+def snapshot_source(store: Store, file: Path) -> RestoreSource | None:
+    """The source, if the file is a snapshot: one that this home keeps, or a copy of one.
+
+    Raises:
+        Refusal: it is unknown which environment of this home it is of.
+    """
+    directory = file.resolve().parent
+    if cluster_of(file) and directory.parent == (store.home / "snapshots").resolve():
+        return RestoreSource(directory.name, [file.name])
+    with file.open("rb") as content:
+        label = read_label(content)
+    if label is None:
+        return RestoreSource(_only_owner(store, file), [file.name], file=file) if cluster_of(file) else None
+    if not cluster_of(Path(label.snapshot)) or "/" in label.snapshot:
+        raise Refusal("the snapshot's label is damaged", where=str(file), fix="use another copy of it")
+    if store.environments.get(label.environment) is None:
+        what = f"the snapshot is of environment {label.environment}, which is not in this home, and has no keys"
+        raise Refusal(what, where=str(file), fix="import the environment first, or restore a backup")
+    return RestoreSource(label.environment, [label.snapshot], file=file)
+
+
+def _only_owner(store: Store, snapshot: Path) -> str:
+    """The environment with the cluster of a snapshot that has no label."""
+    cluster = cluster_of(snapshot)
+    names = [record.name for record in store.environments.list() if store.machines.list(record.name, cluster)]
+    if len(names) != 1:
+        what = f"the snapshot does not name its environment, and {len(names) or 'none'} here have a cluster {cluster}"
+        raise Refusal(what, where=str(snapshot), fix=f"copy it to {store.home / 'snapshots'}/ENVIRONMENT/")
+    return names[0]
+
+
+def backup_source(backup: UnlockedExport, *, with_volumes: bool = True) -> RestoreSource:
+    """What an unlocked backup restores. Raises `Refusal` if it has neither a snapshot nor a volume."""
+    volumes = saved_volumes(backup) if with_volumes else []
+    if not (backup.snapshots or volumes):
+        fix = "`gondolier import` brings its environment here; `gondolier backup` writes files with snapshots"
+        raise Refusal("the file has no snapshot of etcd", fix=fix)
+    return RestoreSource(backup.environment, sorted(backup.snapshots), backup, volumes=volumes)
+
+
+def lost_keys(store: Store, backup: UnlockedExport, clusters: Collection[str]) -> dict[Path, bytes]:
+    """The private files that these clusters or the environment's machines need, and only the backup still has."""
+    directory, carried = keys_directory(store.home, backup.environment), backup.keys
+    machines = {machine.name for machine in store.machines.list(backup.environment)}
+
+    def is_needed(name: str) -> bool:
+        match name.split("/"):
+            case ["clusters", cluster, *_]:
+                # Files of other authorities would not fit those that are left.
+                authority = f"clusters/{cluster}/ca.crt"
+                fits = read_private(directory / authority) in (None, carried.get(authority))
+                return cluster in clusters and fits and bool(missing_authorities(Pki(directory / "clusters" / cluster)))
+            case ["hosts", machine]:
+                return not machines or machine.removesuffix(".pub") in machines
+        return True
+
+    missing = (name for name in carried if not (directory / name).exists())
+    return {directory / name: carried[name] for name in missing if is_needed(name)}
+
+
+@contextmanager
+def provisional_import(store: Store, source: RestoreSource, clusters: Collection[str]) -> Iterator[None]:
+    """Bring to the home what only the backup has: the environment, or lost keys. Nothing is replaced.
+
+    Without these files, the machines could not be checked. They go again if the block raises before it records a run.
+    """
+    name, undo = source.environment, ExitStack()
+    if source.backup is not None and store.environments.get(name) is None:
+        source.backup.import_into(store, anew=True)
+        undo.callback(_forget, store, name, source.snapshots)
+    elif source.backup is not None:
+        _write_locked(store, name, lost_keys(store, source.backup, clusters), undo)
+    latest = store.deployments.latest(name)
+    try:
+        yield
+    except BaseException:
+        if store.deployments.latest(name) == latest:
+            undo.close()
+        raise
+
+
+def _write_locked(store: Store, environment: str, files: dict[Path, bytes], undo: ExitStack) -> None:
+    lock = acquire(store, environment)
+    try:
+        for path, content in files.items():
+            write_private(path, content)
+            undo.callback(path.unlink)
+    finally:
+        lock.release()
+
+
+def _forget(store: Store, environment: str, snapshots: Collection[str]) -> None:
+    """Remove an environment that was just made from a file, which still has all of it."""
+    store.environments.delete(environment)
+    discard_directory(keys_directory(store.home, environment))
+    assignments_file(store.home, environment).unlink(missing_ok=True)
+    directory = store.home / "snapshots" / environment
+    for snapshot in snapshots:
+        (directory / snapshot).unlink(missing_ok=True)
+    if directory.exists() and not any(directory.iterdir()):
+        directory.rmdir()

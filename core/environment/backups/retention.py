@@ -1,0 +1,46 @@
+"""Names the regular backups of an environment in a directory, and chooses those that are no longer kept."""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from core.environment.backups.listing import SUFFIX, list_backups
+from core.store.export_file import Label
+
+_DAY = 86400
+
+
+@dataclass(frozen=True, slots=True)
+class Destination:
+    """Where regular backups go, and whether they hold the data of volumes."""
+
+    directory: Path
+    passphrase: str = field(repr=False)
+    volumes: bool = False
+
+
+def scheduled_backup_name(environment: str) -> str:
+    """The name of a regular backup that is written now."""
+    return f"{environment}-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}{SUFFIX}"
+
+
+def scheduled_backups(directory: Path, environment: str, identity: str) -> dict[Path, Label]:
+    """The complete backups of this very environment that have a regular name, the newest first."""
+    regular = re.compile(rf"{re.escape(environment)}-\d{{8}}T\d{{6}}Z{re.escape(SUFFIX)}")
+    listed = list_backups(path for path in directory.iterdir() if regular.fullmatch(path.name) and path.is_file())
+    return {backup.path: backup.label for backup in listed if backup.label and backup.label.id == identity}
+
+
+def expired_backups(labels: Sequence[Label], clusters: Collection[str], *, count: int, days: float) -> list[Label]:
+    """The backups beyond the first `count`, and those more than `days` older than the first, which is the latest.
+
+    The latest backup with volumes stays, and so does the latest one of each of the `clusters`.
+    """
+    needed = [labels[0], next((label for label in labels if label.volumes), None)]
+    needed += [next((label for label in labels if cluster in label.clusters), None) for cluster in clusters]
+    oldest = labels[0].time - days * _DAY
+    return [label for at, label in enumerate(labels) if (at >= count or label.time < oldest) and label not in needed]

@@ -1,0 +1,66 @@
+"""Proves that a backup could be restored, as far as that can be known without machines."""
+
+from __future__ import annotations
+
+import sqlite3
+import tarfile
+import zlib
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from zipfile import BadZipFile
+
+from core.cluster.encryption.snapshot_keys import missing_keys
+from core.cluster.etcd.snapshots import cluster_of, is_intact
+from core.cluster.spec.keyring import keys_in
+from core.environment.backups.exporting import ROWS, SNAPSHOTS
+from core.environment.backups.importing import UnlockedExport, whole
+from core.environment.backups.listing import ListedBackup
+from core.environment.backups.volume_index import Volume, saved_volumes
+from core.store.transfer import read_rows
+from core.support.errors import Refusal
+
+_AUTHORITY = ("ca.crt", "ca.key")
+
+
+def verify_backup(listed: ListedBackup, passphrase: str) -> ListedBackup:
+    """The file with the problems that decrypting and reading all of it shows; nothing is written."""
+    if listed.problem:
+        return listed
+    try:
+        return replace(listed, problem="; ".join(_problems(UnlockedExport(whole(listed.path), passphrase))))
+    except Refusal as refusal:
+        return replace(listed, problem=refusal.what)
+    except (OSError, BadZipFile, zlib.error, sqlite3.Error) as error:
+        return replace(listed, problem=f"the file cannot be read: {error}")
+
+
+def _problems(backup: UnlockedExport) -> Iterator[str]:
+    read_rows(backup.read(ROWS))
+    for snapshot in backup.snapshots:
+        yield from _snapshot_problems(backup, snapshot)
+    for volume in saved_volumes(backup):
+        yield from _volume_problems(backup, volume)
+
+
+def _snapshot_problems(backup: UnlockedExport, snapshot: str) -> Iterator[str]:
+    cluster, keys = cluster_of(Path(snapshot)), backup.keys
+    with backup.member(f"{SNAPSHOTS}{snapshot}") as content:
+        if not is_intact(content):
+            yield f"snapshot {snapshot} is not what etcd saved"
+            return
+        content.seek(0)
+        missing = [*missing_keys(content, keys_in(keys, cluster))]
+    missing += [name for name in _AUTHORITY if f"clusters/{cluster}/{name}" not in keys]
+    if missing:
+        yield f"the file lacks keys of snapshot {snapshot}: {', '.join(missing)}"
+
+
+def _volume_problems(backup: UnlockedExport, volume: Volume) -> Iterator[str]:
+    try:
+        with backup.member(volume.member) as content, tarfile.open(fileobj=content, mode="r|") as archive:
+            while archive.next():
+                # It would remember every file of the volume.
+                archive.members.clear()  # type: ignore[attr-defined]
+    except (tarfile.TarError, KeyError) as error:
+        yield f"the archive of {volume.title} cannot be read: {error}"

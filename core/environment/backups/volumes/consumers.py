@@ -1,0 +1,94 @@
+"""The pods and containers that use volumes: who they are, and how they are stopped for a restore."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager
+
+from core.engine.step import Report
+from core.environment.backups.volume_index import Volume
+from core.environment.context import EnvironmentContext
+from core.kube.client import paths
+from core.kube.client.api import Object
+from core.machines.connection import Connection
+from core.workloads.docker.engine import open_engine
+
+KUBELET = "kubelet.service"
+_STOP_SECONDS = 30
+
+
+async def consumers_of(context: EnvironmentContext, volumes: Sequence[Volume]) -> dict[Volume, frozenset[str]]:
+    """For each volume, the uids of the pods or the ids of the containers that may write to it now."""
+    users, pods = {}, dict[str, Sequence[Object]]()
+    for volume in volumes:
+        if volume.kind == "volume":
+            async with open_engine(await context.connections.get(volume.machine)) as engine:
+                users[volume] = frozenset(await engine.running_containers(volume.name))
+            continue
+        if volume.machine not in pods:
+            api = await context.api(volume.component)()
+            listed = await api.get(paths.pods(), [("fieldSelector", f"spec.nodeName={volume.machine}")])
+            pods[volume.machine] = (listed or {}).get("items", [])
+        users[volume] = frozenset(pod["metadata"]["uid"] for pod in pods[volume.machine] if _writes_to(pod, volume))
+    return users
+
+
+def _writes_to(pod: Object, volume: Volume) -> bool:
+    metadata, claims = pod["metadata"], []
+    for source in pod["spec"].get("volumes") or ():
+        if (claim := source.get("persistentVolumeClaim")) and not claim.get("readOnly"):
+            claims.append(claim["claimName"])
+        elif "ephemeral" in source:
+            # kubernetes.io, "Ephemeral Volumes", "PersistentVolumeClaim naming".
+            claims.append(f"{metadata['name']}-{source['name']}")
+    ended = pod.get("status", {}).get("phase") in ("Succeeded", "Failed")
+    return not ended and volume.name in (f"{metadata['namespace']}/{claim}" for claim in claims)
+
+
+@asynccontextmanager
+async def stopped_containers(connection: Connection, volumes: Sequence[Volume], report: Report) -> AsyncIterator[None]:
+    """Stop the Docker containers that use the volumes, and start them again if the block succeeds."""
+    async with open_engine(connection) as engine:
+        running: dict[str, str] = {}
+        for volume in volumes:
+            running |= await engine.running_containers(volume.name)
+        for container, name in running.items():
+            report(f"stopping container {name} while its volume is replaced")
+            await engine.stop(container, name)
+        yield
+        for container, name in running.items():
+            await engine.start(container, name)
+
+
+async def stop_pods(connection: Connection, volumes: Sequence[Volume], report: Report) -> bool:
+    """Stop a node's kubelet, then the containers that use the volumes; returns whether the kubelet was running.
+
+    This needs no API, whose absence may be the reason for the restore.
+    """
+    if running := await _is_active(connection, KUBELET):
+        await connection.run(f"systemctl stop {KUBELET}")
+    if await _is_active(connection, "containerd.service"):
+        await _stop_containers(connection, volumes, report)
+    return running
+
+
+async def _is_active(connection: Connection, unit: str) -> bool:
+    state = (await connection.run(f"systemctl is-active {unit}", check=False)).stdout.strip()
+    return state in ("active", "activating")
+
+
+async def _stop_containers(connection: Connection, volumes: Sequence[Volume], report: Report) -> None:
+    listed = json.loads((await connection.run("crictl ps --state Running --output json")).stdout)
+    for container in listed["containers"]:
+        shown = json.loads((await connection.run(f"crictl inspect {shlex.quote(container['id'])}")).stdout)
+        mounts = shown["status"].get("mounts") or ()
+        if any(_is_of(mount["hostPath"], volume) for mount in mounts for volume in volumes):
+            report(f"stopping pod {container['labels']['io.kubernetes.pod.name']} while its volume is replaced")
+            await connection.run(shlex.join(["crictl", "stop", "--timeout", str(_STOP_SECONDS), container["id"]]))
+
+
+def _is_of(mounted: str, volume: Volume) -> bool:
+    """A `subPath` is mounted from a directory named after the volume (pkg/volume/util/subpath, subpath_linux.go)."""
+    return mounted == volume.directory or f"/volume-subpaths/{volume.persistent_volume}/" in mounted

@@ -1,0 +1,73 @@
+"""Holds volumes still while they are read, so that a copy is what a crash at one moment would have left."""
+
+from __future__ import annotations
+
+import asyncio
+import shlex
+from collections.abc import AsyncGenerator, AsyncIterator, Collection, Mapping, Sequence
+from contextlib import aclosing, asynccontextmanager, suppress
+from pathlib import Path
+
+from core.environment.backups.volume_index import Volume
+from core.machines.connection import Connection
+from core.support.errors import Trouble
+
+SCRIPT = Path(__file__).with_name("hold.sh").read_text(encoding="utf-8")
+_LEASE = "/run/gondolier-hold"
+_RENEWAL_SECONDS = 10
+
+
+def group_by_consumers(users: Mapping[Volume, frozenset[str]]) -> list[list[Volume]]:
+    """The volumes in groups that must be read at the same moment, such as a database's tables and its log."""
+    groups: list[list[Volume]] = []
+    for volume, own in users.items():
+        related = [group for group in groups if any(own & users[other] for other in group)]
+        groups = [group for group in groups if group not in related]
+        groups.append([*(other for group in related for other in group), volume])
+    return groups
+
+
+@asynccontextmanager
+async def freeze_consumers(
+    connection: Connection, users: Collection[str], volumes: Sequence[Volume]
+) -> AsyncIterator[bool]:
+    """Freeze the users; yields True if the machine has made copies to read, and the users run again already.
+
+    The machine thaws them by itself when this process ends or falls silent.
+
+    Raises:
+        Trouble: the volumes did not stand still, so that what was read is worthless.
+    """
+    if not users:
+        yield False
+        return
+    arguments = [_LEASE, " ".join(sorted(users)), *(volume.directory for volume in volumes)]
+    async with aclosing(connection.stream(shlex.join(["sh", "-c", SCRIPT, "hold", *arguments]))) as lines:
+        copied = await _next_state(lines, connection.name) == "copied"
+        renewing = asyncio.create_task(_renew(connection))
+        try:
+            yield copied
+        finally:
+            renewing.cancel()
+        await connection.run(f"rm -f {_LEASE}")
+        await _next_state(lines, connection.name)
+        # The copies are deleted before the script ends.
+        await anext(lines, None)
+
+
+async def _next_state(lines: AsyncGenerator[str, None], machine: str) -> str:
+    said = ["the command that freezes them has ended"]
+    with suppress(Trouble):
+        async for line in lines:
+            if line.strip() in ("copied", "frozen", "released"):
+                return line.strip()
+            said.append(line.strip())
+    raise Trouble(f"volumes could not be held still: {said[-1]}", where=machine, fix="try again")
+
+
+async def _renew(connection: Connection) -> None:
+    """If this fails for long, the script says so at the end."""
+    while True:
+        await asyncio.sleep(_RENEWAL_SECONDS)
+        with suppress(Trouble):
+            await connection.run(f"touch -c {_LEASE}")

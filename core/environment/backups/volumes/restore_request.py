@@ -1,0 +1,143 @@
+"""The order to put a backup's volumes back: where each one goes, what that loses, and the record of it."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, dataclass, replace
+
+from core.cluster.etcd.restore_request import pending_restore
+from core.engine.step import Loss
+from core.environment.backups.importing import UnlockedExport
+from core.environment.backups.restore_source import RestoreSource
+from core.environment.backups.volume_index import Volume
+from core.environment.context import EnvironmentContext
+from core.environment.restricted_deployment import is_usable
+from core.machines.trees import Tree, find_trees
+from core.store.store import Store
+from core.support.errors import Refusal
+
+_UNPACKED, _AWAITED = "volumes-unpacked", "volumes-awaited"
+"""Keys in the store: the volumes that are complete on their machines and take their places in any later run; and the
+file whose volumes new machines must get before anything starts there.
+"""
+
+
+@dataclass(frozen=True, slots=True)
+class VolumeRestore:
+    """`members` maps each volume, on the machine that gets it, to its archive in the backup."""
+
+    backup: UnlockedExport
+    members: Mapping[Volume, str]
+
+
+async def plan_volume_restore(context: EnvironmentContext, source: RestoreSource) -> VolumeRestore | None:
+    """What goes back into the observed environment; None if the source has no volume of its components."""
+    members = {await _placed(context, volume): volume.member for volume in source.volumes if _machines(context, volume)}
+    return VolumeRestore(source.backup, members) if source.backup and members else None
+
+
+def _machines(context: EnvironmentContext, volume: Volume) -> list[str]:
+    """The machines that could get a volume, workers first."""
+    if volume.kind == "volume":
+        host = context.hosts.get(volume.component)
+        return [host.node.name] if host else []
+    nodes = cluster.blueprint.layout.nodes if (cluster := context.clusters.get(volume.component)) else ()
+    return [node.name for node in sorted(nodes, key=lambda node: node.role != "worker")]
+
+
+async def _placed(context: EnvironmentContext, volume: Volume) -> Volume:
+    """The volume on the machine that the snapshot names; if that has left, on the one that has the volume now."""
+    machines = _machines(context, volume)
+    if volume.machine in machines:
+        return volume
+    return replace(volume, machine=[*await _holders(context, volume), *machines][0])
+
+
+async def copies_of(context: EnvironmentContext, volume: Volume) -> dict[str, Tree]:
+    """The volume's directory on each machine that answered and has it."""
+    copies: dict[str, Tree] = {}
+    for machine in filter(context.facts.__contains__, _machines(context, volume)):
+        trees = await find_trees(await context.connections.get(machine), [volume.directory])
+        copies |= {machine: trees[volume.directory]} if trees else {}
+    return copies
+
+
+async def _holders(context: EnvironmentContext, volume: Volume) -> list[str]:
+    return [machine for machine, tree in (await copies_of(context, volume)).items() if not tree.empty]
+
+
+async def volume_losses(context: EnvironmentContext, source: RestoreSource) -> list[Loss]:
+    """The present data of the volumes that go back; a machine that does not answer may have some."""
+    silent = {name for name, machine in context.machines.items() if is_usable(machine)} - context.facts.keys()
+    return [
+        Loss(volume.kind, volume.path, f"what was written to {volume.kind} {volume.name} since the backup is lost")
+        for volume in source.volumes
+        if silent.intersection(_machines(context, volume)) or await _holders(context, volume)
+    ]
+
+
+def volume_notes(source: RestoreSource, context: EnvironmentContext | None = None) -> list[str]:
+    """Which volumes go back; all do if there is no environment yet."""
+    going = [volume for volume in source.volumes if context is None or _machines(context, volume)]
+    return [f"{volume.title} gets the data that it has in the backup" for volume in going]
+
+
+def omitted_volumes(source: RestoreSource, context: EnvironmentContext) -> list[str]:
+    """Warnings about the volumes that cannot go back."""
+    return [
+        f"{volume.title} is not restored: the deployed document has no {volume.component}"
+        for volume in source.volumes
+        if not _machines(context, volume)
+    ]
+
+
+def record_volume_restore(context: EnvironmentContext, order: VolumeRestore | None) -> None:
+    """Begin a restore whose etcd is ordered. Nothing is recorded while giving up would leave everything as it was."""
+    store, name = context.store, context.name
+    if order is None:
+        store.values.delete(name, "", _AWAITED)
+    elif _has_no_way_back(context, order):
+        record_unpacked(store, name, ())
+        store.values.set(name, "", _AWAITED, str(order.backup.file.absolute()))
+
+
+def _has_no_way_back(context: EnvironmentContext, order: VolumeRestore) -> bool:
+    restores = filter(None, map(pending_restore, context.clusters.values()))
+    return (
+        bool(unpacked_volumes(context.store, context.name) or context.store.values.get(context.name, "", _AWAITED))
+        or any(restore.begun for restore in restores)
+        or not all(is_usable(context.machines.get(volume.machine)) for volume in order.members)
+    )
+
+
+def record_unpacked(store: Store, environment: str, volumes: Sequence[Volume]) -> None:
+    """From now on, every run goes on with these volumes, and needs no backup for it; none ends the restore."""
+    with store.transaction():
+        store.values.delete(environment, "", _AWAITED)
+        if volumes:
+            store.values.set(environment, "", _UNPACKED, [asdict(volume) for volume in volumes])
+        else:
+            store.values.delete(environment, "", _UNPACKED)
+
+
+def unpacked_volumes(store: Store, environment: str) -> list[Volume]:
+    """The volumes of a restore that is to be finished."""
+    return [Volume(**fields) for fields in store.values.get(environment, "", _UNPACKED, [])]
+
+
+def is_restoring_volumes(store: Store, environment: str) -> bool:
+    """Whether a restore that brings the data of volumes is under way."""
+    return bool(store.values.get(environment, "", _AWAITED) or unpacked_volumes(store, environment))
+
+
+def refuse_unfinished_volumes(context: EnvironmentContext, *, saving: bool = False) -> None:
+    """Raises `Refusal` if a run, or a backup that is `saving` volumes, would lack an interrupted restore's data."""
+    name = context.name
+    if context.as_installed and context.as_installed.rebuild:
+        return
+    if file := context.store.values.get(name, "", _AWAITED):
+        what = "a restore was interrupted before its volumes were on the machines, so they would start empty"
+        raise Refusal(what, where=name, fix=f"run `gondolier restore {shlex.quote(file)}` again")
+    if (saving or context.as_installed) and unpacked_volumes(context.store, name):
+        raise Refusal("a restore of volumes was interrupted", where=name, fix=f"`gondolier deploy {name}` finishes it")

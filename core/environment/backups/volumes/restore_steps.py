@@ -1,0 +1,181 @@
+"""The steps that put volumes back.
+
+All are unpacked beside their places while everything still runs. Only then are their users stopped and the directories
+exchanged. A node's kubelet stays stopped until etcd has gone back as well, so that no pod starts on a mixture.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+
+from core.cluster.etcd.restore_request import begin_restore
+from core.engine.step import Change, Report, Step
+from core.environment.backups.volume_index import Volume
+from core.environment.backups.volumes.consumers import KUBELET, stop_pods, stopped_containers
+from core.environment.backups.volumes.credentials import restore_credentials
+from core.environment.backups.volumes.restore_request import VolumeRestore, copies_of, record_unpacked, unpacked_volumes
+from core.environment.context import EnvironmentContext
+from core.machines.connection import Connection
+from core.machines.trees import LONGEST, find_trees, new_stamp, place_tree, remove_tree, unpack_tree
+from core.support.errors import Trouble
+from core.workloads.docker.engine import open_engine
+from core.workloads.docker.labels import Owner
+from core.workloads.docker.volumes import volume_directories
+
+_PIECE = 1 << 18
+_UNPACKED, _EXCHANGED = "volumes/unpacked", "volumes/exchanged"
+
+
+def with_volume_restore(
+    context: EnvironmentContext, steps: Sequence[Step], order: VolumeRestore | None = None
+) -> list[Step]:
+    """A deployment's steps with those of an order, or of an interrupted restore whose volumes are unpacked."""
+    volumes = [*order.members] if order else unpacked_volumes(context.store, context.name)
+    if not volumes:
+        return list(steps)
+    known = {step.id for step in steps}
+    places = [_MachineRestore(context, [*group]) for group in _by_machine(volumes) if _prepared(group[0]) in known]
+    own = _unpacking(context, places, order) if order else []
+    exchanges = [place.exchange_step([_UNPACKED] if order else []) for place in places]
+    etcd = frozenset(step.id for step in steps if step.phase == "etcd-restore")
+    resuming = [place.resume_step(etcd) for place in places]
+    waiting = [_waiting(step, etcd, exchanges, resuming) for step in steps]
+    return [*own, *exchanges, _exchanged_step(context, volumes[0], exchanges), *resuming, *waiting]
+
+
+def _by_machine(volumes: Sequence[Volume]) -> list[list[Volume]]:
+    machines = dict.fromkeys(volume.machine for volume in volumes)
+    return [[volume for volume in volumes if volume.machine == machine] for machine in machines]
+
+
+def _prepared(volume: Volume) -> str:
+    """The id of the step after which a machine can take the volume."""
+    return f"{volume.component}/{volume.machine}/{'system' if volume.kind == 'claim' else 'engine'}"
+
+
+def _waiting(step: Step, etcd: frozenset[str], exchanges: Sequence[Step], resuming: Sequence[Step]) -> Step:
+    """etcd goes back after the exchange; all that needs it, and a Docker host's applications, wait for the end."""
+    if step.phase == "runtime":
+        # The exchange asks containerd who uses the volumes, which it cannot say while it starts.
+        step = replace(step, after=step.after | {own.id for own in exchanges if own.target == step.target})
+    if step.id in etcd:
+        return replace(step, requires=step.requires | {_EXCHANGED})
+    if step.requires & etcd or step.id == f"{step.component}/removed":
+        return replace(step, requires=step.requires | {own.id for own in resuming if own.component == step.component})
+    return step
+
+
+def _unpacking(context: EnvironmentContext, places: Sequence[_MachineRestore], order: VolumeRestore) -> list[Step]:
+    """The last of these steps is the point of no return."""
+
+    async def commit(report: Report) -> None:
+        restore_credentials(context, order)
+        with context.store.transaction():
+            record_unpacked(context.store, context.name, [*order.members])
+            for cluster in context.clusters.values():
+                begin_restore(cluster)
+
+    steps = [place.unpack_step(order) for place in places]
+    last = _once(_UNPACKED, places[0].volumes[0], "replace the volumes' data", commit, [step.id for step in steps])
+    return [*steps, last]
+
+
+def _exchanged_step(context: EnvironmentContext, volume: Volume, exchanges: Sequence[Step]) -> Step:
+    async def forget(report: Report) -> None:
+        record_unpacked(context.store, context.name, ())
+
+    return _once(_EXCHANGED, volume, "record that volumes are restored", forget, [step.id for step in exchanges])
+
+
+@dataclass(slots=True)
+class _MachineRestore:
+    """The volumes of one machine; `replaced` are the directories with their former data."""
+
+    context: EnvironmentContext
+    volumes: list[Volume]
+    replaced: list[str] = field(default_factory=list)
+    kubelet_stopped: bool = False
+
+    def unpack_step(self, order: VolumeRestore) -> Step:
+        return self._step("unpack", partial(self._unpack, order), [_prepared(self.volumes[0])])
+
+    def exchange_step(self, requires: Sequence[str]) -> Step:
+        return self._step("exchange", self._exchange, [_prepared(self.volumes[0]), *requires])
+
+    def resume_step(self, etcd: frozenset[str]) -> Step:
+        own = [step for step in etcd if step.startswith(f"{self.volumes[0].component}/")]
+        return self._step("resume", self._resume, [_EXCHANGED, *own])
+
+    def _step(self, verb: str, work: Callable[[Report], Awaitable[None]], requires: Sequence[str]) -> Step:
+        volume = self.volumes[0]
+        identity = f"{volume.component}/{volume.machine}/{verb}-volumes"
+        return _once(identity, volume, f"{verb} the volumes on {volume.machine}", work, requires)
+
+    async def _connect(self) -> Connection:
+        return await self.context.connections.get(self.volumes[0].machine)
+
+    async def _unpack(self, order: VolumeRestore, report: Report) -> None:
+        connection = await self._connect()
+        for volume in self.volumes:
+            if volume.kind == "volume":
+                await self._require_docker_volume(connection, volume)
+            report(f"unpacking {volume.title} on {volume.machine}")
+            with order.backup.member(order.members[volume]) as archive:
+                await unpack_tree(connection, volume.directory, iter(partial(archive.read, _PIECE), b""))
+
+    async def _require_docker_volume(self, connection: Connection, volume: Volume) -> None:
+        owner, host = Owner(self.context.name, volume.component), self.context.hosts[volume.component].host
+        async with open_engine(connection) as engine:
+            if await engine.volume(volume.name) is None:
+                await engine.create_volume(volume.name, owner)
+            directories = await volume_directories(engine, owner, host.applications)
+        if directories.get(volume.name) != volume.directory:
+            what = f"volume {volume.name} is somebody else's, or does not have its data in {volume.directory}"
+            raise Trouble(what, where=volume.machine, fix="remove it there, and restore the file again")
+
+    async def _exchange(self, report: Report) -> None:
+        connection = await self._connect()
+        unpacked = await find_trees(connection, [volume.beside("incoming") for volume in self.volumes])
+        if not (pending := [volume for volume in self.volumes if volume.beside("incoming") in unpacked]):
+            return
+        if pending[0].kind == "volume":
+            async with stopped_containers(connection, pending, report):
+                await self._place(connection, pending, report)
+        else:
+            self.kubelet_stopped |= await stop_pods(connection, pending, report)
+            await self._place(connection, pending, report)
+
+    async def _place(self, connection: Connection, volumes: Sequence[Volume], report: Report) -> None:
+        for volume in volumes:
+            # Of several copies, the one with the latest stamp gets the claim.
+            stamp = new_stamp(*(await copies_of(self.context, volume)).values())
+            self.replaced += filter(None, [await place_tree(connection, volume.directory, stamp)])
+            report(f"{volume.title} has the data of the backup")
+
+    async def _resume(self, report: Report) -> None:
+        connection = await self._connect()
+        if self.kubelet_stopped:
+            await connection.run(shlex.join(["systemctl", "start", KUBELET]))
+        for directory in self.replaced:
+            await remove_tree(connection, directory)
+
+
+def _once(
+    identity: str, volume: Volume, title: str, work: Callable[[Report], Awaitable[None]], requires: Sequence[str]
+) -> Step:
+    """A step whose work is done once in a run; the work itself looks at what is left to do."""
+    done = False
+
+    async def probe() -> Sequence[Change]:
+        return [] if done else [Change("run", title)]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        nonlocal done
+        await work(report)
+        done = True
+
+    phase = "restore-volumes"
+    return Step(identity, volume.component, volume.machine, phase, title, probe, apply, frozenset(requires), LONGEST)

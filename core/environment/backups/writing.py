@@ -1,0 +1,76 @@
+"""Writes backups of an observed environment, whose lock the caller holds."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from pathlib import Path
+
+from core.engine.step import Report
+from core.environment.backups.exporting import export_archive
+from core.environment.backups.retention import Destination, expired_backups, scheduled_backup_name, scheduled_backups
+from core.environment.backups.volume_index import Volume
+from core.environment.backups.volumes.saving import find_volumes, save_volumes
+from core.environment.context import EnvironmentContext
+from core.environment.maintenance import Retention
+from core.store.export_file import whole
+from core.support.errors import Trouble
+
+
+async def write_backup(
+    context: EnvironmentContext,
+    file: Path,
+    passphrase: str,
+    snapshots: Sequence[Path],
+    *,
+    volumes: Sequence[Volume],
+    report: Report,
+) -> None:
+    """Write the environment with these snapshots and volumes. After a `Trouble`, nothing is left of the file."""
+    with export_archive(context.store, context.name, file, passphrase, snapshots, volumes=len(volumes)) as archive:
+        await save_volumes(context, volumes, archive, report)
+
+
+async def write_scheduled_backup(
+    context: EnvironmentContext, snapshots: Sequence[Path], destination: Destination, keep: Retention, report: Report
+) -> str:
+    """Write a regular backup, and only then delete those that are no longer kept; returns a sentence.
+
+    Raises:
+        Trouble: there is no new backup, or only one without the volumes that were asked for.
+    """
+    file, passphrase = await _new_file(destination.directory, context.name), destination.passphrase
+    try:
+        volumes = await find_volumes(context, "", report) if destination.volumes else []
+        await write_backup(context, file, passphrase, snapshots, volumes=volumes, report=report)
+    except Trouble as trouble:
+        if not destination.volumes:
+            raise
+        # Keys and snapshots are saved all the same. Nothing is deleted, or these would displace complete backups.
+        await write_backup(context, file, passphrase, snapshots, volumes=(), report=report)
+        raise Trouble(f"backup {file} has no volumes: {trouble}") from trouble
+    await asyncio.to_thread(whole, file)
+    deleted = _thin_out(context, file, keep)
+    saved = f", with {len(volumes)} {'volume' if len(volumes) == 1 else 'volumes'}" if destination.volumes else ""
+    older = f"; {deleted} old {'one' if deleted == 1 else 'ones'} deleted" if deleted else ""
+    return f"backup: {file}, {file.stat().st_size / 1e6:.1f} MB{saved}{older}"
+
+
+async def _new_file(directory: Path, environment: str) -> Path:
+    # It is not created: it may be where a disk should be mounted.
+    if not directory.is_dir():
+        raise Trouble(f"no backup: there is no directory {directory}", fix="mount or create it, or correct --to")
+    while (file := directory / scheduled_backup_name(environment)).exists():
+        await asyncio.sleep(0.2)
+    return file
+
+
+def _thin_out(context: EnvironmentContext, latest: Path, keep: Retention) -> int:
+    labels = scheduled_backups(latest.parent, context.name, context.store.environments.require(context.name).id)
+    # The new one first, whatever the clock said when the others were written.
+    labels = {latest: labels[latest]} | labels
+    unwanted = expired_backups([*labels.values()], context.clusters, count=keep.count, days=keep.days)
+    deleted = [path for path, label in labels.items() if label in unwanted]
+    for path in deleted:
+        path.unlink(missing_ok=True)
+    return len(deleted)

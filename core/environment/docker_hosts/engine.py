@@ -1,0 +1,182 @@
+"""The steps of a Docker host: its machine and its engine."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Sequence
+from ipaddress import IPv4Network
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlsplit
+
+from core.cluster.spec.blueprint import Quirks
+from core.cluster.spec.trusted_authorities import authority_host, read_authorities
+from core.engine.step import Step
+from core.environment.host_context import HostContext
+from core.machines.state import DesiredState, Directory, File, Unit
+from core.model.schema.docker_host import DockerStandaloneHost
+from core.model.schema.registry import Registry
+from core.providers.base import MachineSpec
+from core.providers.http_proxy import APT_PROXY, behind_proxy, proxy_settings
+from core.providers.machine_context import Node
+from core.providers.provisioning import create_step, ssh_step
+from core.support.errors import Refusal
+from core.workloads.docker import agent
+
+PACKAGES = ("docker.io", "iptables", "ca-certificates")
+"""Debian's Docker Engine and its dependencies."""
+
+AGENT_PACKAGES = ("python3",)
+"""Packages of the helper programs: liveness checks, and access for logins other than root."""
+
+DOCKER_MTU = 1500
+"""Docker's default MTU for its networks; packets larger than the machine's own MTU are lost."""
+
+_OLD_DOCKER = ("debian 11", "debian 12")
+
+DAEMON = "/etc/docker/daemon.json"
+_PROXY = "/etc/systemd/system/docker.service.d/gondolier-proxy.conf"
+_CERTS = "/etc/docker/certs.d"
+
+_AGENT = Path(agent.__file__).parent
+_LIVENESS = "/usr/local/lib/gondolier/liveness.py"
+_LIVENESS_UNIT = "/etc/systemd/system/gondolier-liveness.service"
+
+
+def machine_steps(context: HostContext, spec: Callable[[Node], MachineSpec]) -> list[Step]:
+    """The host's machine with a running engine."""
+    node, host = context.node, context.host
+    proxy = proxy_settings(host.http_proxy, (host.container_cidr, *host.no_proxy))
+    # The package starts the engine, so whether a restart is needed is known only after the installation.
+    system = context.state_step(
+        "system",
+        f"Docker's packages on {node.name}",
+        node,
+        lambda: DesiredState(packages=packages(context), absent=() if proxy else (APT_PROXY,)),
+        requires=frozenset({context.id("ssh", node)}),
+        deadline=900,
+    )
+    engine = context.state_step(
+        "engine",
+        f"Docker on {node.name}",
+        node,
+        lambda: engine_state(host.registry, context.known_quirks, host.bridge_cidr, proxy),
+        requires=frozenset({system.id}),
+    )
+    steps = [
+        create_step(context, node, spec),
+        ssh_step(context, node),
+        *behind_proxy(context, node, system, host.http_proxy, host.no_proxy),
+        engine,
+    ]
+    return [*steps, _liveness_step(context, engine)] if has_liveness(context.host) else steps
+
+
+def _liveness_step(context: HostContext, engine: Step) -> Step:
+    title = f"restart failing containers on {context.node.name}"
+    return context.state_step("liveness", title, context.node, liveness_state, requires=frozenset({engine.id}))
+
+
+def has_liveness(host: DockerStandaloneHost) -> bool:
+    """Whether any container of the host has a liveness probe."""
+    return any(application.liveness for application in host.applications)
+
+
+def liveness_state() -> DesiredState:
+    """The service that runs liveness probes, which it reads from the containers' labels."""
+    return DesiredState(
+        directories=(Directory("/usr/local/lib/gondolier"),),
+        files=(
+            File(_LIVENESS, (_AGENT / "liveness.py").read_bytes()),
+            File(_LIVENESS_UNIT, (_AGENT / "gondolier-liveness.service").read_bytes()),
+        ),
+        units=(Unit("gondolier-liveness.service", reads=(_LIVENESS, _LIVENESS_UNIT)),),
+    )
+
+
+def packages(context: HostContext) -> tuple[str, ...]:
+    """The packages that the machine needs.
+
+    Raises:
+        Refusal: its Docker would not start with the mirror.
+    """
+    if not context.host.registry.mirror_needs_names:
+        check_mirror(context.host.registry.mirror, context.release, context.node.name)
+    machine = context.machines.get(context.node.name)
+    relayed = machine is not None and machine.user != "root"
+    return PACKAGES + AGENT_PACKAGES if relayed or has_liveness(context.host) else PACKAGES
+
+
+def check_mirror(mirror: str | None, release: str, machine: str) -> None:
+    """Raises `Refusal` for a mirror with a path where the release's Docker does not start with one.
+
+    Before 25.0 it does not (`ValidateMirror` in moby's registry/config.go); Debian 12 has 20.10, Debian 11 too.
+    """
+    if release in _OLD_DOCKER and urlsplit(mirror or "").path.strip("/"):
+        what = f"Docker on {release} does not start with a mirror that has a path: {mirror}"
+        raise Refusal(
+            what, where=machine, fix="write its path as /v2/PROJECT, or use a machine with Debian 13 or Ubuntu"
+        )
+
+
+def engine_state(
+    registry: Registry, quirks: Quirks, bridge: str | None = None, proxy: Sequence[str] = ()
+) -> DesiredState:
+    """Docker's daemon, listening on its socket only.
+
+    Raises:
+        Refusal: the registry's authority cannot be read.
+    """
+    # The label changes the settings when the proxy goes: a file that is only deleted restarts nothing.
+    said = daemon_settings(registry, quirks, bridge) | ({"labels": ["gondolier.io/proxy=true"]} if proxy else {})
+    drop_ins = (File(_PROXY, "\n".join(["[Service]", *proxy, ""]).encode()),) if proxy else ()
+    settings = File(DAEMON, (json.dumps(said, indent=2, sort_keys=True) + "\n").encode())
+    authority = _authority_files(registry)
+    return DesiredState(
+        directories=(Directory("/etc/docker"), *(Directory(f"{_CERTS}/{authority_host(registry)}") for _ in authority)),
+        files=(settings, *authority, *drop_ins),
+        absent=() if proxy else (_PROXY,),
+        units=(Unit("docker.service", reads=(DAEMON, *(file.path for file in drop_ins))),),
+    )
+
+
+def daemon_settings(registry: Registry, quirks: Quirks, bridge: str | None = None) -> dict[str, Any]:
+    """The content of daemon.json: logs rotate, and containers keep running while the engine restarts."""
+    found: dict[str, Any] = {
+        "live-restore": True,
+        "log-driver": "json-file",
+        "log-opts": {"max-size": "10m", "max-file": "3"},
+    }
+    if registry.mirror:
+        if not registry.mirror_needs_names:
+            found["registry-mirrors"] = [registry.mirror]
+        mirror = urlsplit(registry.mirror)
+        if mirror.scheme == "http":
+            found["insecure-registries"] = [mirror.netloc]
+    if quirks.cgroup_root:
+        found["exec-opts"] = [f"native.cgroupdriver={quirks.cgroup_driver}"]
+        found["cgroup-parent"] = cgroup_parent(quirks)
+    if mtu := smaller_mtu(quirks):
+        found["mtu"] = mtu
+    if bridge:
+        network = IPv4Network(bridge)
+        found["bip"] = f"{network[1]}/{network.prefixlen}"
+    return found
+
+
+def smaller_mtu(quirks: Quirks) -> int:
+    """The MTU of container networks if the machine's own is below Docker's default, else 0."""
+    return quirks.mtu if quirks.mtu < DOCKER_MTU else 0
+
+
+def cgroup_parent(quirks: Quirks) -> str:
+    """The parent control group of containers on a machine that shares its hierarchy; "" on others."""
+    return f"{quirks.cgroup_root}/docker" if quirks.cgroup_root else ""
+
+
+def _authority_files(registry: Registry) -> tuple[File, ...]:
+    """Docker reads the authority of each server, mirrors included, from a directory (moby, registry/service_v2.go)."""
+    host = authority_host(registry)
+    if not host or not registry.ca:
+        return ()
+    return (File(f"{_CERTS}/{host}/ca.crt", read_authorities(registry.ca)),)

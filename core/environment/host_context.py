@@ -1,0 +1,33 @@
+"""The context of one Docker host's steps."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from core.cluster.spec.blueprint import Quirks, quirks_of
+from core.machines.facts import HostFacts
+from core.machines.steps import Unknown
+from core.model.schema.docker_host import DockerStandaloneHost
+from core.providers.machine_context import MachineContext, Node
+
+
+@dataclass(slots=True, kw_only=True)
+class HostContext(MachineContext):
+    """One Docker host of one environment; `quirks` and `release`, as "debian 13", are known once it was reached."""
+
+    host: DockerStandaloneHost
+    node: Node
+    quirks: Quirks | None = field(default=None)
+    release: str = ""
+
+    def record_facts(self, node: Node, facts: HostFacts) -> None:
+        """Remember the quirks of the machine."""
+        self.quirks = quirks_of(facts)
+        self.release = f"{facts.os_id} {facts.os_version}"
+
+    @property
+    def known_quirks(self) -> Quirks:
+        """The quirks of the machine. Raises `Unknown` before its facts are gathered."""
+        if self.quirks is None:
+            raise Unknown(f"what kind of machine {self.node.name} is")
+        return self.quirks

@@ -1,0 +1,52 @@
+"""The last snapshot of a cluster whose machines are about to be released."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+
+from core.cluster.context import ETCD_STARTED
+from core.cluster.etcd.snapshots import SNAPSHOT_TIMEOUT, take_snapshot
+from core.engine.step import Change, Report, Step
+from core.environment.context import EnvironmentContext
+from core.environment.plan.removal_losses import last_declaration
+from core.support.errors import Trouble
+
+_PATIENCE = 30.0
+"""Seconds to find the machines that answer; each of them gets less."""
+
+
+def last_snapshot_steps(context: EnvironmentContext, cluster: str, requires: frozenset[str]) -> list[Step]:
+    """The step, if the cluster has run and still has machines. A cluster that gives none is removed all the same."""
+    store, tried = context.store, False
+    if not (store.values.get(context.name, cluster, ETCD_STARTED) and store.machines.list(context.name, cluster)):
+        return []
+
+    async def probe() -> Sequence[Change]:
+        return [] if tried else [Change("create", f"last snapshot of {cluster}, for the trash")]
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        nonlocal tried
+        try:
+            async with asyncio.timeout(SNAPSHOT_TIMEOUT):
+                await _take(context, cluster, report)
+        except (Trouble, OSError) as trouble:
+            report(f"{cluster} gives no last snapshot: {str(trouble) or 'no answer'}", "warning")
+        tried = True
+
+    name, title = f"{cluster}/last-snapshot", f"take a last snapshot of {cluster}"
+    return [Step(name, cluster, cluster, "snapshot", title, probe, apply, requires, deadline=SNAPSHOT_TIMEOUT + 60)]
+
+
+async def _take(context: EnvironmentContext, name: str, report: Report) -> None:
+    former = EnvironmentContext(context.store, last_declaration(context, name), removing=True)
+    try:
+        async with asyncio.timeout(_PATIENCE):
+            await former.observe()
+        # Silent machines are not waited for again, and one that was taken over has another cluster's etcd.
+        for machine in list(former.machines):
+            if machine not in former.facts or former.ownership.owner(name, machine, former.facts[machine]):
+                del former.machines[machine]
+        await take_snapshot(former.clusters[name], report)
+    finally:
+        await former.close()

@@ -1,0 +1,85 @@
+"""Deployments that keep an environment as it is installed: the same versions, the same machines, nothing removed."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, replace
+
+from core.cluster.daemons.addons import ADDONS
+from core.engine.step import Change, Report, Step
+from core.providers.base import CloudMachine
+from core.support.errors import Refusal
+
+_PRUNING = frozenset({"remove", "removed", "apply", "claims", *(addon.name for addon in ADDONS)})
+"""The phases that delete components, claims or objects that are no longer declared."""
+
+
+@dataclass(frozen=True, slots=True)
+class AsInstalled:
+    """What such a deployment may do beside bringing certificates, keys and settings to the machines of clusters.
+
+    With `rebuild`, machines that are gone are created again, and Docker hosts, pods and manifests are deployed.
+    """
+
+    rebuild: bool = False
+
+
+def is_usable(machine: CloudMachine | None) -> bool:
+    """Whether a machine runs, or only has to be started."""
+    return machine is not None and machine.status in ("running", "stopped")
+
+
+def restrict_steps(environment: str, steps: Sequence[Step], missing: Collection[str]) -> list[Step]:
+    """The steps, of which none creates one of the `missing` machines, prunes anything or has losses."""
+    return [
+        _sparing(environment, step) if step.phase != "create" else _creating(environment, step, missing)
+        for step in steps
+    ]
+
+
+def missing_machines(environment: str, names: Collection[str]) -> Refusal:
+    """The refusal to work on machines that would have to be created."""
+    return Refusal(
+        f"the document declares machines that do not exist: {', '.join(names)}",
+        where=environment,
+        fix=f"`gondolier deploy {environment}` creates them",
+    )
+
+
+def _creating(environment: str, step: Step, missing: Collection[str]) -> Step:
+    """What was on a machine that is gone is lost already, so creating it has no losses."""
+
+    async def refuse() -> Sequence[Change]:
+        raise missing_machines(environment, [step.target])
+
+    return replace(step, probe=refuse if step.target in missing else step.probe, losses=None)
+
+
+def _sparing(environment: str, step: Step) -> Step:
+    """The step, which only says so if it would remove or lose something."""
+    if step.losses is None and step.phase not in _PRUNING:
+        return step
+    told = False
+
+    async def probe() -> Sequence[Change]:
+        changes = () if told else await step.probe()
+        spared = await _spared(step, changes) if changes else []
+        return [Change("run", _WARNING, after=", ".join(spared))] if spared else changes
+
+    async def apply(changes: Sequence[Change], report: Report) -> None:
+        nonlocal told
+        if changes[0].subject != _WARNING:
+            await step.apply(changes, report)
+            return
+        told = True
+        report(f"left to `gondolier deploy {environment}`: {step.title} (removes {changes[0].after})", "warning")
+
+    return replace(step, probe=probe, apply=apply, losses=None)
+
+
+_WARNING = "warning about what is left to a deployment"
+
+
+async def _spared(step: Step, changes: Sequence[Change]) -> list[str]:
+    deleted = [change.subject for change in changes if change.action == "delete" and step.phase in _PRUNING]
+    return deleted or [loss.name for loss in (await step.losses() if step.losses else ())]

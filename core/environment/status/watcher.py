@@ -1,0 +1,108 @@
+"""Notices changes of an environment, for status displays."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator, Awaitable, Callable
+
+from core.api.status import EnvironmentStatus
+from core.environment.context import EnvironmentContext
+from core.kube.client import paths
+from core.kube.client.watch import watch
+from core.kube.rows import AnyRow
+from core.machines.steps import Unknown
+from core.support.errors import Trouble
+
+DEBOUNCE = 0.3
+"""Seconds to collect changes before a status update."""
+
+MAX_INTERVAL = 30.0
+"""Seconds between updates without a change: machines and etcd send no events."""
+
+RETRY_INTERVAL = 4.0
+"""The same after a failed update, so that a recovery is seen quickly."""
+
+
+def next_wait(before: EnvironmentStatus, status: EnvironmentStatus, wait: float) -> float:
+    """Seconds until the next look: short after one in vain, and ever longer while the same does not hold.
+
+    Services recover one by one, mostly without an event.
+    """
+    found = _verdicts(status)
+    if status.trouble or "Unknown" in found:
+        return RETRY_INTERVAL
+    if set(found) <= {"True"}:
+        return MAX_INTERVAL
+    return min(max(2 * wait, RETRY_INTERVAL), MAX_INTERVAL) if found == _verdicts(before) else RETRY_INTERVAL
+
+
+def _verdicts(status: EnvironmentStatus) -> list[str]:
+    return [condition.status for component in status.components for condition in component.conditions]
+
+
+class StatusWatcher:
+    """Watches an environment's clusters, and yields a status after each change."""
+
+    def __init__(self, context: EnvironmentContext) -> None:
+        self._context = context
+        self._heard = asyncio.Event()
+        self._tasks: dict[tuple[str, str], asyncio.Task[None]] = {}
+
+    def notify(self) -> None:
+        """Report a change that no watch sees."""
+        self._heard.set()
+
+    async def statuses(
+        self, look: Callable[[], Awaitable[EnvironmentStatus]], stored: Callable[[EnvironmentStatus], EnvironmentStatus]
+    ) -> AsyncGenerator[EnvironmentStatus, None]:
+        """One status at once, then one after each change, until closed.
+
+        A look takes as long as the slowest machine: `stored` gives the look before with what is known without one, as
+        that a run has begun, and is told at once.
+        """
+        try:
+            self._heard.clear()
+            status = await look()
+            wait = next_wait(status, status, 0)
+            while True:
+                yield status
+                self._watch()
+                await self._news(wait)
+                self._heard.clear()
+                known = stored(status)
+                if known != status:
+                    yield known
+                before, status = status, await look()
+                wait = next_wait(before, status, wait)
+        finally:
+            for task in self._tasks.values():
+                task.cancel()
+            await asyncio.gather(*self._tasks.values(), return_exceptions=True)
+
+    async def _news(self, longest: float) -> None:
+        try:
+            async with asyncio.timeout(longest):
+                await self._heard.wait()
+        except TimeoutError:
+            return
+        await asyncio.sleep(DEBOUNCE)
+
+    def _watch(self) -> None:
+        """Watch the pods of all clusters, and the nodes of those that the document declares."""
+        pods, existing = paths.pods(self._context.place.namespace), self._context.existing
+        watched = [("", pods)] if existing else []
+        watched += [(name, path) for name in self._context.clusters for path in ("/api/v1/nodes", pods)]
+        for cluster, path in watched:
+            task = self._tasks.get((cluster, path))
+            if task is None or task.done():
+                self._tasks[cluster, path] = asyncio.create_task(self._listen(cluster, path))
+
+    async def _listen(self, cluster: str, path: str) -> None:
+        try:
+            api = await self._context.api(cluster)()
+        except (Trouble, Unknown):
+            # No credentials yet: the cluster is not deployed; the next update tries again.
+            return
+        # An API that is away needs a new status, too.
+        async for _ in watch(api, path, AnyRow):
+            self._heard.set()

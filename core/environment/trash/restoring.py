@@ -1,0 +1,155 @@
+"""Brings entries of the trash back. Files come first and records last, so that a killed attempt can be repeated."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+
+from core.cluster.encryption.snapshot_keys import required_keys
+from core.cluster.etcd.restore_request import request_rebuild
+from core.cluster.etcd.snapshots import cluster_of, is_intact
+from core.cluster.spec.keyring import Keyring
+from core.engine.lock import acquire
+from core.environment.trash.discarding import DOCUMENT, HOSTS, KEYS, ROWS, SNAPSHOTS, forget_values, snapshots_of
+from core.model.document import DocumentError, dump, parse
+from core.model.environment import Environment
+from core.model.schema.cluster import KubernetesCluster
+from core.model.schema.machine_names import machines
+from core.providers.state_files import assignments_file
+from core.store.documents import parsed
+from core.store.keys import keys_directory
+from core.store.own_draft import draft_of
+from core.store.store import Store
+from core.store.transfer import read_rows
+from core.store.trash import Entry, Trash, files_below, keep_file
+from core.support.errors import Refusal
+from core.support.user import current_user
+
+
+def restore_entry(store: Store, entry: Entry) -> list[str]:
+    """Take an entry out of the trash; returns sentences on what is back and what to do next.
+
+    Raises:
+        Refusal: its name or its keys are in use; nothing was changed.
+    """
+    trash = Trash(store.home)
+    sentences = (_cluster if entry.cluster else _environment)(store, entry, trash.directory(entry))
+    trash.delete(entry)
+    return sentences
+
+
+def _environment(store: Store, entry: Entry, directory: Path) -> list[str]:
+    name, rows = entry.environment, (directory / ROWS).read_bytes()
+    document = read_rows(rows)["environments"][0]["document"]
+    clusters = parsed(document, name).clusters() if entry.reason == "destroyed" else ()
+    # An environment that does not exist has no lock: the transaction keeps others out.
+    with store.transaction():
+        if store.environments.get(name):
+            fix = f"`gondolier abandon {name}` moves that one to the trash and leaves its machines; then try again"
+            raise Refusal(f"environment {name} exists already", fix=fix)
+        _refuse_other_keys(keys_directory(store.home, name), directory / KEYS)
+        _put_back(store, name, directory)
+        store.import_environment(rows)
+        if entry.reason == "abandoned":
+            return [f"environment {name} is back with its keys: `gondolier status {name}` shows how it is"]
+        _finish_destruction(store, name)
+        store.drafts.save(name, document, current_user())
+        states = [_order(store, name, cluster, directory) for cluster in clusters]
+    return [f"environment {name} is back with its keys, and its document is your draft", *states, _next(name)]
+
+
+def _finish_destruction(store: Store, environment: str) -> None:
+    """The records were copied by the last step of the run that destroyed it."""
+    if destruction := store.deployments.latest(environment):
+        store.deployments.end(destruction.id, "succeeded")
+
+
+def _cluster(store: Store, entry: Entry, directory: Path) -> list[str]:
+    name, keys = entry.environment, f"clusters/{entry.cluster}"
+    with store.transaction():
+        store.environments.ensure(name)
+        lock = acquire(store, name)
+        if store.values.all(name, entry.cluster) or store.machines.list(name, entry.cluster):
+            fix = "remove it from the document and deploy that, which moves it to the trash; then try again"
+            raise Refusal(f"environment {name} has a cluster {entry.cluster} already", fix=fix)
+        _refuse_other_keys(keys_directory(store.home, name) / keys, directory / KEYS / keys)
+        document = _document_with(store, entry, directory / DOCUMENT)
+        _put_back(store, name, directory)
+        for key, value in entry.values.items():
+            store.values.set(name, entry.cluster, key, value)
+        (cluster,) = (found for found in parsed(document, name).clusters() if found.name == entry.cluster)
+        state = _order(store, name, cluster, directory)
+        lock.release()
+    return [f"{entry.subject} is back with its keys, and your draft declares it", state, _next(name)]
+
+
+def _document_with(store: Store, entry: Entry, file: Path) -> str:
+    """Let the user's draft declare the cluster, and return it; a new one is made from the deployed document."""
+    name, text = entry.environment, file.read_text(encoding="utf-8")
+    draft = draft_of(store, name)
+    present = draft.document if draft else store.environments.require(name).document
+    declared = parsed(present, name) if present else None
+    if present and declared and any(cluster.name == entry.cluster for cluster in declared.clusters()):
+        text = present
+    elif text and (merged := _merged(declared, parsed(text, name), entry.cluster)) != parsed(text, name):
+        text = dump(merged)
+    try:
+        parse(text, name)
+    except DocumentError as error:
+        what = f"the cluster does not fit into the present document: {error.problems[0]}"
+        fix = f"apply a document that declares cluster {entry.cluster}, as {file} did; then try again"
+        raise Refusal(what, where=name, fix=fix) from None
+    if draft is None or draft.document != text:
+        store.drafts.save(name, text, current_user(), draft.base if draft else None)
+    return text
+
+
+def _merged(present: Environment | None, former: Environment, cluster: str) -> Environment:
+    """The present declaration with the former cluster, and with its pods and manifests whose names are free."""
+    kept = present.components if present else ()
+    taken = {part.name for part in kept}
+    inside = {part.name for part in former.manifests(cluster)} | {pod.name for pod in former.pods(cluster)}
+    added = [part for part in former.components if part.name in {cluster, *(inside - taken)}]
+    return (present or former).model_copy(update={"components": (*kept, *added)})
+
+
+def _refuse_other_keys(directory: Path, kept: Path) -> None:
+    """Files that the entry has as well are those of an attempt that was killed."""
+    ours = files_below(kept)
+    for name, path in files_below(directory).items():
+        if name not in ours or ours[name].read_bytes() != path.read_bytes():
+            raise Refusal(
+                "other keys are in the way", where=str(directory), fix="move them away, if nothing needs them"
+            )
+
+
+def _put_back(store: Store, environment: str, directory: Path) -> None:
+    places = {KEYS: keys_directory(store.home, environment), SNAPSHOTS: snapshots_of(store, environment)}
+    targets: Mapping[Path, Path] = {
+        source: place / name for part, place in places.items() for name, source in files_below(directory / part).items()
+    }
+    for source, target in targets.items():
+        if not target.exists():
+            keep_file(source, target)
+    if (directory / HOSTS).exists():
+        keep_file((directory / HOSTS).read_bytes(), assignments_file(store.home, environment))
+
+
+def _order(store: Store, environment: str, cluster: KubernetesCluster, directory: Path) -> str:
+    """Let the next deployment start the cluster from its newest snapshot; returns a sentence."""
+    snapshots = [path for path in (directory / SNAPSHOTS).glob("*") if cluster_of(path) == cluster.name]
+    keyring = Keyring(keys_directory(store.home, environment) / "clusters" / cluster.name)
+    first_control_plane = next(machine.name for machine in machines(cluster) if machine.role == "control-plane")
+    for snapshot in filter(is_intact, sorted(snapshots, reverse=True)):
+        with snapshot.open("rb") as content:
+            needs = required_keys(content, keyring.known)
+        if not needs.missing:
+            keyring.borrow(needs.keys)
+            request_rebuild(store, environment, cluster.name, snapshot.name, first_control_plane)
+            return f"cluster {cluster.name} will start from {snapshot.name}; only a backup has the data of its volumes"
+    forget_values(store, environment, cluster.name)
+    return f"cluster {cluster.name} left no usable snapshot: it will start empty, unless you restore a backup"
+
+
+def _next(environment: str) -> str:
+    return f"`gondolier deploy {environment}` creates the machines"
