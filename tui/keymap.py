@@ -9,12 +9,14 @@ from dataclasses import dataclass
 
 from textual.binding import Binding
 from textual.dom import DOMNode
-from textual.keys import Keys, _character_to_key, _normalize_key_list
+from textual.keys import Keys
 
 import tui
+from tui.key_names import key_name
+from tui.textual_internals import inherits_bindings
 
 _MODIFIERS = {"ctrl", "alt", "shift", "super", "hyper", "meta"}
-_CHARACTERS = {_character_to_key(chr(code)) for code in range(32, 127)}
+_CHARACTERS = {key_name(chr(code)) for code in range(32, 127)}
 _KEY_NAMES = {name for name in {key.value.rpartition("+")[2] for key in Keys} | _CHARACTERS if len(name) > 1} - {
     "return"
 }
@@ -97,7 +99,7 @@ def _keys(binding: KeyBinding, chosen: Mapping[str, str]) -> tuple[str, ...]:
 
 def _split(keys: str) -> list[str]:
     """Split keys and convert them to Textual's names: `;` is "semicolon"."""
-    return _normalize_key_list(keys).split(",")
+    return [key_name(key.strip()) for key in keys.split(",")]
 
 
 def _is_key(key: str) -> bool:
@@ -120,7 +122,7 @@ def _inherited_classes(owner: type[DOMNode]) -> list[type]:
     chain: list[type] = []
     for cls in owner.__mro__:
         chain.append(cls)
-        if not getattr(cls, "_inherit_bindings", True):
+        if not inherits_bindings(cls):
             break
     return chain
 

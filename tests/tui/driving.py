@@ -5,12 +5,10 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any, cast
 
 from textual._context import active_app
 from textual.app import App
 from textual.events import Key as KeyPress
-from textual.keys import _character_to_key
 from textual.pilot import Pilot
 
 from tests.tui.fakes.backend import FakeBackend
@@ -18,9 +16,11 @@ from tui.app import GondolierApp
 from tui.dialogs.answer import Answer
 from tui.dialogs.confirm import ConfirmScreen
 from tui.dialogs.pane_tab import PaneTab
+from tui.key_names import key_name
 from tui.main.key_line import KeyLine
 from tui.main.main_screen import MainScreen
 from tui.state.tree import Key
+from tui.terminal.asyncio_internals import has_ready_callbacks
 from tui.terminal.ordered_keys import OrderedKeysApp
 from tui.widgets.line_view import LineView
 from tui.widgets.notice_line import NoticeLine
@@ -98,7 +98,7 @@ async def burst(driven: Driven, typed: str) -> None:
     driver = driven.app._driver
     assert driver is not None
     for character in typed:
-        driver.send_message(KeyPress(_NAMES.get(character) or _character_to_key(character), character))
+        driver.send_message(KeyPress(_NAMES.get(character) or key_name(character), character))
     await driven.pilot.pause()
 
 
@@ -123,13 +123,12 @@ async def drained(min_sleep: float = 0, max_sleep: float = _DEADLINE) -> None:
     """Wait until only timers, threads and streams are left to wait for.
 
     Replaces Textual's `wait_for_idle`, which sleeps for 20 ms at a time, twice per key, until the process has worked
-    for less than a millisecond of them. `_ready` is the queue of asyncio's loop, which has no public interface.
+    for less than a millisecond of them.
     """
-    queued = cast(Any, asyncio.get_running_loop())._ready
     async with asyncio.timeout(max_sleep):
         while True:
             await asyncio.sleep(0)
-            while await _typed(active_app.get()) or queued:
+            while await _typed(active_app.get()) or has_ready_callbacks():
                 await asyncio.sleep(0)
             if not _laid_out(active_app.get()):
                 return

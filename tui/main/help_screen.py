@@ -13,6 +13,7 @@ from tui.dialogs.overlay import Overlay
 from tui.main.help import Rows, help_lines
 from tui.state.console_actions import Offer
 from tui.state.context import Context
+from tui.textual_internals import bindings_of
 from tui.widgets.text import Line
 
 
@@ -55,7 +56,7 @@ def sections_of(screen: Screen[Any]) -> list[tuple[str, Rows]]:
 def key_rows(node: DOMNode) -> Rows:
     """The keys that a widget binds, grouped by action, without those of registered actions."""
     rows: dict[tuple[str, str], list[str]] = {}
-    for bindings in node._bindings.key_to_bindings.values():
+    for bindings in bindings_of(node).key_to_bindings.values():
         for binding in bindings:
             if not binding.action.startswith("act("):
                 keys = rows.setdefault((binding.description, binding.id or ""), [])

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from tui.state.console_actions import KEYED_ACTIONS, Offer, describe_subjects, find_offer, key_text, offers, offers_on
 from tui.state.context import describe_error
+from tui.textual_internals import bindings_of
 from tui.widgets.background_work import start_opening, start_worker
 from tui.widgets.messages import Notice
 
@@ -84,7 +85,7 @@ class SelectionActions:
     def bind_command(self, command: UserCommand) -> None:
         """Run a program of the user's own with its key."""
         self._commands[command.title] = command
-        self._screen._bindings.bind(command.key, f"user_command({command.title!r})", command.title)
+        bindings_of(self._screen).bind(command.key, f"user_command({command.title!r})", command.title)
 
     def run_command(self, title: str) -> None:
         """Run a program of the user's own on the selected object."""

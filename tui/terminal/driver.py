@@ -14,31 +14,26 @@ from time import monotonic
 from typing import Any
 
 from textual.constants import ESCAPE_DELAY
-from textual.drivers.linux_driver import LinuxDriver
 
 from tui.terminal.key_parser import KeyParser
+from tui.textual_internals import TerminalDriver
 
 _SEQUENCE_SECONDS = 1.0
 """How long after input the parser may wait for the rest of a sequence, as after an escape character."""
 
 
-class BlockingDriver(LinuxDriver):
+class BlockingDriver(TerminalDriver):
     """Textual's driver with a reader that blocks until there is input or the driver stops."""
 
-    def __init__(self, *args: Any, **kwargs: Any) -> None:
-        super().__init__(*args, **kwargs)
+    def __init__(self, *args: Any, debug: bool = False, **kwargs: Any) -> None:
+        super().__init__(*args, debug=debug, **kwargs)
+        self._log_input = debug
         # Textual starts a reader at every SIGCONT, also after a SIGSTOP; a second one keeps the process from ending.
         signal.signal(signal.SIGCONT, signal.SIG_DFL)
         if not (sys.__stderr__ and sys.__stderr__.isatty()):
             # Textual draws on standard error, which `2>errors.log` redirects.
-            self._file = sys.__stdout__
+            self.draw_on(sys.__stdout__)
         self._wake_reader, self._wake_writer = os.pipe()
-
-    def _sigtstp_application(self, *_: object) -> None:
-        """Give the terminal up while the process is stopped; Textual's handler returns when it is continued."""
-        super()._sigtstp_application()
-        if self._auto_restart:
-            self.resume_application_mode()
 
     def start_application_mode(self) -> None:
         """Take the terminal; in the background, `tcdrain` stops the process until it is in the foreground (POSIX)."""
@@ -47,14 +42,14 @@ class BlockingDriver(LinuxDriver):
         super().start_application_mode()  # type: ignore[no-untyped-call]
 
     def disable_input(self) -> None:
-        """Stop the reader; Textual then waits for its thread."""
-        if self._key_thread is not None and self._key_thread.is_alive():
-            os.write(self._wake_writer, b"!")
+        """Stop the reader, if there is one; Textual waits for its thread."""
+        os.write(self._wake_writer, b"!")
         super().disable_input()
+        os.read(self._wake_reader, 1)
 
     def run_input_thread(self) -> None:
         """Process input until it is disabled."""
-        parser, decode = KeyParser(self._debug), getincrementaldecoder("utf-8")().decode
+        parser, decode = KeyParser(self._log_input), getincrementaldecoder("utf-8")().decode
         for data in self._read_input():
             # An incomplete character decodes to an empty text, which the parser would take for the end of the input.
             text = decode(data)
@@ -70,7 +65,6 @@ class BlockingDriver(LinuxDriver):
             while True:
                 ready = {key.fd for key, _ in selector.select(ESCAPE_DELAY if monotonic() < sequence_end else None)}
                 if self._wake_reader in ready:
-                    os.read(self._wake_reader, 1)
                     return
                 data = os.read(self.fileno, 4096) if self.fileno in ready else b""
                 if data:

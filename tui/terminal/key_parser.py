@@ -5,8 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from textual._xterm_parser import XTermParser
 from textual.message import Message
+
+from tui.textual_internals import InputParser
 
 _ESCAPE = "\x1b"
 _CONTINUES = frozenset("\x1b[Obf\t\x7f")
@@ -16,7 +17,7 @@ other letters for option and a digit."""
 _ESCAPE_KEY = re.compile(f"{_ESCAPE}(?=[^{re.escape(''.join(sorted(_CONTINUES)))}])")
 
 
-class KeyParser(XTermParser):
+class KeyParser(InputParser):
     """Textual's parser, which takes an escape character and a letter for one key with alt.
 
     No key of the console has alt, and `esc` is pressed often before others, which arrive with it over a slow line.
@@ -26,17 +27,11 @@ class KeyParser(XTermParser):
 
     def feed(self, data: str) -> Iterable[Message]:
         if self._escaped and data and data[0] not in _CONTINUES:
-            yield from self._end_sequence()
+            yield from self.end_sequence()
         self._escaped = data.endswith(_ESCAPE)
         *before, rest = _ESCAPE_KEY.split(data)
         for text in before:
             yield from super().feed(text + _ESCAPE)
-            yield from self._end_sequence()
+            yield from self.end_sequence()
         if rest or not before:
             yield from super().feed(rest)
-
-    def _end_sequence(self) -> Iterable[Message]:
-        """Let the parser wait no longer for the rest of a sequence."""
-        if self._timeout_time is not None:
-            self._timeout_time = 0.0
-            yield from self.tick()

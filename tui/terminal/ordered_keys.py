@@ -6,13 +6,15 @@ import asyncio
 from collections import deque
 from collections.abc import Mapping
 from functools import cached_property
-from typing import Any, cast
+from typing import Any
 
 from textual.app import App
 from textual.events import Event, Key, Paste
-from textual.keys import _character_to_key
 from textual.screen import Screen
 
+from tui.key_names import key_name
+from tui.terminal.asyncio_internals import has_ready_callbacks
+from tui.textual_internals import bindings_of, is_bound
 from tui.widgets.messages import Notice, Opening
 
 _TURNS = 100
@@ -79,7 +81,7 @@ class OrderedKeysApp(App[None], inherit_bindings=False):
             self._opening, self._stays = None, stays
             if self._settling is None:
                 self._settling = asyncio.create_task(self._settle())
-            if isinstance(event, Key) and not (stays or event.key.isascii() or self._is_bound(event.key)):
+            if isinstance(event, Key) and not (stays or event.key.isascii() or is_bound(self.screen, event.key)):
                 text = f"{event.character or event.key} is not a key of any action; ? lists the keys"
                 self.screen.post_message(Notice(text, "unknown"))
             await super().on_event(event)
@@ -107,7 +109,7 @@ class OrderedKeysApp(App[None], inherit_bindings=False):
         """Whether it only writes text, or moves in the focused list: keys that are held down come in long rows."""
         if self._is_text(event):
             return True
-        bound = self.focused._bindings.key_to_bindings.get(event.key, ()) if self.focused is not None else ()
+        bound = bindings_of(self.focused).key_to_bindings.get(event.key, ()) if self.focused is not None else ()
         return any(binding.action.partition("(")[0] in _MOVES for binding in bound)
 
     # Keyboards with other letters
@@ -120,24 +122,20 @@ class OrderedKeysApp(App[None], inherit_bindings=False):
 
     def _by_position(self, event: Key | Paste) -> Key | Paste:
         """The key of a Latin keyboard at the same position, for letters that are no text and have no binding."""
-        if isinstance(event, Paste) or event.key.isascii() or self._is_text(event) or self._is_bound(event.key):
+        if isinstance(event, Paste) or event.key.isascii() or self._is_text(event) or is_bound(self.screen, event.key):
             return event
         modifiers, plus, letter = event.key.rpartition("+")
         latin = self._latin_keys.get(event.character or letter)
         if latin is None:
             return event
-        moved = Key(f"{modifiers}{plus}{_character_to_key(latin)}", None if plus else latin)
+        moved = Key(f"{modifiers}{plus}{key_name(latin)}", None if plus else latin)
         moved.set_sender(self)
         return moved
 
-    def _is_bound(self, key: str) -> bool:
-        return any(key in bindings.key_to_bindings for _, bindings in self.screen._modal_binding_chain)
-
 
 async def _quiet() -> None:
-    """Wait until all tasks wait for timers, threads or streams; `_ready` is the queue of asyncio's loop."""
-    ready = cast("Any", asyncio.get_running_loop())._ready
+    """Wait until all tasks wait for timers, threads or streams."""
     for _ in range(_TURNS):
         await asyncio.sleep(0)
-        if not ready:
+        if not has_ready_callbacks():
             return

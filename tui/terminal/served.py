@@ -8,8 +8,9 @@ from textual.drivers import web_driver
 from textual.messages import ExitApp
 
 from tui.terminal.key_parser import KeyParser
+from tui.textual_internals import set_web_parser
 
-web_driver.XTermParser = KeyParser  # type: ignore[attr-defined]
+set_web_parser(KeyParser)
 
 
 class ServedDriver(web_driver.WebDriver):

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 
     from aiohttp import web
     from aiohttp.typedefs import Middleware
+    from textual_serve.server import Server
 
 HOST = "127.0.0.1"
 """The console has full control over its environments, so it never listens on an address that others can reach."""
@@ -114,11 +115,27 @@ async def create_app(port: int, token: str) -> web.Application:
 
     # Without `exec`, a signal would end only the shell, and the console would keep running.
     command = "exec " + shlex.join(["env", f"TEXTUAL_DRIVER={_DRIVER}", *module_command("tui")])
-    server = Server(command, host=HOST, port=port, title="Gondolier")
-    server.on_startup = _skip_greeting  # type: ignore[method-assign]
-    app = await server._make_app()
+    app = _route_requests(Server(command, host=HOST, port=port, title="Gondolier"))
     app.middlewares.extend([guard(f"{HOST}:{port}", token), focus_terminal()])
     app.on_response_prepare.append(set_content_policy(f"{HOST}:{port}"))
+    return app
+
+
+def _route_requests(server: Server) -> web.Application:
+    """An application for the server's handlers, because `Server.serve` takes no middleware.
+
+    `Server.handle_index` looks the routes up by their names (textual_serve/server.py).
+    """
+    import aiohttp_jinja2
+    import jinja2
+    from aiohttp import web
+
+    app = web.Application()
+    aiohttp_jinja2.setup(app, loader=jinja2.FileSystemLoader(server.templates_path))
+    app.router.add_get("/", server.handle_index, name="index")
+    app.router.add_get("/ws", server.handle_websocket, name="websocket")
+    app.router.add_get("/download/{key}", server.handle_download, name="download")
+    app.router.add_static("/static", server.statics_path, name="static")
     return app
 
 
@@ -171,10 +188,6 @@ def guard(host: str, token: str) -> Middleware:
 
 def _tokens_match(received: str, token: str) -> bool:
     return hmac.compare_digest(received.encode(), token.encode())
-
-
-async def _skip_greeting(app: object) -> None:
-    """Replace the server's greeting, which prints the command but not the token."""
 
 
 def _free_port() -> int:

@@ -14,6 +14,8 @@ from textual.geometry import Region, Size
 from textual.screen import ModalScreen, ScreenResultType
 from textual.strip import Strip
 
+from tui.textual_internals import render_screen
+
 
 class Dialog(ModalScreen[ScreenResultType], inherit_bindings=False):
     """Caches the dimmed screen below until that changes; Textual would render and dim it at each repaint."""
@@ -52,9 +54,7 @@ class Dialog(ModalScreen[ScreenResultType], inherit_bindings=False):
         at = stack.index(self)
         if not at or colour.a == 1:
             return ()
-        behind = stack[at - 1]._compositor
-        pieces = behind._render_chops(behind.size.region, lambda y: True)
-        return [_dim_line(Strip.join(piece.values()), colour) for piece in pieces]
+        return [_dim_line(line, colour) for line in render_screen(stack[at - 1])]
 
 
 def _dim_line(strip: Strip, colour: Color) -> Strip:

@@ -18,6 +18,7 @@ from textual.strip import Strip
 from textual.widget import Widget
 
 from core.support.cleaning import clean_line
+from tui.textual_internals import update_scrollbars
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.program_colours import themed
 from tui.widgets.text import EMPTY, Coloured, Line, Link, Span, Tone, fit, plain, width_of
@@ -97,7 +98,7 @@ class LineView(ScrollView, can_focus=True, inherit_bindings=False):
         higher = size.height != self.virtual_size.height
         if self.virtual_size != size:
             self.virtual_size = size
-            self._scroll_update(size)
+            update_scrollbars(self)
         self.refresh(layout=higher and self._has_auto_height)
 
     @property

@@ -1,0 +1,84 @@
+"""Everything that the console needs of Textual and that has no public interface.
+
+No other module may use a private name of Textual. `tests/tui/test_textual_internals.py` enforces that and fails if one
+of these names moves; `pyproject.toml` bounds Textual to the tested minor version.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any, TextIO
+
+from textual._xterm_parser import XTermParser
+from textual.binding import BindingsMap
+from textual.dom import DOMNode
+from textual.drivers.linux_driver import LinuxDriver
+from textual.message import Message
+from textual.screen import Screen
+from textual.strip import Strip
+from textual.widget import Widget
+
+# Bindings
+
+
+def bindings_of(node: DOMNode) -> BindingsMap:
+    """The modifiable bindings of one widget or screen; `App.bind` would bind a key on every screen."""
+    return node._bindings
+
+
+def is_bound(screen: Screen[Any], key: str) -> bool:
+    """Whether the key has a binding here; `Screen.active_bindings` omits those that `check_action` hides."""
+    return any(key in bindings.key_to_bindings for _, bindings in screen._modal_binding_chain)
+
+
+def inherits_bindings(cls: type) -> bool:
+    """Whether a class was declared without `inherit_bindings=False`."""
+    return not issubclass(cls, DOMNode) or cls._inherit_bindings
+
+
+# Painting
+
+
+def update_scrollbars(widget: Widget) -> None:
+    """Adapt the scroll bars to the virtual size; the public way is a layout of the whole screen."""
+    widget._scroll_update(widget.virtual_size)
+
+
+def render_screen(screen: Screen[Any]) -> list[Strip]:
+    """The lines of a screen with all its widgets, which Textual exposes only as an SVG."""
+    compositor = screen._compositor
+    return [Strip.join(chops.values()) for chops in compositor._render_chops(compositor.size.region, lambda y: True)]
+
+
+# Input and drivers
+
+
+class InputParser(XTermParser):
+    """Textual's parser of terminal input, which can be made to stop waiting."""
+
+    def end_sequence(self) -> Iterable[Message]:
+        """Stop waiting for the rest of an escape sequence, and yield the keys received so far."""
+        if self._timeout_time is not None:
+            self._timeout_time = 0.0
+            yield from self.tick()
+
+
+def set_web_parser(parser: type[InputParser]) -> None:
+    """Make Textual's web driver use this parser; it has no parameter for one."""
+    from textual.drivers import web_driver
+
+    web_driver.XTermParser = parser  # type: ignore[attr-defined]
+
+
+class TerminalDriver(LinuxDriver):
+    """Textual's terminal driver, which needs no handler for SIGCONT and can draw on any file."""
+
+    def draw_on(self, file: TextIO | None) -> None:
+        """Use this file instead of standard error; call it before the driver starts."""
+        self._file = file
+
+    def _sigtstp_application(self, *_: object) -> None:
+        """Release the terminal while the process is stopped; Textual's handler returns when it is continued."""
+        super()._sigtstp_application()
+        if self._auto_restart:
+            self.resume_application_mode()
