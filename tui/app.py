@@ -34,7 +34,7 @@ from tui.widgets.messages import Notice, ThemeChosen
 from tui.widgets.notice_line import NoticeLine
 
 if TYPE_CHECKING:
-    from core.api.backend import BackendApi
+    from core.api.backend import ConsoleApi
 
 _THEME_SECONDS = 2.0
 """Seconds between two checks for changes in the user's own themes."""
@@ -70,7 +70,7 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         environ: Mapping[str, str] = os.environ,
         context: Context | None = None,
         first_paint: Callable[[], None] | None = None,
-        first_view: Callable[[BackendApi], Awaitable[None]] | None = None,
+        first_view: Callable[[ConsoleApi], Awaitable[None]] | None = None,
         first: tuple[str, ...] = (),
         opening: Opening | None = None,
     ) -> None:

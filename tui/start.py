@@ -13,7 +13,7 @@ from core.support.startup import prepare_process
 from tui.state.opening import Opening, parse_opening
 
 if TYPE_CHECKING:
-    from core.api.backend import BackendApi
+    from core.api.backend import ConsoleApi
 
 _NO_TERMINAL = """\
 gondolier: the console needs an interactive terminal.
@@ -67,7 +67,7 @@ def _use_kubeconfig(name: str) -> None:
     os.environ["KUBECONFIG"] = str(Path(name).absolute())
 
 
-async def connect() -> BackendApi:
+async def connect() -> ConsoleApi:
     """Create the backend; its libraries are imported in a thread, so that the screen stays responsive."""
     import asyncio
 
@@ -78,13 +78,13 @@ async def connect() -> BackendApi:
     return await asyncio.to_thread(_backend)
 
 
-def _backend() -> BackendApi:
+def _backend() -> ConsoleApi:
     from core.backend import Backend
 
     return Backend()
 
 
-async def _after_first_view(backend: BackendApi) -> None:
+async def _after_first_view(backend: ConsoleApi) -> None:
     import asyncio
 
     await asyncio.to_thread(_preload)

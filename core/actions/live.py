@@ -28,8 +28,8 @@ from core.actions.live_guards import (
 )
 from core.actions.managers import require_owner
 from core.actions.registry import Action, Ask, Need, Subject, always
+from core.api.live.releases import RELEASE
 from core.api.objects import Kind
-from core.api.releases import RELEASE
 
 SUBJECTS: Mapping[str, tuple[Subject, ...]] = {
     "Node": ("node",),

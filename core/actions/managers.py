@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from core.actions.live_guards import field
+from core.api.live.releases import RELEASE, Manager
 from core.api.objects import Kind, Target
-from core.api.releases import RELEASE, Manager
 
 KUSTOMIZATION = Kind("Kustomization", "kustomizations", "kustomize.toolkit.fluxcd.io/v1", short=("ks",))
 HELM_RELEASE = Kind("HelmRelease", "helmreleases", "helm.toolkit.fluxcd.io/v2", short=("hr",))

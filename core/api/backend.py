@@ -6,19 +6,19 @@ import builtins
 from collections.abc import AsyncIterator, Sequence
 from typing import TYPE_CHECKING, Protocol
 
-from core.api.changes import ChangesApi
-from core.api.comparison import ComparisonApi
-from core.api.contexts import ContextsApi
-from core.api.debugging import DebuggingApi
-from core.api.diagnosis import DiagnosisApi
-from core.api.documents import DocumentsApi
-from core.api.guards import GuardsApi
-from core.api.incidents import IncidentsApi
-from core.api.live import LiveApi, TablesApi
+from core.api.home.documents import DocumentsApi
+from core.api.home.guards import GuardsApi
+from core.api.home.runs import RunsApi
+from core.api.live.changes import ChangesApi
+from core.api.live.clusters import LiveApi, TablesApi
+from core.api.live.comparison import ComparisonApi
+from core.api.live.contexts import ContextsApi
+from core.api.live.debugging import DebuggingApi
+from core.api.live.diagnosis import DiagnosisApi
+from core.api.live.incidents import IncidentsApi
+from core.api.live.releases import ReleasesApi
+from core.api.live.search import SearchApi
 from core.api.logs import LogRecord
-from core.api.releases import ReleasesApi
-from core.api.runs import RunsApi
-from core.api.search import SearchApi
 from core.api.status import EndpointStatus, EnvironmentStatus
 
 if TYPE_CHECKING:
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from core.model.catalogue.entry import Entry
 
 
-class BackendApi(Protocol):
+class ConsoleApi(Protocol):
     """The backend by subject; every method may be called from the event loop and none blocks it.
 
     Errors are raised as `core.support.errors.Trouble` with a message for the user.
@@ -108,7 +108,7 @@ class EnvironmentsApi(Protocol):
         """A new status after each change, for as long as the caller iterates."""
         ...
 
-    def look_again(self) -> None:
+    def refresh(self) -> None:
         """Send a new status to every iterator of `changes` now."""
         ...
 

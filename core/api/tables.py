@@ -92,7 +92,7 @@ class TableShape:
     """The columns of a kind's table, in their order, and the function that rates the health of a row.
 
     Kinds with metrics have `reserved`, which returns the cores or bytes that a row requests or may use, 0 if unlimited.
-    The rows of a `tree` are `core.api.trees.TreeRow`s.
+    The rows of a `tree` are `core.api.live.trees.TreeRow`s.
     """
 
     kind: Kind

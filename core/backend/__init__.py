@@ -9,34 +9,34 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from core.kube.client.contexts import ContextFiles
+from core.operations.changes.table_recorder import TableWitness
 from core.operations.connections import Connections
 from core.operations.contexts import ContextConnections, UserContexts
 from core.operations.guards import Guards
-from core.operations.table_witness import TableWitness
 from core.operations.tables import LiveTables
 from core.store.store import Store
 from core.support.errors import Trouble
 
 if TYPE_CHECKING:
+    from core.backend.access.clusters import Clusters
     from core.backend.applications import Applications
-    from core.backend.catalogue import Catalogue
-    from core.backend.clusters import Clusters
-    from core.backend.documents import Documents
+    from core.backend.documents.catalogue import Catalogue
+    from core.backend.documents.drafts import Documents
     from core.backend.environments import Environments
-    from core.backend.foreground import ForegroundRuns
-    from core.backend.maintenance import Maintenance
+    from core.backend.maintenance.restores import Restores
+    from core.backend.maintenance.transfer import Transfer
+    from core.backend.maintenance.trash import TrashBin
+    from core.backend.maintenance.upkeep import Maintenance
+    from core.backend.maintenance.versions import Versions
     from core.backend.records import Records
-    from core.backend.restores import Restores
-    from core.backend.runs import Runs
-    from core.backend.transfer import Transfer
-    from core.backend.trash import TrashBin
-    from core.backend.versions import Versions
-    from core.operations.changes import Changes
+    from core.backend.runs.background import Runs
+    from core.backend.runs.foreground import ForegroundRuns
+    from core.operations.changes.timeline import Changes
     from core.operations.comparison import Comparison
-    from core.operations.debugging import Debugging
-    from core.operations.diagnosis import Diagnoses
-    from core.operations.incidents import Incidents
-    from core.operations.releases import Releases
+    from core.operations.debugging.containers import Debugging
+    from core.operations.diagnosis.explaining import Diagnoses
+    from core.operations.diagnosis.incidents import Incidents
+    from core.operations.releases.revisions import Releases
     from core.operations.search import Search
     from core.operations.service import Live
     from core.operations.stored_connections import StoredConnections
@@ -45,7 +45,7 @@ __all__ = ["Backend"]
 
 
 class Backend:
-    """Answers `core.api.backend.BackendApi`; opened with `Backend.open`, it closes what it opened.
+    """Implements `BackendApi`; opened with `Backend.open`, it closes what it opened.
 
     A part is imported when it is first used, so that viewing live clusters does not wait for the others.
     """
@@ -96,28 +96,28 @@ class Backend:
     @cached_property
     def clusters(self) -> Clusters:
         """Ways to clusters for other programs."""
-        from core.backend.clusters import Clusters
+        from core.backend.access.clusters import Clusters
 
         return Clusters(self.records)
 
     @cached_property
     def documents(self) -> Documents:
         """Documents and drafts."""
-        from core.backend.documents import Documents
+        from core.backend.documents.drafts import Documents
 
         return Documents(self.records)
 
     @cached_property
     def catalogue(self) -> Catalogue:
         """Applications known by name."""
-        from core.backend.catalogue import Catalogue
+        from core.backend.documents.catalogue import Catalogue
 
         return Catalogue(self.records, self.documents)
 
     @cached_property
     def runs(self) -> Runs:
         """Plans, background runs, and the history."""
-        from core.backend.runs import Runs
+        from core.backend.runs.background import Runs
 
         return Runs(self.records, self.documents)
 
@@ -138,57 +138,57 @@ class Backend:
     @cached_property
     def changes(self) -> Changes:
         """What changed in clusters lately."""
-        from core.operations.changes import Changes
+        from core.operations.changes.timeline import Changes
 
         return Changes(self.store, self.connections)
 
     @cached_property
     def diagnosis(self) -> Diagnoses:
         """Why live objects are not healthy."""
-        from core.operations.diagnosis import Diagnoses
+        from core.operations.diagnosis.explaining import Diagnoses
 
         return Diagnoses(self.connections)
 
     @cached_property
     def foreground(self) -> ForegroundRuns:
         """Runs in this process."""
-        from core.backend.foreground import ForegroundRuns
+        from core.backend.runs.foreground import ForegroundRuns
 
         return ForegroundRuns(self.records)
 
     @cached_property
     def maintenance(self) -> Maintenance:
         """Regular care, for timers."""
-        from core.backend.maintenance import Maintenance
+        from core.backend.maintenance.upkeep import Maintenance
 
         return Maintenance(self.records, self.foreground)
 
     @cached_property
     def restores(self) -> Restores:
         """The way back to a snapshot."""
-        from core.backend.restores import Restores
+        from core.backend.maintenance.restores import Restores
 
         return Restores(self.records, self.foreground)
 
     @cached_property
     def trash(self) -> TrashBin:
         """What environments and clusters have left behind."""
-        from core.backend.trash import TrashBin
+        from core.backend.maintenance.trash import TrashBin
 
         return TrashBin(self.records)
 
     @cached_property
     def transfer(self) -> Transfer:
         """Environments in files: exports, imports and backups."""
-        from core.backend.transfer import Transfer
+        from core.backend.maintenance.transfer import Transfer
 
         return Transfer(self.records)
 
     @cached_property
     def debugging(self) -> Debugging:
         """Debug containers in pods and on nodes."""
-        from core.operations.debug_pods import DebugPods
-        from core.operations.debugging import Debugging
+        from core.operations.debugging.containers import Debugging
+        from core.operations.debugging.debug_pods import DebugPods
         from core.operations.journal import Journal
 
         return Debugging(self.connections, Journal(self.store), DebugPods(self.store.home), self.live.check_allowed)
@@ -196,7 +196,7 @@ class Backend:
     @cached_property
     def incidents(self) -> Incidents:
         """Incident reports without secrets."""
-        from core.operations.incidents import Incidents
+        from core.operations.diagnosis.incidents import Incidents
 
         return Incidents(self.connections, self.diagnosis)
 
@@ -204,14 +204,14 @@ class Backend:
     def releases(self) -> Releases:
         """Helm releases, and what manages an object."""
         from core.operations.journal import Journal
-        from core.operations.releases import Releases
+        from core.operations.releases.revisions import Releases
 
         return Releases(self.connections, Journal(self.store))
 
     @cached_property
     def versions(self) -> Versions:
         """Versions of software: known, installed, and offered."""
-        from core.backend.versions import Versions
+        from core.backend.maintenance.versions import Versions
 
         return Versions(self.records)
 

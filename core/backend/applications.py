@@ -9,7 +9,7 @@ from contextlib import aclosing
 from core.api.logs import LogRecord
 from core.api.objects import ClusterRef
 from core.api.status import UsageStatus
-from core.backend.logs import lines_of, pod_log
+from core.backend.pod_logs import lines_of, pod_log
 from core.backend.records import Records
 from core.environment.checks.deployed import requiring_deployment
 from core.environment.docker_hosts.actions import log_of_host, usage_of_host
@@ -20,7 +20,7 @@ from core.support.errors import Refusal
 
 
 class Applications:
-    """Answers `core.api.backend.ApplicationsApi`, and what the command line asks beside it."""
+    """Implements `ApplicationsApi`, and what the command line asks beside it."""
 
     def __init__(self, records: Records) -> None:
         self._records = records
@@ -31,7 +31,7 @@ class Applications:
         `place` is "COMPONENT" or "COMPONENT/APPLICATION".
         """
         declared = self._records.deployed(environment)
-        found, application = self._records.holder(declared, place)
+        found, application = self._records.application_host(declared, place)
         async with self._records.context(declared) as context:
             if isinstance(found, KubernetesPod):
                 await context.observe()
@@ -58,7 +58,7 @@ class Applications:
     async def usage(self, environment: str, place: str) -> list[UsageStatus]:
         """The resource usage of a Docker host's containers; `place` is as for `logs`."""
         declared = self._records.deployed(environment)
-        found, application = self._records.holder(declared, place)
+        found, application = self._records.application_host(declared, place)
         if isinstance(found, KubernetesPod):
             fix = "the console shows it for pods, if the cluster serves metrics"
             raise Refusal("resource usage is available for Docker hosts only", where=found.name, fix=fix)

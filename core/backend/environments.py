@@ -18,7 +18,7 @@ LOOK_PAUSE = 2.0
 
 
 class Environments:
-    """Answers `core.api.backend.EnvironmentsApi`."""
+    """Implements `EnvironmentsApi`."""
 
     def __init__(self, records: Records) -> None:
         self._records = records
@@ -30,7 +30,7 @@ class Environments:
 
     async def status(self, environment: str) -> EnvironmentStatus:
         record = self._records.record(environment)
-        shown = self._records.shown(record)
+        shown = self._records.current_document(record)
         if shown is None:
             return declared_status(record, None)
         async with self._records.context(shown) as context:
@@ -41,7 +41,7 @@ class Environments:
 
         while True:
             record = self._records.record(environment)
-            shown = self._records.shown(record)
+            shown = self._records.current_document(record)
             if shown is None:
                 yield declared_status(record, None)
                 await asyncio.sleep(LOOK_PAUSE)
@@ -56,13 +56,13 @@ class Environments:
                     async with aclosing(looks) as statuses:
                         async for status in statuses:
                             yield status
-                            if self._records.shown(self._records.record(environment)) != shown:
+                            if self._records.current_document(self._records.record(environment)) != shown:
                                 break
                 finally:
                     self._listened.discard(changes.notify)
                     telling.cancel()
 
-    def look_again(self) -> None:
+    def refresh(self) -> None:
         for tell in self._listened:
             tell()
 

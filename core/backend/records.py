@@ -50,7 +50,7 @@ class Records:
             found = self.store.environments.require(environment)
         return found
 
-    def wanted(self, environment: str) -> tuple[Environment, str, Draft | None]:
+    def document_to_deploy(self, environment: str) -> tuple[Environment, str, Draft | None]:
         """The document that a deployment would use: the user's draft, else what is deployed; with its text.
 
         Raises:
@@ -63,7 +63,7 @@ class Records:
             raise Refusal("there is no document to deploy", where=environment, fix="`gondolier apply FILE` first")
         return parsed(text, environment), text, draft
 
-    def shown(self, record: EnvironmentRecord) -> Environment | None:
+    def current_document(self, record: EnvironmentRecord) -> Environment | None:
         """The deployed document, or the draft if nothing is deployed."""
         draft = draft_of(self.store, record.name)
         text = record.document or (draft.document if draft else None)
@@ -80,7 +80,7 @@ class Records:
             raise Refusal("it has not been deployed yet", where=environment, fix=f"`gondolier deploy {environment}`")
         return parsed(record.document, environment)
 
-    def holder(self, declared: Environment, place: str) -> tuple[ApplicationHost, str]:
+    def application_host(self, declared: Environment, place: str) -> tuple[ApplicationHost, str]:
         """The pod or Docker host of "COMPONENT" or "COMPONENT/APPLICATION", and the application, "" for all.
 
         Raises:
@@ -94,7 +94,7 @@ class Records:
             raise NotFound(f"there is no application {application} in {component}")
         return found, application
 
-    def guard(self, environment: str, place: str, name: str) -> None:
+    def check_action(self, environment: str, place: str, name: str) -> None:
         """Raises `Refusal` where an action is not possible there, with the reason."""
         declared = self.deployed(environment)
         status = declared_status(self.record(environment), declared)
@@ -118,7 +118,7 @@ class Records:
         component, _, part = place.partition("/")
         cluster = next((one for one in declared.clusters() if one.name == component), None)
         if cluster is None:
-            self.holder(declared, place)
+            self.application_host(declared, place)
             if "container" not in wanted.subjects:
                 raise Refusal(f"{wanted.id} is not an action of a single application", where=place)
             return
@@ -145,7 +145,7 @@ class Records:
         finally:
             await context.close()
 
-    def writable(self, environment: str) -> None:
+    def require_writable(self, environment: str) -> None:
         """Raises `Refusal` where the environment is read-only."""
         if self.store.values.get(environment, "", READ_ONLY, False):
             fix = f"`gondolier read-only {environment} off` lets it be changed again"
@@ -162,18 +162,18 @@ class Records:
     def status(self, record: EnvironmentRecord) -> EnvironmentStatus:
         """The status of an environment, from the database alone."""
         try:
-            return declared_status(record, self.shown(record))
+            return declared_status(record, self.current_document(record))
         except Trouble as trouble:
             return replace(declared_status(record, None), trouble=str(trouble))
 
     @contextmanager
-    def written(self, name: str, environment: str, component: str = "") -> Iterator[OpenEntry]:
+    def journal_entry(self, name: str, environment: str, component: str = "") -> Iterator[OpenEntry]:
         """An entry of the journal around an action.
 
         Raises:
             Refusal: the environment is read-only, or a guardrail denies the action.
         """
-        self.writable(environment)
+        self.require_writable(environment)
         self.refuse_guarded(name, environment, component)
         target = f"{environment}/{component}" if component else environment
         command = f"gondolier action {target} {name}" if component else f"gondolier {name} {environment}"

@@ -11,26 +11,30 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from core.actions import COMPONENT_ACTIONS
-from core.api.printer import Printer
-from core.cli.backup import backup
-from core.cli.backups import backups
-from core.cli.bundle import bundle
-from core.cli.catalogue import catalogue
-from core.cli.changes import changes
-from core.cli.compare import compare
+from core.api.home.printer import Printer
+from core.cli.backups.backup import backup
+from core.cli.backups.listing import backups
+from core.cli.backups.maintain import maintain
+from core.cli.backups.restore import recover, restore
+from core.cli.backups.rotate import rotate
+from core.cli.backups.transfer import export_, import_
+from core.cli.backups.trash import trash
+from core.cli.clusters.changes import changes
+from core.cli.clusters.compare import compare
+from core.cli.clusters.incident import incident
+from core.cli.clusters.kubectl import exec_, kubectl
+from core.cli.clusters.why import why
+from core.cli.command_group import Commands
 from core.cli.consent import accept_loss_option, need_consent_option
-from core.cli.demo import demo
-from core.cli.drafts import drafts, tell_drafts
-from core.cli.incident import incident
-from core.cli.journal import journal, read_only
-from core.cli.k9s import k9s
-from core.cli.kubectl import exec_, kubectl
-from core.cli.maintain import maintain
-from core.cli.openstack import image, orphans_
+from core.cli.environments.catalogue import catalogue
+from core.cli.environments.demo import demo
+from core.cli.environments.drafts import drafts, tell_drafts
+from core.cli.environments.journal import journal, read_only
+from core.cli.environments.status_lines import history_lines, status_lines, usage_lines
+from core.cli.environments.take_over import deploy_asking, take_over_option
+from core.cli.environments.versions import versions
 from core.cli.output import columns, print_data, printer, say
 from core.cli.prompts import at_terminal
-from core.cli.restore import recover, restore
-from core.cli.rotate import rotate
 from core.cli.running import (
     FAILED,
     WRONG_DOCUMENT,
@@ -42,19 +46,15 @@ from core.cli.running import (
     run_here,
     stop,
 )
-from core.cli.simulator import simulator
-from core.cli.status_lines import history_lines, status_lines, usage_lines
-from core.cli.take_over import deploy_asking, take_over_option
-from core.cli.transfer import export_, import_
-from core.cli.trash import trash
-from core.cli.unexpected import Commands
-from core.cli.versions import versions
-from core.cli.why import why
+from core.cli.tools.bundle import bundle
+from core.cli.tools.k9s import k9s
+from core.cli.tools.openstack import image, orphans_
+from core.cli.tools.simulator import simulator
 from core.engine.consent import Consent
 
 if TYPE_CHECKING:
     from core.backend import Backend
-    from core.backend.outcome import Outcome
+    from core.backend.runs.outcome import Outcome
 
 
 _TABLES = """\b
@@ -75,7 +75,7 @@ def main() -> None:
 
 
 def _text(file: Path) -> str:
-    from core.backend.documents import document_text
+    from core.backend.documents.drafts import document_text
     from core.model.parsing.encoding import EncodingError
     from core.support.errors import Refusal
 
@@ -145,7 +145,7 @@ def plan(environment: str, taken: tuple[str, ...], as_json: bool) -> None:
 
 
 def _print_plan(steps: list[dict[str, Any]], *, as_json: bool) -> None:
-    from core.backend.plan_steps import step_lines
+    from core.backend.runs.plan_steps import step_lines
 
     if as_json:
         print_json(steps)

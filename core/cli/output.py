@@ -11,7 +11,7 @@ from collections.abc import Sequence
 
 import click
 
-from core.api.printer import Printer
+from core.api.home.printer import Printer
 from core.api.status import strip_name
 from core.support.cleaning import clean_line, clean_text
 

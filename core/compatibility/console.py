@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import AbstractAsyncContextManager
 
 from core.backend import Backend
-from core.backend.outcome import Outcome
+from core.backend.runs.outcome import Outcome
 from core.support.errors import NotFound
 from core.workloads.managed import ManagedCluster
 
@@ -16,5 +16,5 @@ class Console(Backend):
     """`Backend` with the method that was documented."""
 
     def managed(self, environment: str, cluster: str) -> AbstractAsyncContextManager[ManagedCluster]:
-        """See `core.backend.clusters.Clusters.managed`."""
+        """See `core.backend.access.clusters.Clusters.managed`."""
         return self.clusters.managed(environment, cluster)

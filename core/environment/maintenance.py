@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Iterable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from core.api.printer import Printer
+from core.api.home.printer import Printer
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus
 from core.cluster.context import ClusterContext
 from core.cluster.etcd.maintenance import defragment_etcd

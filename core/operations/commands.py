@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Callable, Mapping, Sequence
 
-from core.api.live import Arguments
+from core.api.live.clusters import Arguments
 from core.api.objects import Target
 
 CommandBuilder = Callable[[Target, Arguments], Sequence[str]]

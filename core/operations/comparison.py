@@ -6,9 +6,9 @@ import asyncio
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from core.api.comparison import NamespaceProgress, ObjectComparison, ObjectPair, Place
+from core.api.live.comparison import NamespaceProgress, NamespaceRef, ObjectComparison, ObjectPair
+from core.api.live.search import Unread
 from core.api.objects import Kind, Target
-from core.api.search import Unread
 from core.kube.comparison.applied import last_applied
 from core.kube.comparison.comparing import Sides
 from core.kube.comparison.fields import most_important
@@ -27,7 +27,7 @@ _FIELDS = 5
 class _Side:
     """A namespace with the API of its cluster."""
 
-    place: Place
+    place: NamespaceRef
     client: ClusterClient
 
     def target(self, kind: Kind, name: str) -> Target:
@@ -35,7 +35,7 @@ class _Side:
 
 
 class Comparison:
-    """Implements `core.api.comparison.ComparisonApi`."""
+    """Implements `ComparisonApi`."""
 
     def __init__(self, connections: ClusterConnections) -> None:
         self._connections = connections
@@ -54,7 +54,7 @@ class Comparison:
         before, now, manager = last_applied(found, target)
         return Sides.of(before, now).described(f"applied by {manager}", f"now in {target.cluster}")
 
-    async def namespaces(self, left: Place, right: Place) -> AsyncGenerator[NamespaceProgress, None]:
+    async def namespaces(self, left: NamespaceRef, right: NamespaceRef) -> AsyncGenerator[NamespaceProgress, None]:
         sides = await asyncio.gather(self._open(left), self._open(right))
         served = await asyncio.gather(*(_compared_kinds(side.client) for side in sides))
         kinds = sorted({**served[0], **served[1]}.values(), key=importance)
@@ -70,7 +70,7 @@ class Comparison:
                 one.cancel()
             await asyncio.gather(*tasks, return_exceptions=True)
 
-    async def _open(self, place: Place) -> _Side:
+    async def _open(self, place: NamespaceRef) -> _Side:
         client = await self._connections.client(place.cluster)
         await require_namespace(client.cluster, place.cluster, place.namespace)
         return _Side(place, client)

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, NoReturn
 
 import msgspec
 
-from core.api.contexts import ContextDetails, ContextStatus
+from core.api.live.contexts import ContextDetails, ContextStatus
 from core.api.objects import ClusterRef
 from core.kube.client.api import Cluster
 from core.kube.client.contexts import ContextFiles, KubeContext
@@ -112,7 +112,7 @@ class ContextConnections:
 
 
 class UserContexts:
-    """Implements `core.api.contexts.ContextsApi`; a context with the home's own login stands for its environment."""
+    """Implements `ContextsApi`; a context with the home's own login stands for its environment."""
 
     def __init__(self, connections: ContextConnections, home: Path) -> None:
         self._connections = connections

@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import AsyncGenerator, Sequence
 from dataclasses import dataclass, field
 
+from core.api.live.search import SearchHit, SearchProgress, SearchQuery, Unread
 from core.api.objects import ClusterRef, Kind
-from core.api.search import Found, SearchProgress, SearchQuery, Unread
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.decoding import TableRows
@@ -23,7 +23,7 @@ _CLUSTERS = 4
 
 
 class Search:
-    """Implements `core.api.search.SearchApi`: lists every kind as a table, which has no values of Secrets."""
+    """Implements `SearchApi`: lists every kind as a table, which has no values of Secrets."""
 
     def __init__(self, connections: ClusterConnections) -> None:
         self._connections = connections
@@ -101,7 +101,7 @@ class _RunningSearch:
             self._report(())
         return None
 
-    def _report(self, found: Sequence[Found], *unread: Unread) -> None:
+    def _report(self, found: Sequence[SearchHit], *unread: Unread) -> None:
         self.results.put_nowait(SearchProgress(tuple(found), self.answered, self.asked, unread))
 
 

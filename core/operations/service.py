@@ -10,12 +10,12 @@ from dataclasses import replace
 
 from core.actions import action
 from core.actions.live import user_command
-from core.api.access import AccessRules
-from core.api.live import Arguments
+from core.api.live.access import AccessRules
+from core.api.live.clusters import Arguments
+from core.api.live.releases import RELEASE
 from core.api.logs import LogQuery, LogRecord
 from core.api.objects import CONTEXT, ClusterRef, Kind, Target
 from core.api.operations import EditConflict, Finished, Forward, JournalEntry, JournalQuery, Progress, Replaced
-from core.api.releases import RELEASE
 from core.api.status import EndpointStatus
 from core.api.views import EtcdView, GatewayView, Reachability
 from core.kube.client.api import Cluster
@@ -39,8 +39,8 @@ from core.operations.guards.checking import ActionCheck
 from core.operations.journal import Journal, OpenEntry
 from core.operations.log_groups import log_groups
 from core.operations.machines import ssh_command, unit_log
-from core.operations.managing import managing_objects
-from core.operations.performing import OperationRunner
+from core.operations.performing.runner import OperationRunner
+from core.operations.releases.managers import managing_objects
 from core.operations.tables import LiveTables
 from core.store.store import Store
 from core.support.errors import Refusal
@@ -49,7 +49,7 @@ _NANO = 10**9
 
 
 class Live(LiveTables):
-    """Implements `core.api.live.LiveApi` for the environments of a store; connects on first use."""
+    """Implements `LiveApi` for the environments of a store; connects on first use."""
 
     def __init__(self, store: Store, connections: ClusterConnections, guards: Guards | None = None) -> None:
         super().__init__(connections)

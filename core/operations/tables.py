@@ -8,10 +8,10 @@ from contextlib import aclosing, asynccontextmanager
 from dataclasses import replace
 from functools import partial
 
+from core.api.live.releases import RELEASE, RELEASE_OBJECTS
+from core.api.live.trees import TREE
 from core.api.objects import ClusterRef, Kind, Right, Rights
-from core.api.releases import RELEASE, RELEASE_OBJECTS
 from core.api.tables import TableQuery
-from core.api.trees import TREE
 from core.api.views import Usage
 from core.kube.client.api import Cluster
 from core.kube.client.errors import Forbidden
@@ -25,7 +25,7 @@ from core.support.errors import Refusal, Trouble
 
 
 class LiveTables:
-    """Implements `core.api.live.TablesApi`; connects on first use. `witness` sees what changes in its tables."""
+    """Implements `TablesApi`; connects on first use. `witness` sees what changes in its tables."""
 
     def __init__(self, connections: ClusterConnections, witness: Witness | None = None) -> None:
         self._connections = connections
@@ -53,7 +53,7 @@ class LiveTables:
 
     async def _listing(self, query: TableQuery) -> Listing:
         if query.resource in RELEASE.names | RELEASE_OBJECTS.names:
-            from core.operations.release_tables import release_listing
+            from core.operations.releases.tables import release_listing
 
             return await release_listing(query, self._connections)
         word, _, name = query.resource.partition(" ")

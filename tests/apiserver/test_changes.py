@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from core.api.changes import ChangesQuery, Timeline
+from core.api.live.changes import ChangesQuery, Timeline
 from core.api.objects import ClusterRef, Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.tables.kinds import DEPLOYMENT
-from core.operations.changes import Changes
+from core.operations.changes.timeline import Changes
 from core.store.store import Store
 from tests.simulator.live.world import SingleConnection
 

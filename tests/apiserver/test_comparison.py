@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from core.api.comparison import Place
+from core.api.live.comparison import NamespaceRef
+from core.api.live.search import SearchQuery
 from core.api.objects import Target
-from core.api.search import SearchQuery
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.tables.kinds import DEPLOYMENT
@@ -51,7 +51,7 @@ async def test_only_what_was_declared_differently_is_a_difference(cluster: Clust
             await cluster.apply(manifest)
     connection = Real(cluster)
     comparison = Comparison(connection)
-    found = [one async for one in comparison.namespaces(Place(REAL, "left"), Place(REAL, "right"))]
+    found = [one async for one in comparison.namespaces(NamespaceRef(REAL, "left"), NamespaceRef(REAL, "right"))]
     assert not [unread for one in found for unread in one.unread]
     pairs = {pair.target.name + pair.kind.kind: pair for one in found for pair in one.pairs}
     assert pairs.keys() >= {"webDeployment", "webService", "dataPersistentVolumeClaim", "barePod", "onceJob"}
@@ -65,5 +65,5 @@ async def test_only_what_was_declared_differently_is_a_difference(cluster: Clust
     assert [(field.path, field.right) for field in shown.fields] == [("spec.replicas", "3")]
     results = [one async for one in Search(connection).find(SearchQuery("web", (REAL,), ("left",)))]
     assert not [unread for one in results for unread in one.unread]
-    best = min((result for one in results for result in one.found), key=lambda result: result.rank)
+    best = min((result for one in results for result in one.hits), key=lambda result: result.rank)
     assert str(best.target) == "Deployment left/web"

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from core.api.changes import ChangesQuery
+from core.api.live.changes import ChangesQuery
+from core.api.live.search import SearchQuery
 from core.api.objects import ClusterRef
-from core.api.search import SearchQuery
 from core.api.tables import TableQuery
 from core.backend import Backend
 from core.kube.client.api import Cluster
@@ -83,7 +83,7 @@ async def test_where_the_whole_cluster_may_not_be_read_one_sees_the_own_namespac
     kim = ClusterRef.of_context("kim")
     async with Backend.open() as backend:
         assert await pods(backend, "kim") == {"payments/bill"}
-        found = [one async for progress in backend.search.find(SearchQuery("bill", (kim,))) for one in progress.found]
+        found = [one async for progress in backend.search.find(SearchQuery("bill", (kim,))) for one in progress.hits]
         assert [(one.target.namespace, one.target.name) for one in found] == [("payments", "bill")]
         async for timeline in backend.changes.timeline(ChangesQuery((kim,))):
             if timeline.complete:

@@ -9,12 +9,12 @@ from typing import Any
 
 import pytest
 
-from core.api.diagnosis import Diagnosis
+from core.api.live.diagnosis import Diagnosis
 from core.api.objects import Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.tables.kinds import CLAIM, POD
-from core.operations.diagnosis import Diagnoses
+from core.operations.diagnosis.explaining import Diagnoses
 from tests.apiserver.servers import scheduling
 from tests.simulator.live.world import ALPHA, SingleConnection
 

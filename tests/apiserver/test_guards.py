@@ -15,7 +15,7 @@ from core.kube.client.errors import Forbidden
 from core.kube.rights.rules import read_access_rules
 from core.kube.streams.debugging import add_container, debug_container, node_pod
 from core.kube.tables.kinds import POD
-from core.operations.incidents import Incidents
+from core.operations.diagnosis.incidents import Incidents
 from core.support.errors import Refusal
 from tests.simulator.live.world import SingleConnection
 

@@ -11,15 +11,15 @@ from pathlib import Path
 import pytest
 
 from core.actions import action as action_of
+from core.api.live.releases import RELEASE
 from core.api.objects import ClusterRef, Target
-from core.api.releases import RELEASE
 from core.api.tables import TableQuery
 from core.kube.client.api import Cluster
 from core.kube.helm.listing import ReleaseListing
 from core.kube.helm.revisions import read_history
-from core.operations.handlers import HANDLERS, Operation
 from core.operations.journal import Journal
-from core.operations.releases import Releases
+from core.operations.performing.handlers import HANDLERS, Operation
+from core.operations.releases.revisions import Releases
 from core.operations.service import Live
 from core.store.store import Store
 from core.support.programs import run as run_program

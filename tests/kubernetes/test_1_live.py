@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from core.api.live import Listing, LiveApi
+from core.api.live.clusters import Listing, LiveApi
 from core.api.logs import LogQuery, LogRecord
 from core.api.objects import ClusterRef, Target
 from core.api.operations import Finished, JournalQuery

@@ -11,7 +11,7 @@ from typing import Any
 
 from core.api.status import ComponentStatus, EndpointStatus
 from core.backend import Backend
-from core.backend.outcome import Outcome
+from core.backend.runs.outcome import Outcome
 from core.simulator.client import Client
 from core.store.store import Store
 

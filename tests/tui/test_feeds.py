@@ -89,7 +89,7 @@ async def test_a_watch_cancelled_elsewhere_is_retried() -> None:
     task = asyncio.create_task(feeds.run())
     await until(lambda: len(board) == 3 and all(branch.stale_since is not None for branch in board))
     feeds.retry()
-    assert closing.called("look_again"), "what is listened to is looked at anew as well"
+    assert closing.called("refresh"), "what is listened to is looked at anew as well"
     await until(lambda: all(branch.live and branch.stale_since is None for branch in board))
     task.cancel()
 
@@ -150,7 +150,7 @@ async def test_an_abandoned_source_is_closed_immediately() -> None:
 
 
 def test_the_fake_implements_every_method_of_the_backend() -> None:
-    from core.api.backend import BackendApi
+    from core.api.backend import ConsoleApi
 
-    wanted = {name for name in vars(BackendApi) if not name.startswith("_")}
+    wanted = {name for name in vars(ConsoleApi) if not name.startswith("_")}
     assert wanted <= set(dir(FakeBackend()))

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from textual.widgets import Static
 
-from core.api.contexts import ContextDetails, ContextStatus
+from core.api.live.contexts import ContextDetails, ContextStatus
 from core.api.objects import ClusterRef
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven

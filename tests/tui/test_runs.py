@@ -7,7 +7,7 @@ from functools import partial
 
 import pytest
 
-from core.api.runs import Preview
+from core.api.home.runs import Preview
 from core.api.status import ReportLine
 from core.engine.events import EventsMissed, RunCancelled, RunPaused, RunResumed, StepRetried
 from core.support.errors import Refusal, Unreachable

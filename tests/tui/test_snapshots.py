@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from core.api.changes import Timeline
+from core.api.live.changes import Timeline
 from core.api.operations import JournalEntry
 from core.api.views import Usage, UsagePoint
 from tests.tui.driving import Driven, settled, text_of

@@ -8,8 +8,8 @@ import click
 import pytest
 from click.testing import CliRunner
 
+from core.cli.command_group import Commands
 from core.cli.main import main
-from core.cli.unexpected import Commands
 
 
 @click.group(cls=Commands)

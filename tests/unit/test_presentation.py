@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus
-from core.cli.status_lines import status_lines
+from core.cli.environments.status_lines import status_lines
 
 
 def test_conditions_stand_in_columns_however_long_their_names_are() -> None:

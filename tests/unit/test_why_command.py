@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from core.api.objects import ClusterRef
-from core.cli.why import _cluster
+from core.cli.clusters.why import _cluster
 from core.support.errors import NotFound
 
 EKS = ClusterRef.of_context("arn:aws:eks:eu-west-1:1:cluster/prod")

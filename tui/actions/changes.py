@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from core.api.changes import ChangesQuery
+from core.api.live.changes import ChangesQuery
 from tui.objects.object_view import default_view, view_of_object
 from tui.state.live_targets import workload_of
 from tui.widgets.messages import Notice

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from core.api.comparison import ObjectComparison, Place
+from core.api.live.comparison import NamespaceRef, ObjectComparison
 from core.api.objects import ClusterRef, Target
 from core.api.tables import TableQuery
 from tui.compare.difference_screen import DifferenceScreen, Read
@@ -38,7 +38,7 @@ async def compare(screen: MainView, offer: Offer) -> None:
         await _compare(screen, first, _counterpart(first, clusters[chosen]))
 
 
-async def compare_namespaces(screen: MainView, left: Place, right: Place) -> None:
+async def compare_namespaces(screen: MainView, left: NamespaceRef, right: NamespaceRef) -> None:
     """Compare two namespaces; the user may go on to a table with an object of both."""
     pair = await screen.app.push_screen_wait(NamespacesScreen(screen.shared, left, right))
     if pair is None:
@@ -53,7 +53,7 @@ async def compare_namespaces(screen: MainView, left: Place, right: Place) -> Non
 
 async def _compare(screen: MainView, left: Target, right: Target) -> None:
     if left.kind.built_in == "Namespace":
-        await compare_namespaces(screen, Place(left.cluster, left.name), Place(right.cluster, right.name))
+        await compare_namespaces(screen, NamespaceRef(left.cluster, left.name), NamespaceRef(right.cluster, right.name))
         return
 
     async def read(status: bool) -> ObjectComparison:

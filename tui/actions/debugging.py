@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, cast
 
 from core.actions import action
-from core.api.debugging import DebugSession, NoShell, Profile
+from core.api.live.debugging import DebugSession, NoShell, Profile
 from core.support.errors import Refusal
 from tui.dialogs.ask import AskScreen
 from tui.dialogs.questions import live_fields, live_question
@@ -17,7 +17,7 @@ from tui.terminal.handover import run_session
 from tui.widgets.messages import Notice
 
 if TYPE_CHECKING:
-    from core.api.live import Terminal
+    from core.api.live.clusters import Terminal
     from tui.actions.main_view import MainView
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from core.api.documents import DocumentState, OtherDraft
+from core.api.home.documents import DocumentState, OtherDraft
 from core.model.parsing.document_merge import merge_documents
 from tui.state.console_actions import Offer
 from tui.widgets.conflict import Conflict, difference

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from core.api.live import Arguments
+from core.api.live.clusters import Arguments
 from core.api.objects import Target
 from core.api.operations import Unconfirmed
 from tui.dialogs.ask import AskScreen

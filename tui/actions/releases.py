@@ -9,9 +9,9 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from core.actions import action
+from core.api.live.releases import RELEASE_OBJECTS, Manager
 from core.api.objects import ClusterRef, Target
 from core.api.operations import Finished
-from core.api.releases import RELEASE_OBJECTS, Manager
 from core.api.tables import TableQuery
 from core.support.errors import Trouble
 from tui.dialogs.caution import Caution

@@ -26,7 +26,7 @@ from tui.terminal.handover import run_program, run_session
 from tui.widgets.messages import Notice
 
 if TYPE_CHECKING:
-    from core.api.live import LiveApi
+    from core.api.live.clusters import LiveApi
     from tui.actions.main_view import MainView
 
 ViewAction = Callable[["MainView", Offer], Awaitable[None]]

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from textual.app import App
 
 from core.actions import Selection, action
-from core.api.diagnosis import Way
+from core.api.live.diagnosis import ActionLink
 from core.api.objects import Rights, Target
 from core.api.status import EnvironmentStatus
 from tui.objects.diagnosis_screen import DiagnosisScreen, Ways
@@ -43,8 +43,8 @@ async def why(screen: MainView, offer: Offer) -> None:
 
 
 def _open_page(main: MainView, selected: Selection, target: Target) -> None:
-    ways = _PageWays(main, replace(selected, component=None, objects=()))
-    main.app.push_screen(DiagnosisScreen(main.shared, target, Ways(ways.open, ways.refusal, ways.review)))
+    links = _PageWays(main, replace(selected, component=None, objects=()))
+    main.app.push_screen(DiagnosisScreen(main.shared, target, Ways(links.open, links.refusal, links.review)))
 
 
 class _PageWays:
@@ -54,37 +54,37 @@ class _PageWays:
         self._main = main
         self._selected = selected
 
-    def refusal(self, way: Way) -> str | None:
-        return action(way.action).refusal(self._selection(way))
+    def refusal(self, link: ActionLink) -> str | None:
+        return action(link.action).refusal(self._selection(link))
 
-    def _selection(self, way: Way) -> Selection:
+    def _selection(self, link: ActionLink) -> Selection:
         """What the action applies to: the object, or the whole environment that its cluster belongs to."""
-        if "environment" not in action(way.action).subjects or way.action == "why":
-            return replace(self._selected, objects=(way.target,))
-        status = self._main.status_of(way.target.cluster.environment)
+        if "environment" not in action(link.action).subjects or link.action == "why":
+            return replace(self._selected, objects=(link.target,))
+        status = self._main.status_of(link.target.cluster.environment)
         return replace(self._selected, environment=status or self._selected.environment)
 
-    async def review(self, ways: Sequence[Way]) -> None:
+    async def review(self, links: Sequence[ActionLink]) -> None:
         """Read the rights that these actions need; without an answer, the server refuses what is not allowed."""
-        wanted = [(way.target.cluster, need.of(way.target)) for way in ways for need in action(way.action).needs]
+        wanted = [(link.target.cluster, need.of(link.target)) for link in links for need in action(link.action).needs]
         try:
             found = await self._main.shared.ask().live.rights(wanted)
         except Exception:
             return
         self._selected = replace(self._selected, rights=Rights({**self._selected.rights.answers, **found.answers}))
 
-    def open(self, page: DiagnosisScreen, way: Way) -> None:
-        if way.action == "why":
-            _open_page(self._main, self._selected, way.target)
+    def open(self, page: DiagnosisScreen, link: ActionLink) -> None:
+        if link.action == "why":
+            _open_page(self._main, self._selected, link.target)
         else:
-            start_worker(page, partial(self._perform, page, way), "actions", exclusive=False)
+            start_worker(page, partial(self._perform, page, link), "actions", exclusive=False)
 
-    async def _perform(self, page: DiagnosisScreen, way: Way) -> None:
+    async def _perform(self, page: DiagnosisScreen, link: ActionLink) -> None:
         from tui.actions.perform import perform
 
-        offer = Offer(action(way.action), self._selection(way), None)
+        offer = Offer(action(link.action), self._selection(link), None)
         try:
-            await perform(_OnPage(self._main.shared, self._main, page, way.target), offer)
+            await perform(_OnPage(self._main.shared, self._main, page, link.target), offer)
         except Exception as error:
             page.show_notice(f"{offer.action.title}: {describe_error(error)}")
 

@@ -9,7 +9,7 @@ from typing import ClassVar
 from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
-from core.api.comparison import ObjectComparison
+from core.api.live.comparison import ObjectComparison
 from tui.compare.aligned import Row, align, unified, with_parents
 from tui.compare.lines import difference_lines, title_line
 from tui.dialogs.page import Page

@@ -9,8 +9,8 @@ from typing import ClassVar
 
 from textual.binding import Binding, BindingType
 
-from core.api.comparison import ObjectComparison, ObjectPair, Place
-from core.api.search import Unread
+from core.api.live.comparison import NamespaceRef, ObjectComparison, ObjectPair
+from core.api.live.search import Unread
 from tui.compare.difference_screen import DifferenceScreen
 from tui.compare.pairs_table import PairRow, pairs_table, side_names
 from tui.dialogs.table_page import TablePage
@@ -49,7 +49,7 @@ class NamespacesScreen(TablePage[ObjectPair | None], inherit_bindings=False):
         Binding("S,ctrl+s", "save", "Save the table", id="namespaces.save"),
     ]
 
-    def __init__(self, context: Context, left: Place, right: Place) -> None:
+    def __init__(self, context: Context, left: NamespaceRef, right: NamespaceRef) -> None:
         super().__init__(context)
         self._sides = left, right
         self._progress = ""

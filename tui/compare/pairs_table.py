@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from core.api.comparison import FieldDifference, ObjectPair, Place
+from core.api.live.comparison import FieldDifference, NamespaceRef, ObjectPair
 from core.kube.tables.declared_kinds import importance
 from tui.widgets.glyphs import State
 from tui.widgets.table import Column, Table, natural_key
@@ -35,7 +35,7 @@ class PairRow:
         return "equal" if self.pair.equal else "different"
 
 
-def pairs_table(left: Place, right: Place) -> Table[PairRow]:
+def pairs_table(left: NamespaceRef, right: NamespaceRef) -> Table[PairRow]:
     """An empty table, which hides equal objects at first."""
     names = side_names(left, right)
     order = list(_STATES)
@@ -62,7 +62,7 @@ def pairs_table(left: Place, right: Place) -> Table[PairRow]:
     return table
 
 
-def side_names(left: Place, right: Place) -> tuple[str, str]:
+def side_names(left: NamespaceRef, right: NamespaceRef) -> tuple[str, str]:
     """The shortest names that tell the two places apart."""
     if left.namespace == right.namespace:
         return str(left.cluster), str(right.cluster)

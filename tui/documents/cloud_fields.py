@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from core.api.choices import CloudChoices, Flavor, Image, Quota, matches
+from core.api.home.choices import CloudChoices, Flavor, Image, Quota, matches
 from tui.documents.document_form import DocumentForm, Entry
 from tui.widgets.glyphs import TONE_OF, Glyphs
 from tui.widgets.text import EMPTY, Line, Span, cell, format_count, spread

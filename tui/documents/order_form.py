@@ -7,7 +7,7 @@ from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
 
-from core.backend.adding import typed
+from core.backend.documents.adding import typed
 from core.model.base import Path
 from core.model.catalogue.composition import AdditionRequest
 from core.model.catalogue.entry import Entry, Parameter

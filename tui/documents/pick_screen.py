@@ -9,7 +9,7 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.widgets import Input
 
-from core.api.choices import CloudChoices
+from core.api.home.choices import CloudChoices
 from tui.documents.cloud_fields import Offered, fitting, offered_line, quota_lines
 from tui.state.context import Context
 from tui.widgets.containers import Stack

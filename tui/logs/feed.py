@@ -13,7 +13,7 @@ from tui.state.live_targets import POD, cluster_of, pod_labels
 from tui.state.tree import TreeLine
 
 if TYPE_CHECKING:
-    from core.api.backend import BackendApi
+    from core.api.backend import ConsoleApi
 
 TAIL = 500
 """Lines of each container to start with, if no start time is set."""
@@ -86,7 +86,7 @@ class LogFeed:
     application: str = ""
     applications: tuple[str, ...] = ()
 
-    def open(self, api: BackendApi) -> AsyncIterator[Sequence[LogRecord]]:
+    def open(self, api: ConsoleApi) -> AsyncIterator[Sequence[LogRecord]]:
         """Read the records in batches."""
         since, tail = self.query.since, self.query.tail
         if self.host:
@@ -107,7 +107,7 @@ class LogFeed:
         """The selected service, application or container, "" for all."""
         return self.unit or (self.application if self.host else self.query.container)
 
-    async def parts(self, api: BackendApi, records: RecordFormatter) -> Sequence[str]:
+    async def parts(self, api: ConsoleApi, records: RecordFormatter) -> Sequence[str]:
         """The parts to choose from, also silent ones."""
         if self.unit:
             return UNITS

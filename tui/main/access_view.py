@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from core.api.access import AccessRule, AccessRules
+from core.api.live.access import AccessRule, AccessRules
 from core.api.objects import ClusterRef, Kind, Right
 from tui.state.command_line import CommandError
 from tui.widgets.messages import Notice

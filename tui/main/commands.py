@@ -6,8 +6,8 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from core.api.changes import ChangesQuery
-from core.api.comparison import Place
+from core.api.live.changes import ChangesQuery
+from core.api.live.comparison import NamespaceRef
 from core.api.logs import LogQuery
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import TableQuery
@@ -135,7 +135,7 @@ class Commands:
         self._screen.app.push_screen(LogScreen(self._screen.shared, feed, command.filter))
 
     async def _find(self, command: Command) -> None:
-        from core.api.search import SearchQuery
+        from core.api.live.search import SearchQuery
         from tui.objects.find_screen import FindScreen
 
         if not command.words:
@@ -151,7 +151,7 @@ class Commands:
 
         await compare_namespaces(self._screen, *self._places(command))
 
-    def _places(self, command: Command) -> tuple[Place, Place]:
+    def _places(self, command: Command) -> tuple[NamespaceRef, NamespaceRef]:
         """The two namespaces that `:compare` names: one in two clusters, or two in one."""
         names, clusters = command.namespaces or (), command.clusters or ()
         if len(clusters) < 2 and len(names) < 2:
@@ -159,7 +159,7 @@ class Commands:
         clusters = clusters or tuple(self._shown_clusters()[:1])
         if not names or not clusters or len(names) + len(clusters) < 3 or max(len(names), len(clusters)) > 2:
             raise CommandError("name a namespace and two clusters, for example `:compare shop @lab/alpha @prod`")
-        return Place(clusters[0], names[0]), Place(clusters[-1], names[-1])
+        return NamespaceRef(clusters[0], names[0]), NamespaceRef(clusters[-1], names[-1])
 
     def _target_clusters(self, command: Command) -> tuple[ClusterRef, ...]:
         """The clusters that the command names, by default the shown ones.

@@ -16,8 +16,8 @@ from tui.widgets.messages import Notice
 from tui.widgets.notice_line import NoticeLine
 
 if TYPE_CHECKING:
-    from core.api.backend import BackendApi
-    from core.api.contexts import ContextStatus
+    from core.api.backend import ConsoleApi
+    from core.api.live.contexts import ContextStatus
     from tui.main.main_screen import MainScreen
     from tui.state.command_line import Command
 
@@ -38,7 +38,7 @@ class KubeContexts:
         self._errors = ""
         self._opened = False
         """Whether the first view is open, or waits for the list of environments."""
-        self.after_first_view: Callable[[BackendApi], Awaitable[None]] | None = None
+        self.after_first_view: Callable[[ConsoleApi], Awaitable[None]] | None = None
         """Imports the other modules."""
         self._settled = asyncio.Event()
 

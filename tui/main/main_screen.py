@@ -13,8 +13,8 @@ from textual.app import ComposeResult
 from textual.binding import BindingType
 from textual.screen import Screen
 
+from core.api.live.releases import RELEASE
 from core.api.objects import ClusterRef, Target
-from core.api.releases import RELEASE
 from core.api.status import EnvironmentStatus
 from tui.main.bindings import MAIN_BINDINGS
 from tui.main.command_prompt import CommandPrompt

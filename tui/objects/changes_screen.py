@@ -12,7 +12,7 @@ from typing import Any, ClassVar, cast
 from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
-from core.api.changes import Change, ChangesQuery, Timeline
+from core.api.live.changes import Change, ChangesQuery, Timeline
 from core.api.logs import LogQuery
 from core.api.objects import Kind, Target
 from tui.dialogs.choose import Choice, ChooseScreen

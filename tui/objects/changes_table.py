@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
-from core.api.changes import Change, ChangesQuery, Timeline, What
+from core.api.live.changes import Change, ChangesQuery, ChangeType, Timeline
 from tui.objects.live_table import STATE_OF
 from tui.objects.usage_columns import sparkline
 from tui.widgets.glyphs import Glyphs, State
@@ -29,7 +29,7 @@ KEYS = (
     ("esc", "Back"),
 )
 
-_WORDS: Mapping[What, str] = {
+_WORDS: Mapping[ChangeType, str] = {
     "rollout": "rollout",
     "scale": "scaled",
     "edit": "edited",
@@ -60,7 +60,7 @@ _SHORT = {
 }
 """kubectl's short names of long kinds."""
 
-_COUNTED: tuple[tuple[tuple[What, ...], str], ...] = (
+_COUNTED: tuple[tuple[tuple[ChangeType, ...], str], ...] = (
     (("rollout", "release", "deployment"), "rollout"),
     (("restart",), "restart"),
     (("node", "eviction"), "node event"),

@@ -6,14 +6,14 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from core.actions import action
-from core.api.diagnosis import Diagnosis, Evidence, Finding, Way
+from core.api.live.diagnosis import ActionLink, Diagnosis, Evidence, Finding
 from core.api.tables import Health
 from tui.state.console_actions import key_text
 from tui.widgets.glyphs import TONE_OF, Glyphs, State
 from tui.widgets.health import age
 from tui.widgets.text import EMPTY, Line, Span, Tone, cell, wrap_text
 
-Refusal = Callable[[Way], str | None]
+Refusal = Callable[[ActionLink], str | None]
 """Why an action is not possible now, None if it is."""
 
 _STATES: Mapping[Health, State] = {
@@ -41,7 +41,7 @@ class Row:
     line: Line
     place: str
     finding: Finding | None = None
-    way: Way | None = None
+    link: ActionLink | None = None
 
 
 def diagnosis_rows(
@@ -52,7 +52,7 @@ def diagnosis_rows(
     state = _STATES[found.health]
     head: Line = (glyphs.mark(state), Span(" "))
     rows = _rows(
-        head, glyphs.fold(found.reason), width, "strong", Row(EMPTY, "reason", first, first.way if first else None)
+        head, glyphs.fold(found.reason), width, "strong", Row(EMPTY, "reason", first, first.link if first else None)
     )
     for number, finding in enumerate(found.findings):
         rows += [Row(EMPTY, f"before {finding.cause}")] if number else []
@@ -65,9 +65,9 @@ def diagnosis_rows(
     return rows
 
 
-def title_of(way: Way) -> str:
+def title_of(link: ActionLink) -> str:
     """The short title of an action: "Set the image"."""
-    return action(way.action).title.partition(":")[0]
+    return action(link.action).title.partition(":")[0]
 
 
 def _finding(
@@ -76,14 +76,14 @@ def _finding(
     if headed:
         state = _STATES[finding.health]
         head: Line = (glyphs.mark(state), Span(" "))
-        place = Row(EMPTY, finding.cause, finding, finding.way)
+        place = Row(EMPTY, finding.cause, finding, finding.link)
         yield from _rows(head, glyphs.fold(finding.text), width, TONE_OF[state], place)
     for number, evidence in enumerate(finding.evidence):
-        place = Row(EMPTY, f"{finding.cause} {number}", finding, evidence.way or finding.way)
+        place = Row(EMPTY, f"{finding.cause} {number}", finding, evidence.link or finding.link)
         yield from _evidence(evidence, place, width, now, glyphs)
-    for way in finding.remedies:
-        place = Row(EMPTY, f"{finding.cause} {way.action}", finding, way)
-        yield _remedy(way, key_text(action(way.action), keys), refusal(way), place, glyphs)
+    for link in finding.remedies:
+        place = Row(EMPTY, f"{finding.cause} {link.action}", finding, link)
+        yield _remedy(link, key_text(action(link.action), keys), refusal(link), place, glyphs)
 
 
 def _evidence(evidence: Evidence, place: Row, width: int, now: float, glyphs: Glyphs) -> list[Row]:
@@ -103,19 +103,19 @@ def _evidence(evidence: Evidence, place: Row, width: int, now: float, glyphs: Gl
     )
 
 
-def _remedy(way: Way, key: str, refused: str | None, place: Row, glyphs: Glyphs) -> Row:
-    text = f"{title_of(way)}: {way.target.kind.kind} {way.target.name}"
+def _remedy(link: ActionLink, key: str, refused: str | None, place: Row, glyphs: Glyphs) -> Row:
+    text = f"{title_of(link)}: {link.target.kind.kind} {link.target.name}"
     if refused is not None:
         line: Line = (Span(f"{_INDENT}({key}) {text}: {glyphs.fold(refused)}", "dim"),)
     else:
         line = (Span(_INDENT), Span(f" {key} ", "key"), Span(f" {text}", "accent"))
-    return Row(line, place.place, place.finding, place.way)
+    return Row(line, place.place, place.finding, place.link)
 
 
 def _rows(head: Line, text: str, width: int, tone: Tone, place: Row) -> list[Row]:
     """A text in several lines, which all lead to the same place."""
     lines: Sequence[Line] = wrap_text(head, text, width, tone)
     return [
-        Row(line, place.place if number == 0 else f"{place.place} +{number}", place.finding, place.way)
+        Row(line, place.place if number == 0 else f"{place.place} +{number}", place.finding, place.link)
         for number, line in enumerate(lines)
     ]

@@ -12,7 +12,7 @@ from textual.events import Key
 from textual.widget import Widget
 
 from core.actions import action
-from core.api.diagnosis import Diagnosis, Way
+from core.api.live.diagnosis import ActionLink, Diagnosis
 from core.api.objects import Target
 from tui.dialogs.page import Page
 from tui.objects.diagnosis_lines import Refusal, Row, diagnosis_rows, title_of
@@ -33,9 +33,9 @@ _REFRESH = 5.0
 class Ways:
     """How the page runs actions: `open` runs one, `refusal` says why one is not possible, `review` reads its rights."""
 
-    open: Callable[[DiagnosisScreen, Way], None]
+    open: Callable[[DiagnosisScreen, ActionLink], None]
     refusal: Refusal
-    review: Callable[[Sequence[Way]], object]
+    review: Callable[[Sequence[ActionLink]], object]
 
 
 class DiagnosisScreen(Page[None], inherit_bindings=False):
@@ -49,10 +49,10 @@ class DiagnosisScreen(Page[None], inherit_bindings=False):
         Binding("c", "copy", "Copy everything", id="why.copy"),
     ]
 
-    def __init__(self, context: Context, target: Target, ways: Ways) -> None:
+    def __init__(self, context: Context, target: Target, links: Ways) -> None:
         super().__init__(context)
         self.target = target
-        self._ways = ways
+        self._ways = links
         self._found: Diagnosis | None = None
         self._rows: Sequence[Row] = ()
         self._trouble = ""
@@ -77,12 +77,12 @@ class DiagnosisScreen(Page[None], inherit_bindings=False):
         return self._rows[self.view.cursor] if self.view.cursor < len(self._rows) else None
 
     @property
-    def remedies(self) -> Sequence[Way]:
+    def remedies(self) -> Sequence[ActionLink]:
         """The actions that may help: those of the finding under the cursor, then those of the others."""
         findings = self._found.findings if self._found else ()
         here = self.row.finding if self.row else None
         ordered = sorted(findings, key=lambda finding: finding is not here)
-        return [way for finding in ordered for way in finding.remedies]
+        return [link for finding in ordered for link in finding.remedies]
 
     async def _follow(self) -> None:
         """Show each new diagnosis; after an error, the last one stays and a new one is tried."""
@@ -128,12 +128,12 @@ class DiagnosisScreen(Page[None], inherit_bindings=False):
 
     # Keys
 
-    def _key(self, way: Way) -> str:
-        return key_text(action(way.action), self.shared.keys)
+    def _key(self, link: ActionLink) -> str:
+        return key_text(action(link.action), self.shared.keys)
 
     def keys(self, width: int) -> Line:
-        way = self.row.way if self._rows and self.row else None
-        hints = [("enter", title_of(way))] if way else []
+        link = self.row.link if self._rows and self.row else None
+        hints = [("enter", title_of(link))] if link else []
         shown = {self._key(remedy): title_of(remedy) for remedy in reversed(self.remedies)} if self._found else {}
         return hint_line([*hints, *reversed(shown.items()), ("c", "Copy"), ("esc", "Back")], width)
 
@@ -147,22 +147,22 @@ class DiagnosisScreen(Page[None], inherit_bindings=False):
         self.action_open()
 
     def on_key(self, event: Key) -> None:
-        way = next((way for way in self.remedies if is_key_of(action(way.action), event, self.shared.keys)), None)
-        if way is not None:
+        link = next((link for link in self.remedies if is_key_of(action(link.action), event, self.shared.keys)), None)
+        if link is not None:
             event.stop()
             event.prevent_default()
-            self._run(way)
+            self._run(link)
 
     def action_open(self) -> None:
-        if self.row is not None and self.row.way is not None:
-            self._run(self.row.way)
+        if self.row is not None and self.row.link is not None:
+            self._run(self.row.link)
 
-    def _run(self, way: Way) -> None:
-        refused = self._ways.refusal(way)
+    def _run(self, link: ActionLink) -> None:
+        refused = self._ways.refusal(link)
         if refused is None:
-            self._ways.open(self, way)
+            self._ways.open(self, link)
         else:
-            self.show_notice(f"{title_of(way)}: {refused}", "degraded")
+            self.show_notice(f"{title_of(link)}: {refused}", "degraded")
 
     def action_copy(self) -> None:
         self.app.copy_to_clipboard("\n".join(plain(row.line).rstrip() for row in self._rows))

@@ -6,8 +6,8 @@ from typing import ClassVar
 
 from textual.binding import Binding, BindingType
 
+from core.api.live.search import SearchQuery, Unread
 from core.api.objects import Target
-from core.api.search import SearchQuery, Unread
 from tui.dialogs.table_page import TablePage
 from tui.objects.found_table import FoundRow, found_table
 from tui.state.context import Context, describe_error
@@ -46,7 +46,7 @@ class FindScreen(TablePage[Target | None], inherit_bindings=False):
         try:
             async for progress in self.shared.ask().search.find(self._query):
                 unread += progress.unread
-                self.add_rows(map(FoundRow, progress.found))
+                self.add_rows(map(FoundRow, progress.hits))
                 self._show(f"{progress.answered} of {progress.asked} lists")
         except Exception as error:
             self.show_notice(describe_error(error))

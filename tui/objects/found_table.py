@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from core.api.search import Found
+from core.api.live.search import SearchHit
 from tui.widgets.table import Column, Table, natural_key
 from tui.widgets.table_columns import short_age
 
@@ -13,7 +13,7 @@ from tui.widgets.table_columns import short_age
 class FoundRow:
     """A row of the table."""
 
-    found: Found
+    found: SearchHit
 
     @property
     def key(self) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from core.api.releases import RELEASE_OBJECTS
+from core.api.live.releases import RELEASE_OBJECTS
 from core.api.tables import Column as LiveColumn
 from core.api.tables import Health, LiveRow, SourceState, TableQuery, TableShape
 from tui.objects.tree_table import TreeTable

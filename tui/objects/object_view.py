@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from core.api.live.releases import RELEASE_OBJECTS
+from core.api.live.trees import TREE, TreeRow
 from core.api.objects import ClusterRef, Target
-from core.api.releases import RELEASE_OBJECTS
 from core.api.tables import LiveRow, TableQuery
-from core.api.trees import TREE, TreeRow
 from tui.state.command_line import FIELDS, Command
 from tui.state.live_targets import clusters_of, namespaces_of, pod_labels
 from tui.state.tree import TreeLine

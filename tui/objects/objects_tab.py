@@ -12,7 +12,7 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
-from core.api.live import Listing
+from core.api.live.clusters import Listing
 from core.api.objects import ClusterRef, Kind, Target
 from core.api.tables import LiveRow, SourceState, TableChanged
 from core.support.errors import Refusal

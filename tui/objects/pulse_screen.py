@@ -12,7 +12,7 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.screen import Screen
 
-from core.api.live import Listing
+from core.api.live.clusters import Listing
 from core.api.objects import ClusterRef
 from core.api.tables import TableQuery
 from tui.objects.live_table import STATE_OF

@@ -13,7 +13,7 @@ from tui.widgets.strip_line import StripLine
 from tui.widgets.text import Line, Span, wrap_text
 
 if TYPE_CHECKING:
-    from core.api.diagnosis import Diagnosis
+    from core.api.live.diagnosis import Diagnosis
 
 _REST = 0.4
 """Seconds that the cursor has to stay on an object, so that nothing is asked about those that it passes."""

@@ -9,8 +9,8 @@ from typing import ClassVar, Literal
 
 from textual.binding import Binding, BindingType
 
+from core.api.live.releases import ReleasesApi, Section
 from core.api.objects import Target
-from core.api.releases import ReleasesApi, Section
 from tui.dialogs.table_page import TablePage
 from tui.dialogs.text import TextScreen
 from tui.objects.release_table import KEYS, RevisionRow, revisions_table

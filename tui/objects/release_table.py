@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from core.api.releases import Revision
+from core.api.live.releases import Revision
 from tui.widgets.glyphs import State
 from tui.widgets.health import age
 from tui.widgets.table import Column, Table

@@ -8,7 +8,7 @@ from typing import ClassVar
 from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
-from core.api.runs import Preview
+from core.api.home.runs import Preview
 from tui.dialogs.page import Page
 from tui.runs.plan import KEYS, PlanRow, plan_heading, plan_rows
 from tui.state.context import Context, describe_error

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from core.api.runs import RunRecord, StepRecord
+from core.api.home.runs import RunRecord, StepRecord
 from core.api.status import DeploymentStatus, ReportLine
 from core.engine.events import (
     ApplyStarted,

@@ -12,7 +12,7 @@ from tui.state.contexts import ContextBoard
 from tui.widgets.glyphs import UNICODE, Glyphs
 
 if TYPE_CHECKING:
-    from core.api.backend import BackendApi
+    from core.api.backend import ConsoleApi
     from core.api.objects import ClusterRef, Kind
     from core.api.views import Usage
     from tui.state.log_settings import LogSettings
@@ -30,7 +30,7 @@ class Context:
 
     glyphs: Glyphs = UNICODE
     clock: Callable[[], float] = time.time
-    api: BackendApi | None = None
+    api: ConsoleApi | None = None
     permissions: Permissions = field(default_factory=Permissions)
     clusters: Sequence[ClusterRef] = ()
     contexts: ContextBoard = field(default_factory=ContextBoard)
@@ -52,7 +52,7 @@ class Context:
         connected = (context.status.cluster for context in self.contexts if context.details is not None)
         return {**self.contexts.members, "all": [*self.clusters, *connected]}
 
-    def ask(self) -> BackendApi:
+    def ask(self) -> ConsoleApi:
         """The backend.
 
         Raises:

@@ -13,7 +13,7 @@ from tui.state.board import Branch
 from tui.widgets.glyphs import State
 
 if TYPE_CHECKING:
-    from core.api.contexts import ContextDetails, ContextStatus
+    from core.api.live.contexts import ContextDetails, ContextStatus
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,9 +10,9 @@ from tui.state.board import Board
 from tui.state.context import Context, describe_error
 
 if TYPE_CHECKING:
-    from core.api.backend import BackendApi
+    from core.api.backend import ConsoleApi
 
-Connect = Callable[[], "Awaitable[BackendApi]"]
+Connect = Callable[[], "Awaitable[ConsoleApi]"]
 
 LIST_INTERVAL = 5.0
 """Seconds between two readings of the database, in which other processes may add or remove environments."""
@@ -69,9 +69,9 @@ class Feeds:
         self._wake.set()
         self._wake = asyncio.Event()
         if self._context.api is not None:
-            self._context.api.environments.look_again()
+            self._context.api.environments.refresh()
 
-    async def _connect_with_retries(self) -> BackendApi:
+    async def _connect_with_retries(self) -> ConsoleApi:
         delay = _FIRST_DELAY
         while True:
             try:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from core.api.live import Arguments, LiveApi
+from core.api.live.clusters import Arguments, LiveApi
 from core.api.objects import Target
 from core.api.operations import Finished, Progress
 from tui.widgets.glyphs import State

@@ -14,7 +14,7 @@ from core.support.errors import Refusal
 from tui.state.saved_lines import SavedLines
 
 if TYPE_CHECKING:
-    from core.api.live import LiveApi
+    from core.api.live.clusters import LiveApi
 
 
 @dataclass(frozen=True, slots=True)

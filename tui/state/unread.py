@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from core.api.live.search import Unread
 from core.api.objects import ClusterRef
-from core.api.search import Unread
 
 _NAMED = 3
 

@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
-from core.api.changes import Change, What
+from core.api.live.changes import Change, ChangeType
 from core.api.objects import ClusterRef, Kind, Target
 from core.kube.rows import Metadata
 
@@ -24,7 +24,7 @@ class About:
     target: Target
     owner: str = ""
 
-    def change(self, what: What, time: float, text: str, *, part: str = "", **more: Any) -> Change:
+    def change(self, what: ChangeType, time: float, text: str, *, part: str = "", **more: Any) -> Change:
         """A change of this object; `part` tells changes of the same second apart."""
         target = self.target
         key = f"{target.cluster} {target.kind.title} {target.namespace}/{target.name} {what} {int(time)} {part}"

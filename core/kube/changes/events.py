@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from core.api.changes import Change, What
+from core.api.live.changes import Change, ChangeType
 from core.api.objects import ClusterRef, Kind, Target
 from core.kube.changes.about import About, workload_by_name
 from core.kube.rows import EventRow
@@ -15,7 +15,7 @@ from core.kube.rows.status_text import event_time
 from core.kube.tables.events import count
 from core.kube.tables.kinds import known_kind
 
-_SORTS: Mapping[str, What] = {
+_SORTS: Mapping[str, ChangeType] = {
     "FailedScheduling": "scheduling",
     "Preempted": "eviction",
     "Evicted": "eviction",

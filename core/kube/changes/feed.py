@@ -10,7 +10,7 @@ from contextlib import aclosing
 from dataclasses import dataclass, replace
 from typing import Any
 
-from core.api.changes import Change, ChangesQuery, ChangesSource
+from core.api.live.changes import Change, ChangesQuery, ChangesSource
 from core.api.objects import ClusterRef, Kind, Target
 from core.kube.changes.about import About, about, subject, workload
 from core.kube.changes.events import event_seconds, scalings

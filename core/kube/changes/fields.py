@@ -9,7 +9,7 @@ from typing import Any
 
 import msgspec
 
-from core.api.comparison import FieldDifference
+from core.api.live.comparison import FieldDifference
 from core.kube.comparison.fields import find_differences, find_reorderings, most_important
 from core.support.redact.objects import hide_secrets
 

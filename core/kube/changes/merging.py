@@ -6,22 +6,22 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from core.api.changes import Change, What
+from core.api.live.changes import Change, ChangeType
 from core.kube.client.api import FIELD_MANAGER
 
 _TOGETHER = 3.0
 """Seconds between an edit, its entry in our journal, and what the controller made of it."""
 
-_TELLING: tuple[What, ...] = ("edit", "operation")
-_RANKS: tuple[What, ...] = ("create", "delete", "rollout", "scale", "node", *_TELLING)
+_TELLING: tuple[ChangeType, ...] = ("edit", "operation")
+_RANKS: tuple[ChangeType, ...] = ("create", "delete", "rollout", "scale", "node", *_TELLING)
 """What tells more about one act comes first; other changes are never combined."""
 
-_REPEATED: frozenset[What] = frozenset({"restart", "eviction", "scheduling", "warning"})
+_REPEATED: frozenset[ChangeType] = frozenset({"restart", "eviction", "scheduling", "warning"})
 """What happens to many pods of a workload for the same reason."""
 
 _MOST_DETAILS = 50
 
-_IN_BULK: frozenset[What] = frozenset({"create", "delete"})
+_IN_BULK: frozenset[ChangeType] = frozenset({"create", "delete"})
 _MOST_SINGLE = 5
 """More objects than these that are made or deleted together share a line."""
 

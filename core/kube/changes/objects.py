@@ -8,8 +8,8 @@ from typing import Any
 
 import msgspec
 
-from core.api.changes import Change
-from core.api.comparison import FieldDifference
+from core.api.live.changes import Change
+from core.api.live.comparison import FieldDifference
 from core.kube.changes.about import About
 from core.kube.changes.fields import describe_fields, describe_names, differences
 from core.kube.changes.rows import ContainerTrace, Edit, Ended, NodeTrace, PodTrace, TimedCondition, Trace

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from core.api.changes import Change
+from core.api.live.changes import Change
 from core.api.tables import Health
 from core.kube.changes.about import About
 from core.kube.changes.rows import Trace

@@ -10,7 +10,7 @@ from typing import Any
 
 import msgspec
 
-from core.api.changes import Change
+from core.api.live.changes import Change
 from core.api.objects import Kind
 from core.kube.changes.about import About
 from core.kube.changes.fields import differences

@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from core.api.changes import Change
+from core.api.live.changes import Change
 from core.api.objects import ClusterRef, Kind
 from core.kube.changes.about import About, about
 from core.kube.changes.fields import differences

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from core.api.changes import Change, ChangesQuery
+from core.api.live.changes import Change, ChangesQuery
 from core.api.objects import ClusterRef, Kind
 from core.kube.changes.about import about
 from core.kube.changes.events import event_changes

@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from core.api.changes import Version
+from core.api.live.changes import Version
 from core.api.objects import Target
 from core.kube.changes.feed import SeenSpec
 from core.kube.changes.fields import hide_in_spec

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from core.api.comparison import FieldDifference, ObjectComparison
+from core.api.live.comparison import FieldDifference, ObjectComparison
 from core.kube.client.api import Object
 from core.kube.comparison.fields import find_differences, find_reorderings
 from core.kube.comparison.server_fields import remove_server_fields

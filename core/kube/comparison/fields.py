@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from itertools import zip_longest
 from typing import Any
 
-from core.api.comparison import FieldDifference
+from core.api.live.comparison import FieldDifference
 from core.kube.comparison.order import are_named, is_reordered
 
 _ORDER = " (order)"

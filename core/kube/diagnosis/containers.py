@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from core.api.diagnosis import Evidence, Finding, Way
+from core.api.live.diagnosis import ActionLink, Evidence, Finding
 from core.api.tables import Health
 from core.kube.diagnosis.facts import Facts, event_evidence
 from core.kube.diagnosis.images import PULLING, image_fault
@@ -60,20 +60,20 @@ class Held:
     def image(self) -> str:
         return self.spec.image or self.status.image
 
-    def way(self, action: str) -> Way:
+    def link(self, action: str) -> ActionLink:
         """An action on this container."""
         metadata = self.pod.metadata
         target = self.facts.target(POD, metadata.name, metadata.namespace, self.pod)
-        return Way(action, replace(target, container=self.spec.name))
+        return ActionLink(action, replace(target, container=self.spec.name))
 
     @property
-    def log(self) -> Way:
+    def log(self) -> ActionLink:
         """The log of the run that ended last; it is the current one until the next run begins.
 
         kubernetes/pkg/kubelet/kubelet_pods.go, `validateContainerLogStatus`.
         """
         again = self.status.restart_count and self.status.state.terminated is None
-        return self.way("previous-logs" if again else "instance-logs")
+        return self.link("previous-logs" if again else "instance-logs")
 
     def events(self, *reasons: str, words: str = "") -> tuple[Evidence, ...]:
         """The newest event with one of these reasons, as evidence."""
@@ -103,7 +103,7 @@ def cannot_pull(held: Held) -> Iterator[Finding]:
     evidence = event or (Evidence("container", f"{waiting.reason}: {one_line(waiting.message)}"),)
     remedies = held.facts.change(held.pod, "set-image", held.spec.name)
     yield _finding(
-        held, cause, f"{held.name} cannot start: {sentence}", evidence, held.way("describe"), remedies=remedies
+        held, cause, f"{held.name} cannot start: {sentence}", evidence, held.link("describe"), remedies=remedies
     )
 
 
@@ -116,7 +116,7 @@ def cannot_be_made(held: Held) -> Iterator[Finding]:
     cause, why = _refusal(message)
     evidence = (Evidence("container", f"{waiting.reason}: {message}"),)
     yield _finding(
-        held, cause, f"{held.name} cannot start: {why}", evidence, held.way("describe"), remedies=_edit(held)
+        held, cause, f"{held.name} cannot start: {why}", evidence, held.link("describe"), remedies=_edit(held)
     )
 
 
@@ -182,13 +182,13 @@ def not_ready(held: Held) -> Iterator[Finding]:
     said = held.facts.event(held.pod.metadata.uid, ("Unhealthy",))
     if said is None:
         text = f"{held.name} runs, but is not ready yet"
-        yield _finding(held, "readiness", text, (), held.way("instance-logs"), health="busy")
+        yield _finding(held, "readiness", text, (), held.link("instance-logs"), health="busy")
         return
     probe, _, answer = said.message.partition(" probe ")
     answer = one_line(answer.partition(": ")[2])
     text = f"{held.name} runs, but is not ready: its {probe.lower()} probe fails{f' ({answer})' * bool(answer)}"
     evidence = event_evidence(said, held.facts.cluster)
-    yield _finding(held, "readiness", text, evidence, held.way("instance-logs"), remedies=_edit(held), health="warn")
+    yield _finding(held, "readiness", text, evidence, held.link("instance-logs"), remedies=_edit(held), health="warn")
 
 
 def ran_into_trouble(held: Held) -> Iterator[Finding]:
@@ -243,12 +243,12 @@ def _start_error(message: str) -> str:
     return f"its command {found[1]}: {found[2]}"
 
 
-def _undo(held: Held) -> tuple[Way, ...]:
+def _undo(held: Held) -> tuple[ActionLink, ...]:
     """Rolling back, if its controller has been changed since it was made."""
-    return tuple(way for way in held.facts.change(held.pod, "undo") if was_changed(way.target.row))
+    return tuple(link for link in held.facts.change(held.pod, "undo") if was_changed(link.target.row))
 
 
-def _edit(held: Held) -> tuple[Way, ...]:
+def _edit(held: Held) -> tuple[ActionLink, ...]:
     return held.facts.change(held.pod, "edit")
 
 
@@ -257,9 +257,9 @@ def _finding(
     cause: str,
     text: str,
     evidence: tuple[Evidence, ...],
-    way: Way,
+    link: ActionLink,
     *,
-    remedies: tuple[Way, ...] = (),
+    remedies: tuple[ActionLink, ...] = (),
     health: Health = "bad",
 ) -> Finding:
-    return Finding(cause, text, health, evidence, way, remedies, held.spec.name)
+    return Finding(cause, text, health, evidence, link, remedies, held.spec.name)

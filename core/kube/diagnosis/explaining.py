@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any
 
-from core.api.diagnosis import Diagnosis, Finding
+from core.api.live.diagnosis import Diagnosis, Finding
 from core.api.objects import Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster

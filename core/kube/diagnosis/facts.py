@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Protocol
 
-from core.api.diagnosis import Evidence, Way
+from core.api.live.diagnosis import ActionLink, Evidence
 from core.api.objects import ClusterRef, Kind, Target
 from core.kube.diagnosis.objects import Claim, Condition, Node, Pod, StorageClass
 from core.kube.diagnosis.phrases import one_line
@@ -54,14 +54,14 @@ class Facts:
         """An object of this cluster."""
         return Target(self.cluster, kind, name, namespace if kind.namespaced else "", row=row)
 
-    def change(self, pod: Pod, action: str, container: str = "") -> tuple[Way, ...]:
+    def change(self, pod: Pod, action: str, container: str = "") -> tuple[ActionLink, ...]:
         """An action on the object whose template makes the pod; empty if it is unknown."""
         controller = self.controllers.get(pod.metadata.uid)
-        return () if controller is None else (Way(action, replace(controller, container=container)),)
+        return () if controller is None else (ActionLink(action, replace(controller, container=container)),)
 
-    def open_node(self, name: str) -> Way:
+    def open_node(self, name: str) -> ActionLink:
         """The way to a node."""
-        return Way("why", self.target(NODE, name, row=self.nodes.get(name)))
+        return ActionLink("why", self.target(NODE, name, row=self.nodes.get(name)))
 
 
 def event_evidence(event: EventRow | None, cluster: ClusterRef) -> tuple[Evidence, ...]:
@@ -70,17 +70,17 @@ def event_evidence(event: EventRow | None, cluster: ClusterRef) -> tuple[Evidenc
         return ()
     about, moment = event.involved_object, event_time(event)
     kind = known_kind(about.built_in)
-    way = None if kind is None else Way("describe", Target(cluster, kind, about.name, about.namespace))
+    link = None if kind is None else ActionLink("describe", Target(cluster, kind, about.name, about.namespace))
     text = f"{event.reason}: {one_line(event.message)}"
-    return (Evidence("event", text, moment.timestamp() if moment else None, count(event), way),)
+    return (Evidence("event", text, moment.timestamp() if moment else None, count(event), link),)
 
 
-def condition_evidence(condition: Condition, way: Way | None = None) -> Evidence:
+def condition_evidence(condition: Condition, link: ActionLink | None = None) -> Evidence:
     """A condition as evidence."""
     said = ", ".join(filter(None, (condition.reason, one_line(condition.message))))
     moment = condition.last_transition_time
     text = f"{condition.type} is {condition.status}{': ' + said if said else ''}"
-    return Evidence("condition", text, moment.timestamp() if moment else None, way=way)
+    return Evidence("condition", text, moment.timestamp() if moment else None, link=link)
 
 
 def condition_of(conditions: Sequence[Condition], kind: str) -> Condition | None:

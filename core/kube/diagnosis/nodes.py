@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from core.api.diagnosis import Finding, Way
+from core.api.live.diagnosis import ActionLink, Finding
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of
 from core.kube.diagnosis.objects import Node
 from core.kube.diagnosis.phrases import for_time, one_line
@@ -55,5 +55,5 @@ def closed(node: Node, facts: Facts) -> Iterator[Finding]:
     """The node takes no new pods."""
     if node.spec.unschedulable:
         name = node.metadata.name
-        remedy = Way("uncordon", facts.target(NODE, name, row=node))
+        remedy = ActionLink("uncordon", facts.target(NODE, name, row=node))
         yield Finding("cordoned", f"node {name} is cordoned: it takes no new pods", "warn", remedies=(remedy,))

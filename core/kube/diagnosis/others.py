@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Any
 
-from core.api.diagnosis import Evidence, Finding, Way
+from core.api.live.diagnosis import ActionLink, Evidence, Finding
 from core.api.objects import Target
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
 from core.kube.diagnosis.objects import Autoscaler, Namespace
@@ -34,20 +34,20 @@ def autoscaler_troubles(target: Target, scaler: Autoscaler, facts: Facts) -> Ite
     """Why an autoscaler does not scale (kubernetes/pkg/controller/podautoscaler/horizontal.go, `setCondition`)."""
     aim = scaler.spec.scale_target_ref
     kind = known_kind(aim.built_in)
-    way = None if kind is None else Way("why", facts.target(kind, aim.name, target.namespace))
-    edit = (Way("edit", target),)
+    link = None if kind is None else ActionLink("why", facts.target(kind, aim.name, target.namespace))
+    edit = (ActionLink("edit", target),)
     for name in ("AbleToScale", "ScalingActive"):
         found = condition_of(scaler.status.conditions, name)
         if found is not None and found.status == "False":
             disabled = found.reason == "ScalingDisabled"
             why = f"{aim.kind} {aim.name} is scaled to 0" if disabled else one_line(found.message)
             text = f"{target.name} does not scale {aim.kind} {aim.name}: {why}"
-            yield Finding("not-scaling", text, "warn" if disabled else "bad", (condition_evidence(found),), way, edit)
+            yield Finding("not-scaling", text, "warn" if disabled else "bad", (condition_evidence(found),), link, edit)
             return
     limited = condition_of(scaler.status.conditions, "ScalingLimited")
     if limited is not None and limited.reason == "TooManyReplicas":
         text = f"{target.name} would start more pods than its maximum of {scaler.spec.max_replicas}"
-        yield Finding("limit", text, "warn", (condition_evidence(limited),), way, edit)
+        yield Finding("limit", text, "warn", (condition_evidence(limited),), link, edit)
 
 
 def namespace_troubles(target: Target, namespace: Namespace, facts: Facts) -> Iterator[Finding]:
@@ -87,7 +87,7 @@ def condition_troubles(target: Target, status: Any, facts: Facts) -> Iterator[Fi
         verb = ("is" if kind.endswith("ed") else "reports") if _negative(kind) else "is not"
         text = f"{target.name} {verb} {_words(kind)}{f': {message}' if message else ''}"
         evidence = Evidence("condition", f"{kind} is {one.get('status')}: {one.get('reason', '')}", _time(one))
-        yield Finding("condition", text, "busy" if waits else "bad", (evidence,), Way("describe", target))
+        yield Finding("condition", text, "busy" if waits else "bad", (evidence,), ActionLink("describe", target))
 
 
 def held_by_finalizers(target: Target, metadata: Mapping[str, Any], facts: Facts) -> Iterator[Finding]:
@@ -98,7 +98,7 @@ def held_by_finalizers(target: Target, metadata: Mapping[str, Any], facts: Facts
     lasted = since(datetime.fromisoformat(str(deleted)), facts.now)
     if lasted > _LATE:
         text = f"{target.name} was deleted {duration(lasted)} ago, but {listed(finalizers)} must release it first"
-        yield Finding("finalizer", text, "bad", way=Way("yaml", target), remedies=(Way("edit", target),))
+        yield Finding("finalizer", text, "bad", link=ActionLink("yaml", target), remedies=(ActionLink("edit", target),))
 
 
 def warned(target: Target, facts: Facts) -> Iterator[Finding]:
@@ -106,7 +106,7 @@ def warned(target: Target, facts: Facts) -> Iterator[Finding]:
     event = next((event for event in facts.events.get(target.uid, ()) if event.type == "Warning"), None)
     if event is not None and since(event_time(event), facts.now) < _RECENTLY:
         text = f"{target.name}: {one_line(event.message)}"
-        yield Finding("warning", text, "warn", event_evidence(event, facts.cluster), Way("describe", target))
+        yield Finding("warning", text, "warn", event_evidence(event, facts.cluster), ActionLink("describe", target))
 
 
 def _is_wrong(kind: str, status: str) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from core.api.diagnosis import Evidence, Finding, Way
+from core.api.live.diagnosis import ActionLink, Evidence, Finding
 from core.kube.diagnosis.containers import container_troubles
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
 from core.kube.diagnosis.nodes import away
@@ -46,7 +46,7 @@ def on_lost_node(pod: Pod, facts: Facts) -> Iterator[Finding]:
     remedies = (_delete(pod, facts),) if leaving else ()
     for found in away(node, facts):
         text = f"{pod.metadata.name} {what}: {found.text}"
-        yield Finding(found.cause, text, "bad", found.evidence, found.way, remedies, node=found.node)
+        yield Finding(found.cause, text, "bad", found.evidence, found.link, remedies, node=found.node)
 
 
 def stays_although_deleted(pod: Pod, facts: Facts) -> Iterator[Finding]:
@@ -131,6 +131,6 @@ def _told(state: object) -> bool:
     return waiting is None or waiting.reason not in ("", "ContainerCreating", "PodInitializing")
 
 
-def _delete(pod: Pod, facts: Facts) -> Way:
+def _delete(pod: Pod, facts: Facts) -> ActionLink:
     target = facts.target(POD, pod.metadata.name, pod.metadata.namespace, pod)
-    return Way("delete", target)
+    return ActionLink("delete", target)

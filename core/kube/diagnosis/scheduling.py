@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from core.api.diagnosis import Finding, Way
+from core.api.live.diagnosis import ActionLink, Finding
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
 from core.kube.diagnosis.objects import Container, Node, Pod
 from core.kube.diagnosis.phrases import listed, one_line
@@ -160,11 +160,11 @@ def _written(number: float, resource: str) -> str:
     return f"{number:g}"
 
 
-def _remedies(obstacles: Iterable[Obstacle], pod: Pod, facts: Facts) -> Iterator[Way]:
+def _remedies(obstacles: Iterable[Obstacle], pod: Pod, facts: Facts) -> Iterator[ActionLink]:
     reasons = " ".join(obstacle.reason for obstacle in obstacles)
     if _CORDONED in reasons:
         for node in cordoned(facts)[:1]:
-            yield Way("uncordon", facts.target(NODE, node.metadata.name, row=node))
+            yield ActionLink("uncordon", facts.target(NODE, node.metadata.name, row=node))
     yield from facts.change(pod, "edit")
     if _SCARCE in reasons:
         yield from facts.change(pod, "scale")

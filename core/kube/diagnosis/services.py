@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from core.api.diagnosis import Finding, Way
+from core.api.live.diagnosis import ActionLink, Finding
 from core.api.objects import Target
 from core.kube.client import paths
 from core.kube.diagnosis.facts import Facts, event_evidence
@@ -25,7 +25,7 @@ def service_troubles(target: Target, service: ServiceRow, pods: Sequence[Pod], f
     if spec.selector and not pods:
         labels = paths.selector(spec.selector)
         text = f"{name} leads nowhere: no pod has the labels {labels}"
-        yield Finding("no-pods", text, "bad", remedies=(Way("edit", target),))
+        yield Finding("no-pods", text, "bad", remedies=(ActionLink("edit", target),))
     yield from lacks_port(target, service, pods)
     if spec.type == "LoadBalancer" and not service.status.load_balancer.ingress:
         event = next(iter(facts.events.get(target.uid, ())), None)
@@ -42,7 +42,7 @@ def lacks_port(target: Target, service: ServiceRow, pods: Sequence[Pod]) -> Iter
             have = f" (they have {listed(sorted(filter(None, names)))})" if any(names) else ""
             missing = f"no port of its pods is called {port.target_port}{have}"
             text = f"port {port.port} of {target.name} leads nowhere: {missing}"
-            yield Finding("no-port", text, "bad", remedies=(Way("edit", target),))
+            yield Finding("no-port", text, "bad", remedies=(ActionLink("edit", target),))
 
 
 def ingress_troubles(
@@ -55,13 +55,13 @@ def ingress_troubles(
     """What is wrong with an Ingress; `services` are those behind it, None for one that does not exist."""
     ready = {one.metadata.labels.get(SERVICE_NAME) for one in slices if _serves(one)}
     for name, service in services.items():
-        way = Way("why", facts.target(SERVICE, name, target.namespace, service))
+        link = ActionLink("why", facts.target(SERVICE, name, target.namespace, service))
         if service is None:
             text = f"{target.name} leads nowhere: its Service {name} does not exist"
-            yield Finding("service-missing", text, "bad", remedies=(Way("edit", target),))
+            yield Finding("service-missing", text, "bad", remedies=(ActionLink("edit", target),))
         elif name not in ready and service.spec.type != "ExternalName":
             text = f"{target.name} leads nowhere: its Service {name} has no ready pod"
-            yield Finding("no-ready-pod", text, "bad", way=way)
+            yield Finding("no-ready-pod", text, "bad", link=link)
     if not ingress.status.load_balancer.ingress:
         controller = ingress.spec.ingress_class_name or "the default class"
         text = f"{target.name} has no address yet: no controller of {controller} has taken it up"

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from core.api.diagnosis import Evidence, Finding, Way
+from core.api.live.diagnosis import ActionLink, Evidence, Finding
 from core.api.tables import Health
 from core.kube.diagnosis.facts import Facts, event_evidence
 from core.kube.diagnosis.objects import Claim, Pod, StorageClass
@@ -27,7 +27,7 @@ def claim_troubles(claim: Claim, facts: Facts) -> Iterator[Finding]:
     name = claim.metadata.name
     if claim.status.phase == "Lost":
         text = f"the volume {claim.spec.volume_name} of claim {name} no longer exists, and its data with it"
-        yield Finding("volume-lost", text, "bad", way=_open(claim, facts))
+        yield Finding("volume-lost", text, "bad", link=_open(claim, facts))
     elif claim.status.phase == "Pending":
         cause, health, why = _without_volume(claim, facts)
         text = f"claim {name} has no volume{for_time(claim.metadata.creation_timestamp, facts.now)}: {why}"
@@ -43,7 +43,9 @@ def missing_volumes(pod: Pod, facts: Facts) -> Iterator[Finding]:
         claim = facts.claims.get(claim_name)
         if claim is None:
             text = f"{name} cannot start: its claim {claim_name} does not exist"
-            yield Finding("claim-missing", text, "bad", way=Way("describe", facts.target(CLAIM, claim_name, namespace)))
+            yield Finding(
+                "claim-missing", text, "bad", link=ActionLink("describe", facts.target(CLAIM, claim_name, namespace))
+            )
         elif claim.status.phase == "Pending":
             cause, health, why = _without_volume(claim, facts)
             if cause != "volume-later":
@@ -118,5 +120,5 @@ def _events(claim: Claim, facts: Facts) -> tuple[Evidence, ...]:
     return event_evidence(found, facts.cluster)
 
 
-def _open(claim: Claim, facts: Facts) -> Way:
-    return Way("describe", facts.target(CLAIM, claim.metadata.name, claim.metadata.namespace))
+def _open(claim: Claim, facts: Facts) -> ActionLink:
+    return ActionLink("describe", facts.target(CLAIM, claim.metadata.name, claim.metadata.namespace))

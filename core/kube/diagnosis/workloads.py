@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from core.api.diagnosis import Evidence, Finding, Way
+from core.api.live.diagnosis import ActionLink, Evidence, Finding
 from core.api.objects import Target
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
 from core.kube.diagnosis.objects import Condition, Job, Pod, Workload
@@ -59,8 +59,8 @@ def pod_findings(found: Sequence[Example], facts: Facts) -> list[Finding]:
         metadata = example.pod.metadata
         for finding in pod_troubles(example.pod, facts):
             others = f" (and {amount(example.count - 1, 'other pod')})" if example.count > 1 else ""
-            way = Way("why", facts.target(POD, metadata.name, metadata.namespace, example.pod))
-            findings.append(replace(finding, text=finding.text + others, way=way))
+            link = ActionLink("why", facts.target(POD, metadata.name, metadata.namespace, example.pod))
+            findings.append(replace(finding, text=finding.text + others, link=link))
     return sorted(findings, key=_level)
 
 
@@ -69,11 +69,11 @@ def workload_troubles(target: Target, workload: Workload, facts: Facts) -> Itera
     name = workload.metadata.name
     yield from cannot_create(target, workload.status.conditions, facts)
     if workload.spec.replicas == 0:
-        yield Finding("scaled-to-zero", f"{name} is scaled to 0", "warn", remedies=(Way("scale", target),))
+        yield Finding("scaled-to-zero", f"{name} is scaled to 0", "warn", remedies=(ActionLink("scale", target),))
     outdated = workload.status.updated_replicas < workload.spec.replicas
     if workload.spec.paused and outdated:
         text = f"the rollout of {name} is paused, so its last change does not reach all pods"
-        yield Finding("paused", text, "warn", remedies=(Way("hold", target),))
+        yield Finding("paused", text, "warn", remedies=(ActionLink("hold", target),))
     yield from stuck(target, workload.status.conditions, facts)
 
 
@@ -86,12 +86,12 @@ def cannot_create(target: Target, conditions: Sequence[Condition], facts: Facts)
     event = facts.event(target.uid, ("FailedCreate",))
     evidence: tuple[Evidence, ...]
     if condition is not None and condition.status == "True":
-        message, evidence = condition.message, (condition_evidence(condition, Way("describe", target)),)
+        message, evidence = condition.message, (condition_evidence(condition, ActionLink("describe", target)),)
     elif event is not None and not conditions:
         message, evidence = event.message, event_evidence(event, facts.cluster)
     else:
         return
-    remedies = (Way("edit", target),)
+    remedies = (ActionLink("edit", target),)
     yield Finding(
         "refused", f"no pod of {target.name} can be created: {_refusal(message)}", "bad", evidence, None, remedies
     )
@@ -102,8 +102,8 @@ def stuck(target: Target, conditions: Sequence[Condition], facts: Facts) -> Iter
     found = condition_of(conditions, "Progressing")
     if found is not None and found.reason == "ProgressDeadlineExceeded":
         text = f"the rollout of {target.name} makes no progress{for_time(found.last_transition_time, facts.now)}"
-        evidence = (condition_evidence(found, Way("history", target)),)
-        yield Finding("stuck", text, "warn", evidence, Way("history", target), (Way("undo", target),))
+        evidence = (condition_evidence(found, ActionLink("history", target)),)
+        yield Finding("stuck", text, "warn", evidence, ActionLink("history", target), (ActionLink("undo", target),))
 
 
 def job_troubles(target: Target, job: Job, facts: Facts) -> Iterator[Finding]:
@@ -113,11 +113,14 @@ def job_troubles(target: Target, job: Job, facts: Facts) -> Iterator[Finding]:
     if failed is not None and failed.status == "True":
         words = _JOB_ENDS.get(failed.reason, f"failed: {one_line(failed.message)}")
         yield Finding(
-            "job-failed", f"{target.name} {words}", "bad", (condition_evidence(failed),), Way("describe", target)
+            "job-failed", f"{target.name} {words}", "bad", (condition_evidence(failed),), ActionLink("describe", target)
         )
     elif job.spec.suspend:
         yield Finding(
-            "suspended", f"{target.name} is suspended, so it starts no pods", "warn", remedies=(Way("edit", target),)
+            "suspended",
+            f"{target.name} is suspended, so it starts no pods",
+            "warn",
+            remedies=(ActionLink("edit", target),),
         )
 
 
@@ -125,7 +128,7 @@ def cron_troubles(target: Target, cron: CronJobRow, facts: Facts) -> Iterator[Fi
     """What is wrong with a CronJob itself (kubernetes/pkg/controller/cronjob/cronjob_controllerv2.go)."""
     if cron.spec.suspend:
         text = f"{target.name} is suspended, so it starts no jobs"
-        yield Finding("suspended", text, "warn", remedies=(Way("suspend", target),))
+        yield Finding("suspended", text, "warn", remedies=(ActionLink("suspend", target),))
     reasons = (
         "UnparseableSchedule",
         "InvalidSchedule",
@@ -137,7 +140,9 @@ def cron_troubles(target: Target, cron: CronJobRow, facts: Facts) -> Iterator[Fi
     event = facts.event(target.uid, reasons)
     if event is not None:
         text = f"{target.name} did not start a job: {one_line(event.message)}"
-        yield Finding("schedule", text, "bad", event_evidence(event, facts.cluster), remedies=(Way("edit", target),))
+        yield Finding(
+            "schedule", text, "bad", event_evidence(event, facts.cluster), remedies=(ActionLink("edit", target),)
+        )
 
 
 def numbers(workload: Workload | DaemonSetRow) -> tuple[int, int]:

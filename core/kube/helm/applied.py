@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
+from core.api.live.releases import RELEASE_OBJECTS
 from core.api.objects import Kind, Target
-from core.api.releases import RELEASE_OBJECTS
 from core.api.tables import TableQuery
 from core.kube.client.api import Cluster, Object
 from core.kube.helm.manifests import read_manifests

@@ -11,8 +11,8 @@ from typing import Any
 
 import msgspec
 
+from core.api.live.releases import RELEASE
 from core.api.objects import Kind
-from core.api.releases import RELEASE
 from core.api.tables import LiveRow, TableQuery
 from core.kube.client import paths
 from core.kube.client.decoding import TableRows

@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from core.api.live.releases import Revision
 from core.api.objects import Kind
-from core.api.releases import Revision
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.decoding import TableRows

@@ -16,8 +16,8 @@ from typing import Any
 
 import msgspec
 
+from core.api.live.releases import Revision
 from core.api.objects import Kind
-from core.api.releases import Revision
 from core.kube.client.api import Cluster
 from core.kube.client.decoding import decode
 from core.kube.tables.kinds import CONFIG_MAP, SECRET

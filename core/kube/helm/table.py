@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from datetime import datetime
 
+from core.api.live.releases import RELEASE
 from core.api.objects import Kind
-from core.api.releases import RELEASE
 from core.api.tables import Column, Health, LiveRow, SortKey, TableShape
 from core.kube.rows import Metadata
 from core.kube.rows.parts import Part

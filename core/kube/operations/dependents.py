@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 
+from core.api.live.releases import RELEASE
 from core.api.objects import ClusterRef, Kind, Target
-from core.api.releases import RELEASE
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.client.decoding import MetadataRows

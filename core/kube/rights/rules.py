@@ -6,7 +6,7 @@ from collections import defaultdict
 
 import msgspec
 
-from core.api.access import AccessRule, AccessRules
+from core.api.live.access import AccessRule, AccessRules
 from core.kube.client.api import Cluster
 
 _PATH = "/apis/authorization.k8s.io/v1/selfsubjectrulesreviews"

@@ -10,7 +10,7 @@ from collections.abc import AsyncGenerator, Mapping
 from contextlib import aclosing
 from typing import Any
 
-from core.api.debugging import Profile
+from core.api.live.debugging import Profile
 from core.api.objects import Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object

@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from typing import TYPE_CHECKING, Any
 
-from core.api.debugging import NoShell
+from core.api.live.debugging import NoShell
 from core.api.objects import Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster

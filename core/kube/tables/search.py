@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from core.api.live.search import SearchHit
 from core.api.objects import ClusterRef, Kind, Target
-from core.api.search import Found
 from core.kube.client.decoding import ColumnDefinition, ServerRow
 from core.kube.tables.columns import NONE
 from core.kube.tables.declared_kinds import importance
@@ -36,7 +36,7 @@ class _Match:
 
 def search_rows(
     text: str, rows: Sequence[ServerRow], columns: Sequence[ColumnDefinition], kind: Kind, cluster: ClusterRef
-) -> list[Found]:
+) -> list[SearchHit]:
     """The rows that contain the text, in any case; "*" finds all."""
     wanted = text.casefold()
     searched = [(number, _SEARCHED[column.name]) for number, column in enumerate(columns) if column.name in _SEARCHED]
@@ -48,12 +48,12 @@ def search_rows(
     return found
 
 
-def _found(row: ServerRow, match: _Match, kind: Kind, cluster: ClusterRef) -> Found:
+def _found(row: ServerRow, match: _Match, kind: Kind, cluster: ClusterRef) -> SearchHit:
     metadata = row.metadata
     created = metadata.creation_timestamp
     target = Target(cluster, kind, metadata.name, metadata.namespace, metadata.uid)
     rank = match.rank * _KINDS + importance(kind)
-    return Found(target, match.place, rank, created.timestamp() if created else None)
+    return SearchHit(target, match.place, rank, created.timestamp() if created else None)
 
 
 def _match_name(wanted: str, name: str) -> _Match | None:

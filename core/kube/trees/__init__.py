@@ -1,1 +1,1 @@
-"""Trees of live objects; `core.api.trees` says what they hold."""
+"""Trees of live objects; `core.api.live.trees` says what they hold."""

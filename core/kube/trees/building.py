@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping
 
+from core.api.live.trees import TreeRow
 from core.api.objects import Kind
 from core.api.tables import LiveRow, TableShape
-from core.api.trees import TreeRow
 from core.kube.rows import AnyRow, Metadata
 from core.kube.tables.kinds import INGRESS, POD, REPLICA_SET, SECRET, SERVICE
 from core.kube.trees.index import Found, Index

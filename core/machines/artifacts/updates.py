@@ -17,7 +17,7 @@ from typing import Any
 
 import yaml
 
-from core.api.versions import NewerVersion
+from core.api.home.versions import NewerVersion
 from core.machines.artifacts.table import Removal, VersionTable, version_table
 from core.model.schema.versions import minor_of, version_order
 from core.store.keys import read_private, write_private

@@ -38,7 +38,7 @@ def read_guardrails() -> Guardrails:
 
 
 class Guards:
-    """Implements `core.api.guards.GuardsApi`.
+    """Implements `GuardsApi`.
 
     Whether an environment is read-only is in the store. A context follows the patterns in the settings file and the
     environment that it leads to, until the user decides otherwise for this process and the context's present server.

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
+from core.api.live.releases import RELEASE
 from core.api.objects import Target
-from core.api.releases import RELEASE
 from core.kube.client.api import Cluster
 from core.kube.client.errors import Conflict, Forbidden
 from core.kube.helm.revisions import find_revisions

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from core.actions import Action, Selection, guardrails, subjects_of
-from core.api.live import Arguments
+from core.api.live.clusters import Arguments
 from core.api.objects import CONTEXT, Target
 from core.api.operations import Unconfirmed
 from core.api.status import ComponentStatus, EnvironmentStatus, NodeStatus

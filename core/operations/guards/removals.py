@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 
-from core.api.live import Arguments
+from core.api.live.clusters import Arguments
 from core.api.objects import Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster

@@ -43,7 +43,7 @@ class Applications(Lab):
     @asynccontextmanager
     async def cluster(self) -> AsyncIterator[Cluster]:
         """The cluster's API, opened with the product's code."""
-        declared, _, _ = self.backend.records.wanted(self.environment)
+        declared, _, _ = self.backend.records.document_to_deploy(self.environment)
         async with self.backend.records.context(declared) as context:
             await context.observe()
             yield await context.clusters["alpha"].api()
@@ -62,7 +62,7 @@ class Applications(Lab):
 
     async def container(self, name: str) -> Mapping[str, Any]:
         """A container of the Docker host, as returned by its engine."""
-        declared, _, _ = self.backend.records.wanted(self.environment)
+        declared, _, _ = self.backend.records.document_to_deploy(self.environment)
         async with self.backend.records.context(declared) as context:
             await context.observe()
             box = context.hosts["box"]

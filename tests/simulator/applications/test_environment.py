@@ -113,7 +113,7 @@ async def test_mistakes_are_refused_before_anything_starts(lab: Applications, wh
     text = "\n".join(str(problem) for problem in caught.value.problems)
     assert sentence in text
     assert "hunter2" not in text
-    assert lab.backend.records.wanted("lab")[2] is None, "no draft was kept"
+    assert lab.backend.records.document_to_deploy("lab")[2] is None, "no draft was kept"
 
 
 async def test_a_missing_secret_is_refused_before_anything_is_created(lab: Applications) -> None:

@@ -16,7 +16,7 @@ async def test_both_networks_and_their_applications_change_subnets(lab: Applicat
     await lab.deployed_as(document(BOX | {"container_cidr": "10.9.0.0/24", "bridge_cidr": "10.8.0.0/24"}))
     assert (await lab.endpoint("box", "host", "site")).address == "10.9.0.10"
     assert (await lab.component("box")).ready_replicas == 2
-    declared, _, _ = lab.backend.records.wanted(lab.environment)
+    declared, _, _ = lab.backend.records.document_to_deploy(lab.environment)
     async with lab.backend.records.context(declared) as context:
         await context.observe()
         box = context.hosts["box"]

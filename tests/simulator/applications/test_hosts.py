@@ -6,7 +6,7 @@ import asyncio
 import socket
 from typing import Any
 
-from core.backend.adding import entry_of
+from core.backend.documents.adding import entry_of
 from core.model.catalogue.composition import AdditionRequest
 from tests.simulator.applications.conftest import Applications, first_free
 from tests.simulator.applications.documents import CLUSTER, Part, application, document, host, pod, port

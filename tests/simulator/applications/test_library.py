@@ -49,7 +49,7 @@ async def lab(tmp_path: Path) -> AsyncIterator[Applications]:
 @asynccontextmanager
 async def hosting(lab: Applications) -> AsyncIterator[DockerContainerHost]:
     """The Docker host with the library's interface."""
-    declared, _, _ = lab.backend.records.wanted("lab")
+    declared, _, _ = lab.backend.records.document_to_deploy("lab")
     async with lab.backend.records.context(declared) as context:
         await context.observe()
         yield standalone_host(host_site(context, context.hosts["box"]))

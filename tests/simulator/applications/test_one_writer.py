@@ -10,7 +10,7 @@ from core.api.objects import ClusterRef, Target
 from core.kube.client import paths
 from core.kube.rows import PodRow
 from core.kube.tables.kinds import POD
-from core.operations.instances import recreate
+from core.operations.performing.instances import recreate
 from tests.outliving import manifest, raw
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, Part, application, document, host, pod

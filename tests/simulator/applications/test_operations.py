@@ -89,7 +89,7 @@ async def test_impossible_operations_are_refused(
 
 
 async def test_a_missing_container_is_not_restarted_but_deployed(lab: Applications) -> None:
-    declared, _, _ = lab.backend.records.wanted("lab")
+    declared, _, _ = lab.backend.records.document_to_deploy("lab")
     async with lab.backend.records.context(declared) as context:
         await context.observe()
         async with host_site(context, context.hosts["box"]).engine() as engine:

@@ -159,7 +159,7 @@ async def test_secrets_are_only_with_the_keys_and_where_they_are_needed(
 
 async def test_labels_and_arguments_of_containers_contain_no_secrets(lab: Applications) -> None:
     assert (await lab.deploy(document(host(part(lab.home.parent / "password", "BOX_KEY"))))).good
-    declared, _, _ = lab.backend.records.wanted("lab")
+    declared, _, _ = lab.backend.records.document_to_deploy("lab")
     async with lab.backend.records.context(declared) as context:
         await context.observe()
         box = context.hosts["box"]

@@ -22,7 +22,7 @@ import asyncssh  # noqa: F401
 import core.cluster.plan.graph
 import core.engine.run
 import core.environment.runs
-from core.api.printer import Printer
+from core.api.home.printer import Printer
 from core.backend import Backend
 from core.engine.journal import Journal
 from core.engine.step import Change, Graph, Report, Step

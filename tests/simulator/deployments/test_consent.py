@@ -200,7 +200,7 @@ async def test_a_deployment_that_cannot_begin_still_ends_protection(lab: Lab, mo
     async def refuse(context: object) -> None:
         raise Refusal("the machines belong to another home")
 
-    monkeypatch.setattr("core.backend.foreground.refuse_early", refuse)
+    monkeypatch.setattr("core.backend.runs.foreground.refuse_early", refuse)
     await apply(lab, document(CLUSTER, protected="false"))
     with untouched(lab), pytest.raises(Refusal, match="another home"):
         await lab.deploy()

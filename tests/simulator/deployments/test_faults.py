@@ -11,7 +11,7 @@ import pytest
 from click.testing import CliRunner
 
 from core.api.status import ComponentStatus
-from core.cli.simulator import simulator
+from core.cli.tools.simulator import simulator
 from core.environment.status import watcher
 from core.store.store import Store
 from core.support.errors import Trouble
@@ -121,7 +121,7 @@ async def test_a_refresh_notifies_listeners_at_once(lab: Lab, monkeypatch: pytes
     async with asyncio.timeout(30), aclosing(lab.backend.environments.changes("lab")) as statuses:  # type: ignore[type-var]
         assert all(map(_holds, (await anext(statuses)).components))
         await lab.inject("etcd-member-down", "kube-2")
-        lab.backend.environments.look_again()
+        lab.backend.environments.refresh()
         async for status in statuses:
             if not all(map(_holds, status.components)):
                 break

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from core.api.live import LiveApi
+from core.api.live.clusters import LiveApi
 from core.api.logs import LogQuery, LogRecord
 from core.api.objects import ClusterRef, Target
 from core.api.operations import Finished

@@ -6,11 +6,11 @@ from contextlib import aclosing
 
 import pytest
 
-from core.api.changes import ChangesQuery
+from core.api.live.changes import ChangesQuery
 from core.api.tables import TableQuery
-from core.operations import change_session
-from core.operations.changes import Changes
-from core.operations.table_witness import TableWitness
+from core.operations.changes import session
+from core.operations.changes.table_recorder import TableWitness
+from core.operations.changes.timeline import Changes
 from core.operations.tables import LiveTables
 from core.support.user import current_user
 from tests.simulator.kubernetes.made import template
@@ -57,8 +57,8 @@ async def test_what_a_table_saw_is_known_later(alpha: World) -> None:
 
 
 async def test_many_clusters_are_read_again_instead_of_watched(alpha: World, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(change_session, "_MOST_WATCHED", 0)
-    monkeypatch.setattr(change_session, "_REREAD_SECONDS", 0.1)
+    monkeypatch.setattr(session, "_MOST_WATCHED", 0)
+    monkeypatch.setattr(session, "_REREAD_SECONDS", 0.1)
     web = await alpha.deploy(replicas=1)
     changes = Changes(alpha.store, alpha.live._connections)
     async with aclosing(changes.timeline(ChangesQuery((ALPHA,)))) as timelines:

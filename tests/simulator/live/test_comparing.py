@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from core.api.comparison import NamespaceProgress, ObjectPair, Place
+from core.api.live.comparison import NamespaceProgress, NamespaceRef, ObjectPair
+from core.api.live.search import SearchHit, SearchQuery, Unread
 from core.api.objects import ClusterRef, Target
-from core.api.search import Found, SearchQuery, Unread
 from core.kube.objects.discovery import Kinds
 from core.kube.rights.reviews import Reviews
 from core.kube.tables.kinds import DEPLOYMENT
@@ -62,10 +62,10 @@ async def clusters(tmp_path: Path) -> AsyncIterator[Clusters]:
         yield found
 
 
-async def _search(clusters: Clusters, text: str, *namespaces: str) -> tuple[list[Found], list[Unread]]:
+async def _search(clusters: Clusters, text: str, *namespaces: str) -> tuple[list[SearchHit], list[Unread]]:
     progress = [one async for one in Search(clusters).find(SearchQuery(text, (ONE, TWO, AWAY), namespaces))]
     assert progress[-1].answered == progress[-1].asked > 20
-    found = sorted((found for one in progress for found in one.found), key=lambda one: one.rank)
+    found = sorted((found for one in progress for found in one.hits), key=lambda one: one.rank)
     return found, [unread for one in progress for unread in one.unread]
 
 
@@ -87,7 +87,7 @@ async def test_a_name_is_found_over_all_kinds_and_clusters_the_best_match_first(
 
 
 async def _compared(clusters: Clusters) -> Mapping[str, ObjectPair]:
-    left, right = Place(ONE, "shop"), Place(TWO, "shop")
+    left, right = NamespaceRef(ONE, "shop"), NamespaceRef(TWO, "shop")
     progress: list[NamespaceProgress] = [one async for one in Comparison(clusters).namespaces(left, right)]
     assert progress[-1].compared == progress[-1].kinds
     assert not [unread for one in progress for unread in one.unread]
@@ -113,7 +113,10 @@ async def test_a_namespace_is_compared_between_two_clusters(clusters: Clusters) 
     (field,) = found["Deployment shop/web"].fields
     assert (field.path.rpartition(".")[2], field.left, field.right) == ("image", "nginx:1.29", "nginx:1.30")
     with pytest.raises(NotFound, match="namespace nowhere does not exist"):
-        _ = [one async for one in Comparison(clusters).namespaces(Place(ONE, "shop"), Place(TWO, "nowhere"))]
+        _ = [
+            one
+            async for one in Comparison(clusters).namespaces(NamespaceRef(ONE, "shop"), NamespaceRef(TWO, "nowhere"))
+        ]
 
 
 async def test_an_object_is_compared_with_its_counterpart(clusters: Clusters) -> None:

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 from aiohttp import web
 
-from core.api.live import Listing
+from core.api.live.clusters import Listing
 from core.api.objects import ClusterRef, Target
 from core.api.operations import Finished
 from core.api.tables import TableQuery

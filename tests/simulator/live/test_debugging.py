@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from core.api.debugging import DebugSession, NoShell
+from core.api.live.debugging import DebugSession, NoShell
 from core.api.objects import Target
 from core.api.operations import Progress
 from core.kube.streams.debugging import LABELS
 from core.kube.tables.kinds import NODE
-from core.operations.debug_pods import DebugPods
-from core.operations.debugging import Debugging
+from core.operations.debugging.containers import Debugging
+from core.operations.debugging.debug_pods import DebugPods
 from core.operations.journal import Journal
 from core.simulator.kubernetes.kubelet.hooks import KubeletHooks
 from core.support.errors import Refusal, Trouble

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from core.api.diagnosis import Diagnosis
+from core.api.live.diagnosis import Diagnosis
 from core.api.objects import Target
 from core.kube.tables.kinds import DEPLOYMENT, JOB, NAMESPACE, NODE, POD, SERVICE
-from core.operations.diagnosis import Diagnoses
+from core.operations.diagnosis.explaining import Diagnoses
 from core.support.errors import NotFound
 from tests.simulator.kubernetes.made import template
 from tests.simulator.live.world import World, metadata

@@ -9,7 +9,7 @@ import pytest
 
 from core.api.objects import Target
 from core.kube.tables.kinds import NAMESPACE, POD
-from core.operations.incidents import Incidents
+from core.operations.diagnosis.incidents import Incidents
 from core.support.errors import NotFound
 from tests.simulator.live.world import ALPHA, World, metadata
 

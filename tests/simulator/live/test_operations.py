@@ -14,7 +14,7 @@ from core.api.objects import ClusterRef, Target
 from core.api.operations import JournalQuery
 from core.kube.tables.kinds import CRON_JOB, DEPLOYMENT, NODE, POD, SECRET
 from core.operations.commands import COMMANDS
-from core.operations.handlers import HANDLERS
+from core.operations.performing.handlers import HANDLERS
 from core.support.errors import Refusal
 from core.workloads.pods import missing_images
 from tests.simulator.kubernetes.made import template

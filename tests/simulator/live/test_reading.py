@@ -9,7 +9,7 @@ from contextlib import aclosing
 
 import pytest
 
-from core.api.live import Listing
+from core.api.live.clusters import Listing
 from core.api.objects import ClusterRef, Kind, Right, Target
 from core.api.operations import EditConflict, Replaced
 from core.api.tables import TableQuery

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from core.cli.simulator import simulator
+from core.cli.tools.simulator import simulator
 from core.engine.lock import acquire
 from core.simulator.client import Client
 from core.store.store import Store

@@ -18,7 +18,7 @@ from tests.simulator.lab import PATIENCE, Lab
 @asynccontextmanager
 async def observed(lab: Lab) -> AsyncIterator[EnvironmentContext]:
     """The context of the environment's newest document."""
-    declared, _, _ = lab.backend.records.wanted(lab.environment)
+    declared, _, _ = lab.backend.records.document_to_deploy(lab.environment)
     async with lab.backend.records.context(declared) as context:
         await context.observe()
         yield context

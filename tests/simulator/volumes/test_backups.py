@@ -145,7 +145,7 @@ def backup(shelf: Path) -> Path:
 def test_a_protected_environment_keeps_its_data_until_the_loss_is_accepted(
     home: Path, backup: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    for module in ("consent", "restores"):
+    for module in ("runs.consent", "maintenance.restores"):
         monkeypatch.setattr(f"core.backend.{module}.is_protected", lambda store, environment: True)
     assert "--accept-loss box/ledger" in run(home, "restore", backup, "--yes", "--accept-loss", "alpha", code=4)
 

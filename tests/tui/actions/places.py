@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from core.actions import LIVE_ACTIONS, Subject
-from core.api.releases import RELEASE_OBJECTS
+from core.api.live.releases import RELEASE_OBJECTS
 from core.api.status import ComponentStatus, NodeStatus, PoolStatus
 from core.api.tables import LiveRow, SourceState, TableQuery
 from core.kube.rows import AnyRow, Metadata

@@ -14,7 +14,7 @@ import pytest
 
 from core.actions import Action, Subject
 from core.actions.registry import always
-from core.api.changes import ChangesQuery
+from core.api.live.changes import ChangesQuery
 from core.api.logs import LogQuery
 from core.api.objects import ClusterRef, Target
 from core.api.tables import TableQuery

@@ -11,8 +11,8 @@ from typing import cast
 import pytest
 from textual.app import App
 
-from core.api.access import AccessRule, AccessRules
-from core.api.debugging import NoShell
+from core.api.live.access import AccessRule, AccessRules
+from core.api.live.debugging import NoShell
 from core.api.objects import Right, Target
 from core.api.operations import EditConflict, Finished, JournalEntry, Progress, Replaced, Result
 from core.api.views import EtcdView, GatewayView, MemberView, ProxyView, PublicationView, ServerView, Usage, UsagePoint

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from core.actions import Selection, action
-from core.api.runs import PlanStep, Preview
+from core.api.home.runs import PlanStep, Preview
 from core.engine.step import Loss
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven, dialog

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from core.backend.adding import entry_of
+from core.backend.documents.adding import entry_of
 from core.catalogue import entries
 from core.model.document import DocumentError, parse
 from core.model.problem import Problem

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
-from core.api.choices import CloudChoices, Flavor, Image, Quota
+from core.api.home.choices import CloudChoices, Flavor, Image, Quota
 from core.support.errors import Refusal
 from tests.tui.conftest import Open
 from tests.tui.documents.test_documents import about, go_to, opened

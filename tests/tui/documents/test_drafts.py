@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from core.api.documents import OtherDraft
-from core.api.runs import Preview
+from core.api.home.documents import OtherDraft
+from core.api.home.runs import Preview
 from tests.tui.actions.test_live_acting import back
 from tests.tui.conftest import Open
 from tests.tui.documents.test_documents import opened

@@ -30,7 +30,7 @@ Call = tuple[object, ...]
 
 @dataclass
 class FakeBackend:
-    """Implements `core.api.backend.BackendApi`: records calls and streams items from queues.
+    """Implements `ConsoleApi`: records calls and streams items from queues.
 
     `failures` maps method names to the errors that they raise; `changed` feeds the streams of statuses, which raise
     exceptions from it. Small parts of the interface are implemented by the object itself.
@@ -135,8 +135,8 @@ class FakeBackend:
             self.statuses[environment] = change
             yield change
 
-    def look_again(self) -> None:
-        self._call("look_again")
+    def refresh(self) -> None:
+        self._call("refresh")
 
     def queue(self, environment: str) -> asyncio.Queue[EnvironmentStatus | Trouble]:
         """The queue with the next results of `follow` for this environment."""

@@ -6,13 +6,13 @@ import asyncio
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass, field
 
-from core.api.changes import ChangesQuery, Timeline, Version
+from core.api.live.changes import ChangesQuery, Timeline, Version
 from core.api.objects import Target
 
 
 @dataclass
 class FakeChanges:
-    """Implements `core.api.changes.ChangesApi`; `coming` is the queue of later timelines."""
+    """Implements `ChangesApi`; `coming` is the queue of later timelines."""
 
     found: Timeline = field(default_factory=Timeline)
     coming: asyncio.Queue[Timeline] = field(default_factory=asyncio.Queue)

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import AsyncIterator
 from dataclasses import dataclass, field
 
-from core.api.comparison import NamespaceProgress, ObjectComparison, Place
+from core.api.live.comparison import NamespaceProgress, NamespaceRef, ObjectComparison
+from core.api.live.search import SearchProgress, SearchQuery
 from core.api.objects import Target
-from core.api.search import SearchProgress, SearchQuery
 from core.support.errors import Trouble
 
 
 @dataclass
 class FakeSearch:
-    """Implements `core.api.search.SearchApi`."""
+    """Implements `SearchApi`."""
 
     results: list[SearchProgress] = field(default_factory=list)
     calls: list[tuple[object, ...]] = field(default_factory=list)
@@ -26,7 +26,7 @@ class FakeSearch:
 
 @dataclass
 class FakeComparison:
-    """Implements `core.api.comparison.ComparisonApi`; `failure` is raised by every method."""
+    """Implements `ComparisonApi`; `failure` is raised by every method."""
 
     compared: ObjectComparison = field(default_factory=lambda: ObjectComparison("", "", "", "", ()))
     results: list[NamespaceProgress] = field(default_factory=list)
@@ -41,7 +41,7 @@ class FakeComparison:
         self._call("applied", target)
         return self.compared
 
-    async def namespaces(self, left: Place, right: Place) -> AsyncIterator[NamespaceProgress]:
+    async def namespaces(self, left: NamespaceRef, right: NamespaceRef) -> AsyncIterator[NamespaceProgress]:
         self._call("namespaces", left, right)
         for progress in self.results:
             yield progress

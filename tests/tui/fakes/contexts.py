@@ -6,14 +6,14 @@ import builtins
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from core.api.contexts import ContextDetails, ContextStatus
+from core.api.live.contexts import ContextDetails, ContextStatus
 from core.api.objects import ClusterRef
 from core.support.errors import Trouble
 
 
 @dataclass
 class FakeContexts:
-    """Implements `core.api.contexts.ContextsApi`; a context without details does not answer."""
+    """Implements `ContextsApi`; a context without details does not answer."""
 
     found: builtins.list[ContextStatus] = field(default_factory=builtins.list)
     known: dict[str, ContextDetails] = field(default_factory=dict)

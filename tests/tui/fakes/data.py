@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Literal
 
+from core.api.home.runs import PlanChange, PlanStep, Preview, Quorum, RunRecord, StepRecord
 from core.api.logs import LogRecord, LogSource, RecordKind
 from core.api.objects import ClusterRef
-from core.api.runs import PlanChange, PlanStep, Preview, Quorum, RunRecord, StepRecord
 from core.api.status import (
     ComponentStatus,
     ConditionStatus,

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator
 from dataclasses import dataclass, field, replace
 
-from core.api.debugging import DebugSession, Profile
-from core.api.incidents import Incident
+from core.api.live.debugging import DebugSession, Profile
+from core.api.live.incidents import Incident
 from core.api.objects import Target
 from core.api.operations import Progress
 
 
 @dataclass
 class FakeDebugging:
-    """Implements `core.api.debugging.DebuggingApi`."""
+    """Implements `DebuggingApi`."""
 
     calls: list[tuple[object, ...]] = field(default_factory=list)
 
@@ -36,7 +36,7 @@ class FakeDebugging:
 
 @dataclass
 class FakeIncidents:
-    """Implements `core.api.incidents.IncidentsApi`."""
+    """Implements `IncidentsApi`."""
 
     calls: list[tuple[object, ...]] = field(default_factory=list)
 

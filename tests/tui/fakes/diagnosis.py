@@ -6,14 +6,14 @@ import asyncio
 from collections.abc import AsyncIterator
 from dataclasses import dataclass, field
 
-from core.api.diagnosis import Diagnosis
+from core.api.live.diagnosis import Diagnosis
 from core.api.objects import Target
 from core.support.errors import Trouble
 
 
 @dataclass
 class FakeDiagnosis:
-    """Implements `core.api.diagnosis.DiagnosisApi`; `found` is by name, and `coming` the queue of later ones."""
+    """Implements `DiagnosisApi`; `found` is by name, and `coming` the queue of later ones."""
 
     found: dict[str, Diagnosis] = field(default_factory=dict)
     coming: asyncio.Queue[Diagnosis | Trouble] = field(default_factory=asyncio.Queue)

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from core.api.choices import CloudChoices
-from core.api.documents import DocumentState
+from core.api.home.choices import CloudChoices
+from core.api.home.documents import DocumentState
 from core.model.document import DocumentError, parse
 from core.model.problem import Problem
 from core.support.errors import Refusal, Trouble
@@ -23,7 +23,7 @@ components:
 
 @dataclass
 class FakeDocuments:
-    """Implements `core.api.documents.DocumentsApi`; mistakes are those that the model finds.
+    """Implements `DocumentsApi`; mistakes are those that the model finds.
 
     `clouds` answer when their futures do.
     """

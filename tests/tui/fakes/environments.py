@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 @dataclass
 class FakeEnvironments:
-    """Implements `core.api.backend.EnvironmentsApi` with the data of the backend."""
+    """Implements `EnvironmentsApi` with the data of the backend."""
 
     backend: FakeBackend
 
@@ -31,5 +31,5 @@ class FakeEnvironments:
     def changes(self, environment: str) -> AsyncIterator[EnvironmentStatus]:
         return self.backend.follow(environment)
 
-    def look_again(self) -> None:
-        self.backend.look_again()
+    def refresh(self) -> None:
+        self.backend.refresh()

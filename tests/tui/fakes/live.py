@@ -7,8 +7,8 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 
-from core.api.access import AccessRules
-from core.api.live import Arguments
+from core.api.live.access import AccessRules
+from core.api.live.clusters import Arguments
 from core.api.logs import LogQuery, LogRecord
 from core.api.objects import ClusterRef, Kind, Right, Rights, Target
 from core.api.operations import EditConflict, Finished, Forward, JournalEntry, JournalQuery, Progress, Replaced
@@ -66,7 +66,7 @@ class FakeTerminal:
 
 @dataclass
 class FakeLive:
-    """Implements `core.api.live.LiveApi`; `failures` maps method names to the errors that they raise."""
+    """Implements `LiveApi`; `failures` maps method names to the errors that they raise."""
 
     cluster_list: list[ClusterRef] = field(default_factory=list)
     kind_list: list[Kind] = field(default_factory=list)
@@ -272,7 +272,7 @@ class FakeLive:
 
 @dataclass
 class FakeGuards:
-    """Implements `core.api.guards.GuardsApi` with what a `FakeLive` holds."""
+    """Implements `GuardsApi` with what a `FakeLive` holds."""
 
     live: FakeLive
 

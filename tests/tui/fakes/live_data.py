@@ -8,8 +8,8 @@ from typing import Any
 
 import msgspec
 
+from core.api.live.releases import RELEASE
 from core.api.objects import ClusterRef
-from core.api.releases import RELEASE
 from core.api.tables import LiveRow, SourceState, TableQuery
 from core.kube.helm.table import SHAPE, ReleaseRow
 from core.kube.rows import Metadata

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
+from core.api.live.releases import Manager, Revision, Section
 from core.api.objects import Target
-from core.api.releases import Manager, Revision, Section
 from core.support.errors import Trouble
 
 
 @dataclass
 class FakeReleases:
-    """Implements `core.api.releases.ReleasesApi`; `manager_list` maps names of objects to what manages them."""
+    """Implements `ReleasesApi`; `manager_list` maps names of objects to what manages them."""
 
     revisions: list[Revision] = field(default_factory=list)
     texts: dict[Section, str] = field(default_factory=dict)

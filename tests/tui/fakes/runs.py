@@ -7,7 +7,7 @@ import builtins
 from collections.abc import AsyncIterator, Callable, Sequence
 from dataclasses import dataclass, field
 
-from core.api.runs import Preview, RunRecord
+from core.api.home.runs import Preview, RunRecord
 from core.api.status import DeploymentStatus, ReportLine
 from core.engine.events import Event
 from core.engine.step import Loss
@@ -16,7 +16,7 @@ from core.support.errors import Trouble
 
 @dataclass
 class FakeRuns:
-    """Implements `core.api.runs.RunsApi`; `happened` was told before one listens, `coming` after, None ends it."""
+    """Implements `RunsApi`; `happened` was told before one listens, `coming` after, None ends it."""
 
     plan: Preview = field(default_factory=lambda: Preview("lab", ()))
     happened: builtins.list[Event] = field(default_factory=builtins.list)

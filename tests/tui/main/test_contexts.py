@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from core.api.contexts import ContextDetails, ContextStatus
+from core.api.live.contexts import ContextDetails, ContextStatus
 from core.api.objects import ClusterRef, Target
 from core.api.tables import TableQuery
 from core.model.schema.guardrails import Guardrail, Guardrails

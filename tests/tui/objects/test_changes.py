@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from core.api.changes import Change, ChangesQuery, ChangesSource, Timeline, Version
-from core.api.comparison import FieldDifference
+from core.api.live.changes import Change, ChangesQuery, ChangesSource, Timeline, Version
+from core.api.live.comparison import FieldDifference
 from core.api.objects import ClusterRef, Kind, Target
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven, text_of

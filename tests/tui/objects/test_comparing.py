@@ -6,10 +6,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.api.comparison import FieldDifference, NamespaceProgress, ObjectComparison, ObjectPair, Place
-from core.api.contexts import ContextStatus
+from core.api.live.comparison import FieldDifference, NamespaceProgress, NamespaceRef, ObjectComparison, ObjectPair
+from core.api.live.contexts import ContextStatus
+from core.api.live.search import SearchHit, SearchProgress, SearchQuery, Unread
 from core.api.objects import ClusterRef, Target
-from core.api.search import Found, SearchProgress, SearchQuery, Unread
 from core.api.tables import TableQuery
 from core.kube.tables.kinds import CONFIG_MAP, DEPLOYMENT, SECRET, SERVICE
 from tests.tui.conftest import Open
@@ -162,7 +162,7 @@ async def test_a_namespace_is_compared_between_two_clusters(console: Open, fake:
         await command(driven, "compare shop @lab/alpha @prod")
         await driven.until(lambda: isinstance(driven.app.screen, NamespacesScreen))
         await driven.until(lambda: "1 equal" in screen_text(driven))
-        assert fake.comparison.calls == [("namespaces", Place(ALPHA, "shop"), Place(PROD, "shop"))]
+        assert fake.comparison.calls == [("namespaces", NamespaceRef(ALPHA, "shop"), NamespaceRef(PROD, "shop"))]
         told = screen_text(driven)
         assert "image nginx:1.29 → nginx:1.30, 2 more" in told
         assert "only in @prod" in told
@@ -186,7 +186,11 @@ async def test_a_comparison_needs_two_sides(console: Open, text: str) -> None:
 
 
 async def test_an_object_of_any_kind_is_found_and_opened_in_its_table(console: Open, fake: FakeBackend) -> None:
-    found = (Found(target("web-2"), "", 100, NOON - 60), Found(target(), "", 0), Found(target("x"), "label a=web", 600))
+    found = (
+        SearchHit(target("web-2"), "", 100, NOON - 60),
+        SearchHit(target(), "", 0),
+        SearchHit(target("x"), "label a=web", 600),
+    )
     fake.search.results = [SearchProgress(found, 1, 1)]
     fake.live.listings["deployments.apps"] = fake.live.listings["deployments"]
     async with console() as driven:

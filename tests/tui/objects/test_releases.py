@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from core.api.live.releases import RELEASE_OBJECTS, Manager, Revision
 from core.api.objects import Target
-from core.api.releases import RELEASE_OBJECTS, Manager, Revision
 from core.api.tables import TableQuery
 from core.kube.tables.kinds import FLUX_KINDS
 from core.kube.tables.server import server_shape

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from core.api.live.trees import TreeRow
 from core.api.objects import ClusterRef
 from core.api.tables import Health, TableQuery
-from core.api.trees import TreeRow
 from core.kube.tables.kinds import DEPLOYMENT, POD
 from core.kube.trees.listing import _COLUMNS
 from tests.tui.fakes.data import ALPHA

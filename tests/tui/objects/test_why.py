@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from core.api.diagnosis import Diagnosis, Finding, Way
+from core.api.live.diagnosis import ActionLink, Diagnosis, Finding
 from core.api.objects import Target
 from core.kube.tables.kinds import DEPLOYMENT, POD
 from tests.tui.conftest import Open
@@ -25,7 +25,7 @@ REASON = f"{QUEUE} crashes with exit code 1"
 
 
 def diagnosed(name: str) -> Diagnosis:
-    remedy = Way("edit", Target(ALPHA, DEPLOYMENT, "queue", "default"))
+    remedy = ActionLink("edit", Target(ALPHA, DEPLOYMENT, "queue", "default"))
     return Diagnosis(Target(ALPHA, POD, name), "bad", REASON, (Finding("crash", REASON, "bad", remedies=(remedy,)),))
 
 

@@ -13,9 +13,9 @@ import yaml
 from click.testing import CliRunner, Result
 
 from core.backend import Backend
-from core.backend.documents import Documents
+from core.backend.documents.drafts import Documents
 from core.backend.records import Records
-from core.cli.drafts import tell_drafts
+from core.cli.environments.drafts import tell_drafts
 from core.cli.main import main
 from core.model.document import parse
 from core.store import Store
@@ -247,7 +247,7 @@ async def test_nobody_s_draft_stands_for_another_s(
     assert (state.draft, state.text, state.stale) == (None, text, False)
     assert [(one.author, one.base, one.ancestor) for one in state.others] == [("ada", 1, text)]
     assert state.notes == ("ada also has a draft of lab, based on version 1: a deployment uses the deployed version",)
-    wanted, wanted_text, draft = Backend(store).records.wanted("lab")
+    wanted, wanted_text, draft = Backend(store).records.document_to_deploy("lab")
     assert (wanted.clusters()[0].workers.count, wanted_text, draft) == (2, text, None)
 
 

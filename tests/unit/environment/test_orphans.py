@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from core.backend import orphans
-from core.backend.orphans import Orphan, remove_orphan
+from core.backend.maintenance import orphans
+from core.backend.maintenance.orphans import Orphan, remove_orphan
 from core.cli.main import main
 from core.model.schema.providers import OpenStack
 from core.store.store import Store
@@ -52,7 +52,7 @@ def test_a_terminal_needs_the_name_of_each_orphan(
         gone.append(orphan.environment)
 
     monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path))
-    monkeypatch.setattr("core.cli.openstack.at_terminal", lambda: True)
+    monkeypatch.setattr("core.cli.tools.openstack.at_terminal", lambda: True)
     monkeypatch.setattr(orphans, "orphans", two)
     monkeypatch.setattr(orphans, "remove_orphan", remove)
     done = CliRunner().invoke(main, ["orphans", "--cloud", "north", "--remove"], input=typed)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from core.api.runs import PlanStep
-from core.backend.preview import estimate, preview_of
+from core.api.home.runs import PlanStep
+from core.backend.runs.preview import estimate, preview_of
 from core.engine.plan import PlannedStep
 from core.engine.step import Change, Report, Step
 from core.model.document import parse

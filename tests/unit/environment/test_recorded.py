@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from core.backend.recorded import recorded_run
+from core.backend.runs.recorded import recorded_run
 from core.store import Store
 from core.store.journal import JournalEntry, StepEvent
 from core.store.lines import Line

@@ -8,8 +8,8 @@ from typing import Any, cast
 
 import pytest
 
-from core.cli import take_over as taking
-from core.cli.take_over import deploy_asking
+from core.cli.environments import take_over as taking
+from core.cli.environments.take_over import deploy_asking
 from core.providers.ownership import AlreadyOwned
 
 

@@ -8,8 +8,8 @@ from typing import Any
 import msgspec
 import pytest
 
-from core.api.changes import Change, What
-from core.api.comparison import FieldDifference
+from core.api.live.changes import Change, ChangeType
+from core.api.live.comparison import FieldDifference
 from core.api.objects import ClusterRef, Kind, Target
 from core.kube.changes.about import About, about
 from core.kube.changes.events import event_changes, scalings
@@ -204,7 +204,7 @@ def test_events_of_gone_pods_still_name_their_deployment() -> None:
 # One line for each act
 
 
-def change(what: What, seconds: float, text: str = "", **more: Any) -> Change:
+def change(what: ChangeType, seconds: float, text: str = "", **more: Any) -> Change:
     return WEB.change(what, NOON + seconds, text, **more)
 
 

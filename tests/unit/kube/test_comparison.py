@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import yaml
 
-from core.api.comparison import FieldDifference
+from core.api.live.comparison import FieldDifference
 from core.api.objects import ClusterRef, Target
 from core.kube.changes.fields import differences
 from core.kube.comparison.applied import last_applied

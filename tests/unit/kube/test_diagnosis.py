@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 import msgspec
 import pytest
 
-from core.api.diagnosis import Finding
+from core.api.live.diagnosis import Finding
 from core.api.objects import ClusterRef, Kind, Target
 from core.kube.diagnosis.facts import Facts
 from core.kube.diagnosis.images import image_fault

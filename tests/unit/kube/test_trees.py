@@ -7,9 +7,9 @@ from typing import Any
 
 import msgspec
 
+from core.api.live.trees import TreeRow
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import LiveRow
-from core.api.trees import TreeRow
 from core.kube.client.decoding import TypedRows
 from core.kube.rows import AnyRow
 from core.kube.tables.kinds import CONFIG_MAP, INGRESS, SERVICE, known_kind, typed_kind

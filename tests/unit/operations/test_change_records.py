@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from core.api.changes import Change
+from core.api.live.changes import Change
 from core.api.objects import ClusterRef
-from core.operations.change_records import journal_changes, packed, unpacked
+from core.operations.changes.records import journal_changes, packed, unpacked
 from core.store.operations import OperationRecord
 
 REF = ClusterRef("lab", "alpha")

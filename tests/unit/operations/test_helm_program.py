@@ -8,15 +8,15 @@ from typing import Any, cast
 
 import pytest
 
+from core.api.live.releases import RELEASE
 from core.api.objects import ClusterRef, Target
 from core.api.operations import Level
-from core.api.releases import RELEASE
 from core.kube.client.api import Cluster
 from core.kube.helm.table import ReleaseRow
 from core.kube.rows import Metadata
 from core.kube.tables.kinds import CONFIG_MAP
 from core.operations.connections import ClusterConnections
-from core.operations.handlers import HANDLERS, Operation
+from core.operations.performing.handlers import HANDLERS, Operation
 from core.support.errors import Refusal, Trouble
 from tests.unit.kube.conftest import kubeconfig
 

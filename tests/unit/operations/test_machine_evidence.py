@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from core.api.diagnosis import Diagnosis, Finding
+from core.api.live.diagnosis import Diagnosis, Finding
 from core.api.objects import ClusterRef, Target
 from core.kube.tables.kinds import NODE, POD
-from core.operations.machine_evidence import ask_machine
+from core.operations.diagnosis.machine_evidence import ask_machine
 from core.support.errors import Unreachable
 
 ALPHA = ClusterRef("lab", "alpha")

@@ -8,14 +8,14 @@ from typing import Any
 import pytest
 
 from core.actions.managers import APPLICATION, KUSTOMIZATION
+from core.api.live.releases import RELEASE
 from core.api.objects import ClusterRef, Kind, Target
-from core.api.releases import RELEASE
 from core.kube.objects.discovery import Kinds
 from core.kube.operations.gitops import request_reconciliation, set_suspension, sync_application
 from core.kube.rights.reviews import Reviews
 from core.kube.tables.kinds import APPLICATION_SET, DEPLOYMENT
 from core.operations.connections import ClusterClient
-from core.operations.managing import find_managers
+from core.operations.releases.managers import find_managers
 from core.support.errors import Refusal
 from tests.unit.kube.conftest import serving
 from tests.unit.kube.fake_api import FakeApi

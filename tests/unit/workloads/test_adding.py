@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from core.backend.adding import entry_of, only_cluster, typed, with_entry
+from core.backend.documents.adding import entry_of, only_cluster, typed, with_entry
 from core.catalogue import entries, expand_applications, find_mistakes, library
 from core.model.catalogue.composition import AdditionRequest
 from core.model.catalogue.entry import Parameter

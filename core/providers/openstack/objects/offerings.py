@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 from openstack.connection import Connection
 
-from core.api.choices import Flavor, Image
+from core.api.home.choices import Flavor, Image
 from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import NotFound
 from core.support.errors import Refusal

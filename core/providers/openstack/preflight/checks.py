@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from core.api.choices import MIN_DISK, Flavor, Image, Quota
+from core.api.home.choices import MIN_DISK, Flavor, Image, Quota
 from core.providers.base import MachineSpec, Obstacle
 from core.providers.openstack.preflight.quotas import GROUP_MEMBERS
 from core.providers.openstack.preflight.reusable import ReusableResources

@@ -8,7 +8,7 @@ from typing import Any
 
 from openstack.connection import Connection
 
-from core.api.choices import Quota
+from core.api.home.choices import Quota
 from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import NotFound
 from core.support.errors import Refusal

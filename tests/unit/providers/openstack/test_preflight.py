@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from core.api.choices import Flavor, Image, Quota
+from core.api.home.choices import Flavor, Image, Quota
 from core.providers.openstack.objects.listing import server_row
 from core.providers.openstack.objects.records import Floating, Machines, Port
 from core.providers.openstack.preflight.checks import Offers, demand, obstacles

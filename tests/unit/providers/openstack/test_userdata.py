@@ -10,7 +10,7 @@ from typing import cast
 
 import yaml
 
-from core.api.choices import CloudChoices, Flavor, Image, Quota
+from core.api.home.choices import CloudChoices, Flavor, Image, Quota
 from core.environment.access.ssh_keys import host_key
 from core.model.schema.providers import OpenStack
 from core.providers.openstack.client.calls import Calls

@@ -1,0 +1,232 @@
+"""Documents and drafts: saving, renaming, cloning, files."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+from typing import BinaryIO
+
+from core.api.home.choices import CloudChoices
+from core.api.home.documents import DocumentState, OtherDraft
+from core.backend.documents.choices import cloud_choices
+from core.backend.records import Records
+from core.catalogue import find_warnings, library
+from core.environment.checks.document import find_mistakes
+from core.model.catalogue.expansion import expand
+from core.model.document import DocumentError, Problem, dump, parse
+from core.model.parsing.encoding import EncodingError, decode_text
+from core.model.parsing.yaml_nodes import MAX_LENGTH
+from core.store.drafts import Draft
+from core.store.export_file import NAME as EXPORT
+from core.store.own_draft import draft_of
+from core.store.protection import is_protected
+from core.support.errors import Refusal, Trouble
+from core.support.user import current_user
+
+_NAME = re.compile(r"^environment:.*$", re.MULTILINE)
+"""The line with the environment's name, as most documents have it."""
+
+_SAMPLE = """\
+environment: {name}
+provider: {{kind: {provider}}}
+components:
+  - kind: KubernetesCluster
+    name: alpha
+    version: "1.36"
+    workers: {{count: 2, max: 5}}
+    gateways: {{count: 1, max: 2}}
+  - kind: KubernetesPod
+    name: web
+    cluster: alpha
+    replicas: 2
+    applications:
+      - {{name: site, image: "nginx:1.29", ports: [{{port: 80, scope: public}}]}}
+"""
+
+
+class Documents:
+    """Implements `DocumentsApi` for the environments of a store."""
+
+    def __init__(self, records: Records) -> None:
+        self._records = records
+        self.store = records.store
+
+    async def apply(self, text: str, file: str, base: int | None = None) -> str:
+        """Save a document as a draft that is based on `base`, by default on what is deployed; mistakes are refused."""
+        environment = parse(text, file, extra_check=find_mistakes)
+        record = self.store.environments.get(environment.name)
+        self.store.drafts.save(environment.name, text, current_user(), base)
+        if record is not None and record.document == text:
+            result = "no change, the document is already deployed"
+        else:
+            result = f"draft saved; `gondolier plan {environment.name}` shows what it changes"
+        warnings = find_warnings(expand(environment, library().entries))
+        return "\n".join([f"{environment.name}: {result}", *(f"warning: {warning}" for warning in warnings)])
+
+    async def drafts(self, environment: str) -> list[Draft]:
+        """The drafts of all users, newest first."""
+        self._records.record(environment)
+        return self.store.drafts.list(environment)
+
+    async def choices(self, cloud: str, region: str | None = None, project: str | None = None) -> CloudChoices:
+        """Flavors, images, key pairs, zones, networks and quotas of an OpenStack project, for a form."""
+        return await cloud_choices(cloud, region, project)
+
+    async def state(self, environment: str) -> DocumentState:
+        record, draft = self.store.environments.require(environment), draft_of(self.store, environment)
+        base = record.version if draft is None else draft.base
+        state = DocumentState(
+            environment, record.document, None, record.version, others=tuple(self._others(environment, draft, base))
+        )
+        if draft is None:
+            return state
+        return replace(
+            state,
+            draft=draft.document,
+            base=base,
+            author=draft.author,
+            updated=draft.updated,
+            base_text=self._deployed_at(environment, base),
+            own=draft.author == current_user(),
+        )
+
+    def _others(self, environment: str, shown: Draft | None, base: int) -> Iterator[OtherDraft]:
+        for draft in self.store.drafts.list(environment):
+            if draft != shown:
+                ancestor = self._deployed_at(environment, min(base, draft.base))
+                yield OtherDraft(draft.author, draft.document, draft.base, draft.updated, ancestor)
+
+    async def problems(self, text: str, file: str = "document") -> Sequence[Problem]:
+        try:
+            parse(text, file, extra_check=find_mistakes)
+        except DocumentError as error:
+            return error.problems
+        return ()
+
+    async def save(self, text: str, *, base: int | None = None) -> str:
+        name = _name_of(text)
+        self.store.drafts.save(name, text, current_user(), base)
+        return name
+
+    async def discard(self, environment: str) -> None:
+        record, own = self.store.environments.require(environment), self.store.drafts.of(environment, current_user())
+        others = [one.author for one in self.store.drafts.list(environment) if one != own]
+        if own is None and others:
+            raise Refusal(f"you have no draft of {environment}", fix=f"{', '.join(others)} can drop their own")
+        if own is not None:
+            self.store.drafts.discard(own.id)
+        if record.document is None and not others:
+            self.store.environments.delete(environment)
+
+    async def rename(self, environment: str, name: str) -> None:
+        record = self.store.environments.require(environment)
+        if record.document is not None or self.store.deployments.latest(environment) is not None:
+            raise Refusal(
+                "it was deployed, and its machines have its name", where=environment, fix="clone it under another name"
+            )
+        self._require_free(name)
+        drafts = self.store.drafts.list(environment)
+        named = [(_named(draft.document, environment, name), draft.author) for draft in drafts]
+        # The newest draft must stay the newest: a deployment may use it.
+        with self.store.transaction():
+            for text, author in reversed(named):
+                self.store.drafts.save(name, text, author)
+            self.store.environments.delete(environment)
+
+    async def clone(self, environment: str, name: str) -> None:
+        self._require_free(name)
+        text = _named((await self.state(environment)).text, environment, name)
+        await self.save(_protected(text) if is_protected(self.store, environment) else text)
+
+    async def export(self, environment: str, path: Path) -> Path:
+        text = (await self.state(environment)).text
+        target = path.expanduser().absolute()
+        try:
+            with target.open("x", encoding="utf-8") as file:
+                file.write(text)
+        except OSError as error:
+            raise Trouble(f"it cannot be written: {error.strerror}", where=str(target)) from error
+        return target
+
+    async def read(self, path: Path) -> str:
+        target = path.expanduser().absolute()
+        try:
+            with target.open("rb") as file:
+                return document_text(file)
+        except EncodingError as error:
+            raise Trouble(str(error), where=str(target)) from error
+        except OSError as error:
+            raise Trouble(f"it cannot be read: {error.strerror}", where=str(target)) from error
+
+    async def sample(self, environment: str, provider: str = "simulated", *, protected: bool = False) -> str:
+        text = _SAMPLE.format(name=environment, provider=provider)
+        return _protected(text) if protected else text
+
+    def _require_free(self, name: str) -> None:
+        if self.store.environments.get(name) is not None:
+            raise Refusal(f"environment {name} exists already", fix="choose another name")
+
+    def _deployed_at(self, environment: str, version: int) -> str | None:
+        """The deployed document of a version; versions count its changes."""
+        document, count = None, 0
+        for deployment in reversed(self.store.deployments.list(environment)):
+            count += deployment.document != document
+            document = deployment.document
+            if count == version:
+                return document
+        return None
+
+
+def document_text(file: BinaryIO) -> str:
+    """What a file says; of one that is too long for a document, as much as shows that.
+
+    Raises:
+        EncodingError: it is not text.
+        Refusal: it is an environment that was exported.
+    """
+    content = file.read(4 * MAX_LENGTH + 4)
+    if content.startswith(f"{EXPORT} ".encode()):
+        raise Refusal("this is an exported environment, not a document", fix="use `gondolier import`")
+    return decode_text(content)
+
+
+def _named(text: str, environment: str, name: str) -> str:
+    """The environment's document with another name; the text is kept if the name is on its own line.
+
+    Raises:
+        Refusal: that name is none, or the document has mistakes.
+    """
+    named = _NAME.sub(lambda found: f"environment: {name}", text.removeprefix("\ufeff"), count=1)
+    if _name_of(named) == environment:
+        named = dump(parse(text).model_copy(update={"environment": name}))
+    if _name_of(named) != name:
+        raise Refusal(f"`{name}` is not a valid name", where=environment)
+    return named
+
+
+def _protected(text: str) -> str:
+    """The document with `protected: true`, unless it has the field; the text is kept if the name is on its own line."""
+    declared = parse(text)
+    if declared.protected is not None:
+        return text
+    wanted = declared.model_copy(update={"protected": True})
+    changed = _NAME.sub(lambda line: f"{line[0]}\nprotected: true", text, count=1)
+    with suppress(DocumentError):
+        if parse(changed) == wanted:
+            return changed
+    return dump(wanted)
+
+
+def _name_of(text: str) -> str:
+    """The environment that a document declares.
+
+    Raises:
+        Refusal: it has mistakes.
+    """
+    try:
+        return parse(text, "document", extra_check=find_mistakes).name
+    except DocumentError as error:
+        raise Refusal("; ".join(str(problem) for problem in error.problems)) from error

@@ -1,0 +1,253 @@
+"""Takes clusters back to snapshots, for the command line. Each way reads, checks, takes the lock, and then writes."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Collection, Sequence
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from functools import partial
+
+from core.api.home.printer import Printer
+from core.backend.records import Records
+from core.backend.runs.consent import consent_to
+from core.backend.runs.foreground import ForegroundRuns
+from core.backend.runs.outcome import Outcome
+from core.cluster.etcd.quorum_recovery import lost_voters, refuse_recovery
+from core.cluster.etcd.restore_request import cancel_restore, request_restore
+from core.cluster.updates.upgrade import download_programs
+from core.engine.consent import Consent, loss_lines
+from core.engine.lock import holding, refuse_active
+from core.engine.run import Order, Run, Stage
+from core.engine.step import Graph, Level, Loss, Report
+from core.environment.backups.restore_source import RestoreSource, lost_keys, provisional_import
+from core.environment.backups.snapshots import named_cluster
+from core.environment.backups.volumes.restore_request import (
+    omitted_volumes,
+    plan_volume_restore,
+    record_volume_restore,
+    volume_losses,
+    volume_notes,
+)
+from core.environment.context import EnvironmentContext
+from core.environment.machine_ownership import reclaim_machines
+from core.environment.plan.graph import preflight
+from core.environment.restore.checks import (
+    Target,
+    describe_newer_objects,
+    key_warnings,
+    restore_losses,
+    restore_targets,
+)
+from core.environment.restore.rollback import former_document, record_former_versions, rolled_back, version_changes
+from core.environment.restore.stages import prepare_restores, recovery_stages, requested_restore_stages, restore_stages
+from core.operations.journal import OpenEntry
+from core.store.documents import parsed
+from core.store.keys import keys_directory
+from core.store.protection import is_protected, keep_protection
+
+
+class Restores:
+    """Restores and recoveries. Their runs are those of `foreground`, so that they can be cancelled there.
+
+    `accepted` are the names of losses, which only a protected environment needs: the commands ask their own question.
+    """
+
+    def __init__(self, records: Records, foreground: ForegroundRuns) -> None:
+        self._records = records
+        self._foreground = foreground
+        self._store = records.store
+
+    async def describe_restore(
+        self, source: RestoreSource, accepted: Collection[str] = (), *, roll_back: bool = False
+    ) -> list[str]:
+        """What a restore would do, in sentences. Raises the `Refusal` that it would, as far as that can be known."""
+        name, backup = source.environment, source.backup
+        if backup is not None and self._store.environments.get(name) is None:
+            backup.refuse(self._store, anew=True)
+            return [
+                f"environment {name} is not here: it is made from the file, with its keys and the state of that time",
+                "machines that it still has elsewhere are taken over and lose what was changed since; "
+                "others are made anew",
+                *volume_notes(source),
+            ]
+        self._refuse_forbidden(name)
+        lost = lost_keys(self._store, backup, self._clusters(name)) if backup else {}
+        # Machines can be examined without the credentials of applications.
+        if any(not path.is_relative_to(keys_directory(self._store.home, name) / "secrets") for path in lost):
+            return [
+                f"this home lacks keys of environment {name}: it gets them from the file",
+                "its clusters go back to the state of that time; what was changed in Kubernetes since is lost",
+                *volume_notes(source),
+            ]
+        async with self._observed(name, self._document(name)) as context:
+            targets, consent = await self._examine(context, source, accepted, roll_back=roll_back)
+            counts = [await describe_newer_objects(context.clusters[target.cluster], target) for target in targets]
+            notes = [*volume_notes(source, context), *_notes(context, source, targets, roll_back=roll_back)]
+            return [*loss_lines(consent.planned), *counts, *notes]
+
+    async def restore(
+        self, source: RestoreSource, printer: Printer, accepted: Collection[str] = (), *, roll_back: bool = False
+    ) -> Outcome:
+        """Take clusters back to their snapshots, or make a backup's environment again; drafts stay as they are."""
+        name, record = source.environment, self._store.environments.get(source.environment)
+        if record is not None or source.backup is None:
+            self._refuse_forbidden(name)
+        with (
+            self._records.journal.entry("restore", environment=name, subject=name) as entry,
+            provisional_import(self._store, source, self._clusters(name) if record else ()),
+        ):
+            async with self._observed(name, self._document(name)) as context:
+                if record is None or record.document is None:
+                    reclaim_machines(context)
+                targets, consent = await self._examine(context, source, accepted, roll_back=roll_back)
+                told = [*_lost(consent), *_notes(context, source, targets, roll_back=roll_back)]
+                if roll_back:
+                    return await self._roll_back(context, source, targets, printer, entry, told=told)
+                stages = _telling(told, restore_stages(context, source, targets))
+                return await self._execute(context, self._order(context), stages, printer, entry)
+
+    async def _examine(
+        self, context: EnvironmentContext, source: RestoreSource, accepted: Collection[str], *, roll_back: bool
+    ) -> tuple[list[Target], Consent]:
+        targets = await restore_targets(context, source)
+        if roll_back:
+            parsed(former_document(context.declared, targets), context.name)
+        await preflight(rolled_back(context, targets) if roll_back else context)
+        losses = [loss for target in targets for loss in await restore_losses(context.clusters[target.cluster], target)]
+        losses += await volume_losses(context, source)
+        return targets, await self._consent(context.name, losses, accepted)
+
+    async def _roll_back(
+        self,
+        context: EnvironmentContext,
+        source: RestoreSource,
+        targets: Sequence[Target],
+        printer: Printer,
+        entry: OpenEntry,
+        *,
+        told: Sequence[str],
+    ) -> Outcome:
+        """Document, versions and restores are recorded in one transaction: from then on, every run goes back."""
+
+        def report(text: str, level: Level = "info") -> None:
+            printer.line("", "", level, text)
+
+        async with holding(self._store, context.name):
+            for target in targets:
+                await download_programs(rolled_back(context, targets).clusters[target.cluster])
+            restores = await prepare_restores(context, source, targets, report)
+            volumes = await plan_volume_restore(context, source)
+
+        present = self._order(context)
+
+        def prepare() -> None:
+            present.prepare()
+            for target in targets:
+                record_former_versions(context.clusters[target.cluster], target)
+                request_restore(context.clusters[target.cluster], replace(restores[target.cluster], begun=True))
+            record_volume_restore(context, volumes)
+
+        order = replace(present, document=former_document(context.declared, targets), prepare=prepare)
+        async with self._observed(context.name, order.document) as former:
+            former.ownership = context.ownership
+            stages = _telling(told, requested_restore_stages(former, list(restores), volumes))
+            return await self._execute(former, order, stages, printer, entry)
+
+    async def describe_recovery(self, environment: str, cluster: str, accepted: Collection[str] = ()) -> list[str]:
+        """What a recovery would do, in sentences. Raises the `Refusal` that it would."""
+        async with self._recoverable(environment, cluster, accepted) as (_, consent):
+            return [
+                f"etcd of {cluster} begins anew with the latest state that one of its remaining members has",
+                *loss_lines(consent.planned),
+                "these machines must not come back with their data before a deployment has reached them",
+            ]
+
+    async def recover(
+        self, environment: str, cluster: str, printer: Printer, accepted: Collection[str] = ()
+    ) -> Outcome:
+        """Start the etcd of a cluster without a quorum anew from what is left; drafts stay as they are."""
+        async with self._recoverable(environment, cluster, accepted) as (context, consent):
+            stages = _telling(_lost(consent), recovery_stages(context, cluster))
+            with self._records.journal.entry("restore", environment=environment, subject=environment) as entry:
+                return await self._execute(context, self._order(context), stages, printer, entry)
+
+    @asynccontextmanager
+    async def _recoverable(
+        self, environment: str, name: str, accepted: Collection[str]
+    ) -> AsyncIterator[tuple[EnvironmentContext, Consent]]:
+        self._records.deployed(environment)
+        self._refuse_forbidden(environment)
+        async with self._observed(environment, self._document(environment)) as context:
+            cluster = named_cluster(context, name)
+            await refuse_recovery(cluster)
+            await preflight(context)
+            away = ", ".join(lost_voters(cluster)) or "none"
+            text = f"away: {away}; changes that only they had are lost, as a rule those of the last moment"
+            yield context, await self._consent(environment, [Loss("cluster", name, text)], accepted)
+
+    async def _consent(self, environment: str, losses: Sequence[Loss], accepted: Collection[str]) -> Consent:
+        names = accepted if is_protected(self._store, environment) else [loss.name for loss in losses]
+        return await consent_to(self._records, environment, losses, Consent(frozenset(names)))
+
+    def _refuse_forbidden(self, environment: str) -> None:
+        self._records.require_writable(environment)
+        self._records.refuse_guarded("deploy", environment, "")
+        refuse_active(self._store, environment)
+
+    def _document(self, environment: str) -> str:
+        """The deployed document; an environment that has none has nothing to lose by its draft."""
+        return self._records.record(environment).document or self._records.document_to_deploy(environment)[1]
+
+    def _clusters(self, environment: str) -> list[str]:
+        return [cluster.name for cluster in parsed(self._document(environment), environment).clusters()]
+
+    @asynccontextmanager
+    async def _observed(self, environment: str, document: str) -> AsyncIterator[EnvironmentContext]:
+        async with self._records.context(parsed(document, environment)) as context:
+            context.keep_as_installed(rebuild=True)
+            await context.observe()
+            yield context
+
+    def _order(self, context: EnvironmentContext) -> Order:
+        record = context.record_at_opening or self._records.record(context.name)
+        _, text, draft = (
+            (None, record.document, None) if record.document else self._records.document_to_deploy(context.name)
+        )
+        protect = partial(keep_protection, self._store, context.name, (draft and context.declared.protected) or None)
+        return Order(context.name, "restore", text, base=record.version, draft=draft, prepare=protect)
+
+    async def _execute(
+        self, context: EnvironmentContext, order: Order, stages: Sequence[Stage], printer: Printer, entry: OpenEntry
+    ) -> Outcome:
+        try:
+            return await self._foreground.execute(context, Run(self._store, order, stages), printer, entry)
+        finally:
+            for cluster in context.clusters.values():
+                cancel_restore(cluster)
+
+
+def _lost(consent: Consent) -> list[str]:
+    return [f"lost: {line}" for line in loss_lines(consent.planned)]
+
+
+def _notes(
+    context: EnvironmentContext, source: RestoreSource, targets: Sequence[Target], *, roll_back: bool
+) -> list[str]:
+    """What is to know about volumes, keys and versions."""
+    notes = [*omitted_volumes(source, context), *(doubt for target in targets for doubt in key_warnings(target))]
+    for target in targets:
+        if changes := version_changes(context.clusters[target.cluster], target):
+            kept = f"cluster {target.cluster} keeps its versions; --roll-back would undo its upgrade"
+            notes.append(f"the upgrade of {target.cluster} is undone: {changes}" if roll_back else f"{kept}: {changes}")
+    return notes
+
+
+def _telling(warnings: Sequence[str], stages: Sequence[Stage]) -> list[Stage]:
+    """The stages, of which the first begins with these warnings."""
+
+    async def first(report: Report) -> Graph:
+        for warning in warnings:
+            report(warning, "warning")
+        return await stages[0](report)
+
+    return [first, *stages[1:]]

@@ -1,0 +1,115 @@
+"""Regular care of an environment, for the command line and its timers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from core.api.home.printer import Printer
+from core.backend.records import Records
+from core.backend.runs.foreground import ForegroundRuns
+from core.backend.runs.outcome import Outcome
+from core.engine.lock import holding
+from core.environment.backups.retention import Destination
+from core.environment.backups.writing import write_scheduled_backup
+from core.environment.maintenance import Jobs, Retention, health_result, renewal_due
+from core.environment.rotation import refuse_rotation, renewal, rotation
+from core.environment.status.summary import live_status
+from core.operations.journal import OpenEntry
+from core.support.errors import NotFound, Refusal, Trouble
+
+
+class Maintenance:
+    """Saves, renews and checks. Its runs are those of `foreground`, so that they can be cancelled there."""
+
+    def __init__(self, records: Records, foreground: ForegroundRuns) -> None:
+        self._records = records
+        self._foreground = foreground
+
+    async def maintain(
+        self, environment: str, printer: Printer, keep: Retention, destination: Destination | None = None
+    ) -> Outcome:
+        """Do every job, with a report line for each; one that fails does not keep the others from being done.
+
+        Raises:
+            Refusal: another run is active, or the environment was never deployed.
+        """
+        declared, command = self._records.deployed(environment), f"gondolier maintain {environment}"
+        with self._records.journal.entry(
+            "maintain", environment=environment, subject=environment, command=command
+        ) as entry:
+            async with self._records.context(declared) as context:
+                context.keep_as_installed()
+                outcome = await self._do(Jobs(context, printer, keep), destination, entry)
+            entry.text = outcome.message
+            return outcome
+
+    async def _do(self, jobs: Jobs, destination: Destination | None, entry: OpenEntry) -> Outcome:
+        context, store = jobs.context, self._records.store
+        async with holding(store, context.name):
+            await context.observe()
+            due = any([await renewal_due(cluster) for cluster in context.clusters.values()])
+            # etcd gives no snapshot while its certificates are expired.
+            unsaved = await jobs.take_snapshots(context.clusters, retry_later=due)
+        if due and (renewed := await self._renew(jobs, entry)) and renewed.state == "cancelled":
+            return renewed
+        try:
+            async with holding(store, context.name):
+                await jobs.take_snapshots(unsaved)
+                if destination is not None:
+                    await jobs.run(
+                        "", write_scheduled_backup(context, jobs.snapshots, destination, jobs.retention, jobs.report)
+                    )
+                await jobs.check_clusters(may_change=self._may_change(context.name))
+        except Refusal as refusal:
+            jobs.fail("", str(refusal))
+        jobs.record(health_result(await live_status(context, self._records.record(context.name))))
+        entry.errors[:] = jobs.failed
+        if jobs.failed:
+            return Outcome("failed", "\n".join(["needs attention:", *jobs.failed]), context.cloud.simulated)
+        return Outcome("succeeded", f"{context.name} is well", context.cloud.simulated)
+
+    async def _renew(self, jobs: Jobs, entry: OpenEntry) -> Outcome | None:
+        """Renew the certificates that are due; None if that could not begin."""
+        context = jobs.context
+        try:
+            self._refuse_change(context.name, [""])
+            run = await renewal(context)
+            outcome = await self._foreground.execute(context, run, jobs.printer, entry)
+        except (Trouble, OSError) as trouble:
+            jobs.fail("", f"certificates were not renewed: {trouble}")
+            return None
+        if not outcome.good:
+            jobs.failed.append(outcome.message)
+        return outcome
+
+    def _refuse_change(self, environment: str, places: Iterable[str]) -> None:
+        self._records.require_writable(environment)
+        for place in places:
+            self._records.refuse_guarded("deploy", environment, place)
+
+    def _may_change(self, environment: str) -> bool:
+        try:
+            self._refuse_change(environment, [""])
+        except Refusal:
+            return False
+        return True
+
+    async def rotate(self, environment: str, cluster: str, what: str, printer: Printer) -> Outcome:
+        """Exchange the authorities or the encryption key of a cluster, or of all clusters.
+
+        Raises:
+            NotFound: there is no such cluster.
+        """
+        declared = self._records.deployed(environment)
+        names = [found.name for found in declared.clusters() if cluster in ("", found.name)]
+        if not names:
+            raise NotFound(f"there is no cluster {cluster} in environment {environment}".replace("  ", " "))
+        self._refuse_change(environment, [cluster, *names])
+        target = f"{environment}/{cluster}" if cluster else environment
+        with self._records.journal.entry(
+            f"rotate-{what}", environment=environment, subject=target, command=f"gondolier rotate {target} {what}"
+        ) as entry:
+            async with self._records.context(declared) as context:
+                context.keep_as_installed()
+                await refuse_rotation(context)
+                return await self._foreground.execute(context, rotation(context, what, names), printer, entry)

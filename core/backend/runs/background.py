@@ -1,0 +1,200 @@
+"""Plans, background runs, and the history of runs."""
+
+from __future__ import annotations
+
+import asyncio
+import builtins
+import os
+from collections.abc import AsyncIterator, Collection, Sequence
+from dataclasses import asdict, replace
+from typing import Any
+
+from core.api.home.runs import Preview, RunRecord
+from core.api.status import DeploymentStatus, ReportLine
+from core.backend.documents.drafts import Documents
+from core.backend.records import Records
+from core.backend.runs.actions import action_context
+from core.backend.runs.consent import only_ends_protection, planned_losses, refuse_guarded_removals, refuse_removal
+from core.backend.runs.plan_steps import plan_steps, steps_as_json
+from core.backend.runs.preview import preview_of
+from core.backend.runs.recorded import recorded_run, report_line
+from core.backend.runs.removal import abandon, removal_lines
+from core.engine.events import Event
+from core.engine.lock import refuse_active
+from core.engine.plan import plan
+from core.engine.session import follow, request_cancel, request_pause
+from core.engine.step import Loss
+from core.environment.plan.graph import planned_steps
+from core.environment.runs import LIVE, live_graph
+from core.model.environment import Environment
+from core.store.documents import parsed
+from core.store.home import private_directory
+from core.support.errors import NotFound, Refusal
+from core.support.startup import module_command
+
+_PAUSE = 0.1
+"""Seconds between two checks whether a started run is recorded."""
+
+
+class Runs:
+    """Implements `RunsApi`, and what the command line asks beside it."""
+
+    def __init__(self, records: Records, documents: Documents) -> None:
+        self._records = records
+        self._store = records.store
+        self._documents = documents
+
+    async def planned(self, environment: str, taken: Collection[str] = ()) -> list[dict[str, Any]]:
+        """The steps of a deployment that takes over the machines `taken`, as `plan --json` prints them."""
+        wanted, _, _ = self._records.document_to_deploy(environment)
+        async with self._records.context(wanted, taken=taken) as context:
+            steps = plan_steps(await planned_steps(context), {})
+            return steps_as_json(steps, simulated=context.cloud.simulated)
+
+    async def planned_action(self, environment: str, place: str, name: str) -> builtins.list[dict[str, Any]]:
+        """The steps of an action, as `action --plan --json` prints them."""
+        self._records.check_action(environment, place, name)
+        async with action_context(self._records, environment, place, name) as context:
+            if name in LIVE:
+                holder, application = self._records.application_host(context.declared, place)
+                planned = await plan(live_graph(context, holder.name, application, name))
+            else:
+                planned = await planned_steps(context)
+            return steps_as_json(plan_steps(planned, {}), simulated=context.cloud.simulated)
+
+    async def losses(self, environment: str, component: str = "", action: str = "") -> Sequence[Loss]:
+        if action in LIVE:
+            return ()
+        if action:
+            self._records.check_action(environment, component, action)
+            opening = action_context(self._records, environment, component, action)
+        else:
+            wanted, _, _ = self._records.document_to_deploy(environment)
+            if only_ends_protection(self._records, wanted):
+                # This must also work where no plan can be made; the deployment refuses any loss itself.
+                return ()
+            opening = self._records.context(wanted)
+        async with opening as context:
+            refuse_guarded_removals(self._records, context)
+            return await planned_losses(context)
+
+    async def deploy(self, environment: str, accepted: Sequence[str] = ()) -> None:
+        self._records.record(environment)
+        self._records.require_writable(environment)
+        await self._spawn(environment, "deploy", environment, *_consent_options(accepted))
+
+    async def act(self, environment: str, component: str, action: str, accepted: Sequence[str] = ()) -> None:
+        self._records.require_writable(environment)
+        self._records.check_action(environment, component, action)
+        await self._spawn(environment, "action", f"{environment}/{component}", action, *_consent_options(accepted))
+
+    async def cancel(self, environment: str) -> None:
+        if not await request_cancel(self._store.home, environment):
+            raise _no_run(environment)
+
+    async def pause(self, environment: str) -> None:
+        if not await request_pause(self._store.home, environment, pause=True):
+            raise _no_run(environment)
+
+    async def resume(self, environment: str) -> None:
+        if not await request_pause(self._store.home, environment, pause=False):
+            raise _no_run(environment)
+
+    async def _spawn(self, environment: str, *arguments: str) -> None:
+        """Start a command in the background; returns when its run is recorded.
+
+        Raises:
+            Refusal: it ended before, with its last words.
+        """
+        # Before the log is emptied, which is that of the active run.
+        refuse_active(self._store, environment)
+        log = self._store.home / "logs" / f"run-{environment}.log"
+        private_directory(log.parent)
+        known = self._store.deployments.latest(environment)
+        with log.open("wb") as output:
+            process = await asyncio.create_subprocess_exec(
+                *module_command("core", *arguments),
+                stdin=asyncio.subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                start_new_session=True,
+                env=os.environ | {"GONDOLIER_HOME": str(self._store.home)},
+            )
+        # A process that ends before its deployment is recorded says why in its output.
+        while self._store.deployments.latest(environment) == known:
+            if process.returncode is not None:
+                reason = _last_message(log.read_text(encoding="utf-8", errors="replace"))
+                raise Refusal(reason or f"the run ended with {process.returncode}", where=environment)
+            await asyncio.sleep(_PAUSE)
+
+    async def list(self, environment: str) -> builtins.list[DeploymentStatus]:
+        self._records.record(environment)
+        return [
+            DeploymentStatus(entry.number, entry.action, entry.state, entry.started, entry.ended, entry.owner)
+            for entry in self._store.deployments.list(environment)
+        ]
+
+    async def history(self, environment: str, number: int | None) -> Any:
+        """The deployments as a list, or one with its document and report, as `history --json` prints them."""
+        label = {"simulated": self._records.status(self._records.record(environment)).simulated}
+        if number is None:
+            return [asdict(entry) | label for entry in await self.list(environment)]
+        found = next((entry for entry in self._store.deployments.list(environment) if entry.number == number), None)
+        if found is None:
+            raise NotFound(f"there is no deployment {number} in environment {environment}")
+        lines = self._store.lines.after(found.id)
+        report = [{"time": ln.time, "component": ln.component, "level": ln.level, "text": ln.text} for ln in lines]
+        head = DeploymentStatus(found.number, found.action, found.state, found.started, found.ended, found.owner)
+        return asdict(head) | label | {"document": found.document, "report": report}
+
+    async def preview(self, environment: str) -> Preview:
+        wanted, _, _ = self._records.document_to_deploy(environment)
+        durations = self._store.journal.durations(environment)
+        async with self._records.context(wanted) as context:
+            steps = await planned_steps(context)
+            found = preview_of(
+                wanted, self._last_deployed(environment), steps, durations, simulated=context.cloud.simulated
+            )
+        return replace(found, notes=(await self._documents.state(environment)).notes)
+
+    def _last_deployed(self, environment: str) -> Environment | None:
+        document = self._store.environments.require(environment).document
+        return parsed(document, environment) if document is not None else None
+
+    async def events(self, environment: str) -> AsyncIterator[Event]:
+        async for event in follow(self._store.home, environment):
+            yield event
+
+    async def record(self, environment: str, number: int) -> RunRecord:
+        store = self._store
+        return recorded_run(store, store.deployments.numbered(environment, number))
+
+    async def component_lines(self, environment: str, component: str) -> Sequence[ReportLine]:
+        return [report_line(line) for line in self._store.lines.of_component(environment, component)]
+
+    async def destroy(self, environment: str) -> None:
+        await self._spawn(environment, "destroy", environment, "--yes")
+
+    async def removal(self, environment: str, action: str = "destroy") -> Sequence[str]:
+        # So that nobody types a name in vain.
+        refuse_removal(self._records, environment, action)
+        refuse_active(self._store, environment)
+        return removal_lines(self._records, environment)
+
+    async def abandon(self, environment: str) -> str:
+        return abandon(self._records, environment)
+
+
+def _consent_options(accepted: Sequence[str]) -> list[str]:
+    return ["--need-consent", *(f"--accept-loss={name}" for name in accepted)]
+
+
+def _last_message(output: str) -> str:
+    """The refusal that a command ended with, which may have several lines, or else its last line."""
+    lines = output.strip().splitlines()
+    start = next((number for number, line in enumerate(lines) if line.startswith("refused: ")), -1)
+    return " ".join(line.strip() for line in lines[start:])
+
+
+def _no_run(environment: str) -> Refusal:
+    return Refusal(f"no run is in progress in environment {environment}")

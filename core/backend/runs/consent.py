@@ -1,0 +1,116 @@
+"""Gets consent to a run's losses before the run is recorded, and upholds the protection of environments."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from core.backend.records import Records
+from core.engine.consent import Consent, NotAccepted, accepting_options, distinct, loss_lines
+from core.engine.lock import refuse_active
+from core.engine.plan import plan_losses
+from core.engine.step import Loss
+from core.environment.context import EnvironmentContext
+from core.environment.plan.graph import planned_steps
+from core.environment.plan.leftovers import removed_components
+from core.model.environment import Environment
+from core.store.protection import is_protected
+from core.support.errors import Refusal, Trouble
+
+
+def with_need(records: Records, environment: str, given: Consent) -> Consent:
+    """The consent, marked as needed if the environment is protected or a user can be asked."""
+    needed = given.needed or records.ask_losses is not None or is_protected(records.store, environment)
+    return replace(given, needed=needed)
+
+
+async def obtain_consent(records: Records, context: EnvironmentContext, given: Consent) -> Consent:
+    """The consent for deploying the context's document; the plan is only made where consent is needed.
+
+    Raises:
+        Refusal: a run is active, a guardrail denies a removal, or a loss is not accepted.
+    """
+    refuse_active(records.store, context.name)
+    refuse_guarded_removals(records, context)
+    consent = with_need(records, context.name, given)
+    if not consent.needed:
+        return consent
+    return await consent_to(records, context.name, await planned_losses(context), consent)
+
+
+async def consent_to(records: Records, environment: str, losses: Sequence[Loss], given: Consent) -> Consent:
+    """The consent to these losses; a user at a terminal is asked for those that are not accepted yet.
+
+    Raises:
+        NotAccepted: with every loss that is missing.
+    """
+    consent = replace(with_need(records, environment, given), planned=(*given.planned, *losses))
+    protected = is_protected(records.store, environment)
+    if (missing := consent.missing(losses)) and records.ask_losses is not None and not protected:
+        consent = replace(consent, names=consent.names | {*await records.ask_losses(missing)})
+    if missing := consent.missing(losses):
+        raise _not_accepted(environment, missing, losses, protected=protected)
+    return consent
+
+
+def _not_accepted(environment: str, missing: Sequence[Loss], losses: Sequence[Loss], *, protected: bool) -> NotAccepted:
+    reason = "it is protected, and this would be lost for good:" if protected else "these losses were not accepted:"
+    what = "\n".join([reason, *(f"  {line}" for line in loss_lines(missing)), "nothing was changed"])
+    return NotAccepted(what, where=environment, fix=f"to go on, repeat the command with `{accepting_options(losses)}`")
+
+
+async def planned_losses(context: EnvironmentContext) -> list[Loss]:
+    """What deploying the context's document would lose; only steps that can lose something are probed."""
+    if context.store.environments.require(context.name).document is None:
+        return []
+    try:
+        return distinct(loss for step in await planned_steps(context, plan_losses) for loss in step.losses)
+    finally:
+        # The run that follows must see the machines that the plan took for replaced.
+        context.assumed_gone = frozenset()
+
+
+def refuse_guarded_removals(records: Records, context: EnvironmentContext) -> None:
+    """Raises `Refusal` if a cluster or Docker host left the document that a guardrail keeps from being destroyed."""
+    for component in () if context.as_installed else removed_components(context):
+        try:
+            for place in ("", component):
+                records.refuse_guarded("destroy", context.name, place)
+        except Refusal as refusal:
+            what = f"this would destroy {component}, and {refusal.what}"
+            raise Refusal(what, where=context.name, fix=f"put {component} into the document again") from None
+    if context.existing is not None and not context.as_installed and not context.declared.components:
+        _refuse_guarded_emptying(records, context.name)
+
+
+def _refuse_guarded_emptying(records: Records, environment: str) -> None:
+    """In a cluster of others there is no cluster to remove: a document without components does what `destroy` does."""
+    names = [component.name for component in records.status(records.record(environment)).components]
+    try:
+        for place in ("", *names) if names else ():
+            records.refuse_guarded("destroy", environment, place)
+    except Refusal as refusal:
+        what = f"this would remove all of its components, and {refusal.what}"
+        raise Refusal(what, where=environment, fix="put them into the document again") from None
+
+
+def only_ends_protection(records: Records, wanted: Environment) -> bool:
+    """Whether a document ends the environment's protection, and is otherwise the deployed one."""
+    if wanted.protected is not False or not is_protected(records.store, wanted.name):
+        return False
+    try:
+        return records.deployed(wanted.name).model_copy(update={"protected": False}) == wanted
+    except Trouble:
+        # This version cannot read the deployed document, so no draft can be the same.
+        return True
+
+
+def refuse_removal(records: Records, environment: str, action: str) -> None:
+    """Raises `Refusal` for "destroy" or "abandon" of a read-only or protected environment, or a guarded part."""
+    status = records.status(records.record(environment))
+    records.require_writable(environment)
+    for place in ("", *(component.name for component in status.components)):
+        records.refuse_guarded(action, environment, place)
+    if status.protected:
+        fix = f"to {action} it, first deploy its document with `protected: false`"
+        raise Refusal("it is protected", where=environment, fix=fix)

@@ -1,0 +1,162 @@
+"""Foreground runs, for the command line."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import replace
+from functools import partial
+
+from core.api.home.printer import Printer
+from core.backend.records import Records
+from core.backend.runs.actions import action_context
+from core.backend.runs.consent import obtain_consent, only_ends_protection, refuse_removal, with_need
+from core.backend.runs.evictions import refuse_guarded_evictions
+from core.backend.runs.outcome import Outcome, outcome_of
+from core.backend.runs.removal import forget
+from core.engine.consent import UNASKED, Consent, NotAccepted
+from core.engine.events import StepReported
+from core.engine.run import Run
+from core.environment.context import EnvironmentContext
+from core.environment.machine_ownership import refuse_destruction, refuse_foreign_machines
+from core.environment.plan.graph import refuse_early
+from core.environment.runs import (
+    LIVE,
+    REPLACE,
+    deployment,
+    destruction,
+    failed_deployment,
+    live_action,
+    scaling,
+)
+from core.model.document import dump
+from core.operations.journal import OpenEntry
+from core.store.environments import EnvironmentRecord
+from core.store.replacements import forget_unwanted, is_unwanted
+from core.support.errors import Refusal, Trouble
+
+
+class ForegroundRuns:
+    """Runs deployments, actions and removals in this process, and records each in the journal."""
+
+    def __init__(self, records: Records) -> None:
+        self._records = records
+        self._run: Run | None = None
+
+    def cancel(self) -> bool:
+        """Stop the run in an orderly way, the second time at once; False if none has started."""
+        if self._run is not None:
+            self._run.cancel()
+        return self._run is not None
+
+    async def deploy(
+        self, environment: str, printer: Printer, taken: Collection[str] = (), consent: Consent = UNASKED
+    ) -> Outcome:
+        """Deploy the draft, or the deployed document again; `taken` are the names of machines to take over."""
+        records = self._records
+        base = records.record(environment).version
+        wanted, text, draft = records.document_to_deploy(environment)
+        with records.journal_entry("deploy", environment) as entry:
+            try:
+                async with records.context(wanted, taken=taken) as context:
+                    await refuse_early(context)
+                    run = deployment(context, text, draft, base=base)
+                    return await self.execute(
+                        context, run, printer, entry, await obtain_consent(records, context, consent)
+                    )
+            except Trouble as trouble:
+                if isinstance(trouble, NotAccepted) or draft is None or not only_ends_protection(records, wanted):
+                    raise
+                # An environment that cannot be deployed any more must not stay protected for ever.
+                run = failed_deployment(records.store, wanted, draft, trouble)
+                return await self._follow(run, printer, entry, consent, simulated=wanted.provider.SIMULATED)
+
+    async def act(
+        self, environment: str, component: str, name: str, printer: Printer, consent: Consent = UNASKED
+    ) -> Outcome:
+        """Run an action on a component, or on one application of a Docker host, as "HOST/APPLICATION"."""
+        records = self._records
+        records.check_action(environment, component, name)
+        record = records.record(environment)
+        with records.journal_entry(name, environment, component) as entry:
+            async with action_context(records, environment, component, name) as context:
+                if name in LIVE:
+                    return await self.execute(
+                        context, await self._live(context, record, component, name), printer, entry
+                    )
+                await refuse_early(context)
+                await refuse_guarded_evictions(records, context, name)
+                run = scaling(context, record, name)
+                outcome = await self.execute(
+                    context, run, printer, entry, await obtain_consent(records, context, consent)
+                )
+        if name == REPLACE and not outcome.good:
+            self._withdraw_replacement(environment, component)
+        return outcome
+
+    async def _live(self, context: EnvironmentContext, record: EnvironmentRecord, place: str, name: str) -> Run:
+        holder, application = self._records.application_host(context.declared, place)
+        await context.observe()
+        refuse_foreign_machines(context)
+        return live_action(context, record, holder.name, application, name)
+
+    def _withdraw_replacement(self, environment: str, place: str) -> None:
+        """Let a machine stay that could not be replaced; if it is gone already, the next run puts another one there."""
+        store, (cluster, _, name) = self._records.store, place.partition("/")
+        machine = store.machines.get(environment, name)
+        if machine is not None and is_unwanted(store, machine):
+            forget_unwanted(store, environment, cluster, name)
+
+    async def destroy(self, environment: str, printer: Printer) -> Outcome:
+        """Remove the environment: machines first, its record last."""
+        record = self._records.record(environment)
+        shown = self._records.current_document(record)
+        if shown is None:
+            raise Refusal("the environment has no document: use `gondolier abandon`", where=environment)
+        check = partial(refuse_removal, self._records, environment, "destroy")
+        with self._records.journal_entry("destroy", environment) as entry:
+            check()
+            async with self._records.context(shown, removing=True) as context:
+                await refuse_destruction(context)
+                text = record.document or dump(shown)
+                # The environment's name, typed or given with --yes, stands for all that is lost with it.
+                run = destruction(context, text, check)
+                outcome = await self._follow(run, printer, entry, UNASKED, simulated=context.cloud.simulated)
+        if outcome.good:
+            return replace(outcome, message=forget(self._records, environment))
+        return outcome
+
+    async def execute(
+        self, context: EnvironmentContext, run: Run, printer: Printer, entry: OpenEntry, consent: Consent = UNASKED
+    ) -> Outcome:
+        """Execute a run, print its report, and write its result to the entry of the journal.
+
+        On a terminal and in a protected environment, it loses nothing but what `consent` names.
+        """
+        consent = with_need(self._records, context.name, consent)
+        return await self._follow(run, printer, entry, consent, simulated=context.cloud.simulated)
+
+    async def _follow(
+        self, run: Run, printer: Printer, entry: OpenEntry, consent: Consent, *, simulated: bool
+    ) -> Outcome:
+        read = True
+
+        def told(event: object) -> None:
+            nonlocal read
+            if read and isinstance(event, StepReported):
+                try:
+                    printer.line(event.component, event.target, event.level, event.text)
+                except OSError:
+                    # The reader is gone or the disk is full: the run continues, and its report is in the database.
+                    read = False
+
+        run.bus.listen(told)
+        self._run = run
+        try:
+            outcome = outcome_of(await run.execute(consent), simulated=simulated)
+        finally:
+            self._run = None
+        entry.text = outcome.message
+        entry.cancelled = outcome.state == "cancelled"
+        if not outcome.good:
+            entry.errors.append(outcome.message)
+        return outcome

@@ -1,0 +1,25 @@
+"""`gondolier backup`."""
+
+from __future__ import annotations
+
+from functools import partial
+from pathlib import Path
+
+import click
+
+from core.cli.backups.transfer import passphrase_option, read_passphrase, tell
+from core.cli.output import say
+from core.cli.running import run
+
+volumes_option = click.option("--volumes", is_flag=True, help="Also save the data of local claims and Docker volumes.")
+
+
+@click.command()
+@click.argument("target", metavar="ENVIRONMENT[/CLUSTER]")
+@click.argument("file", type=click.Path(dir_okay=False, path_type=Path))
+@volumes_option
+@passphrase_option
+def backup(target: str, file: Path, volumes: bool, passphrase_file: Path | None) -> None:
+    """Save an environment with its keys and the state of its clusters to a new FILE, encrypted with a passphrase."""
+    passphrase = partial(read_passphrase, passphrase_file, new=True)
+    say(run(lambda backend: backend.transfer.backup(target, file, passphrase, tell, with_volumes=volumes)))

@@ -1,0 +1,84 @@
+"""`gondolier backups`: lists backups, and proves that they open."""
+
+from __future__ import annotations
+
+import time
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from core.cli.backups.transfer import passphrase_option, read_passphrase
+from core.cli.output import columns, say
+from core.cli.running import FAILED, json_option, print_json, run, stop
+
+if TYPE_CHECKING:
+    from core.backend import Backend
+    from core.environment.backups.listing import ListedBackup
+
+_HEADER = ("FILE", "ENVIRONMENT", "WRITTEN", "SIZE", "CLUSTERS", "VOLUMES", "STATE")
+
+
+@click.command()
+@click.argument(
+    "places", metavar="DIRECTORY|FILE...", nargs=-1, required=True, type=click.Path(exists=True, path_type=Path)
+)
+@click.option("--verify", is_flag=True, help="Decrypt each file, and check its snapshots, keys and volumes.")
+@passphrase_option
+@json_option
+def backups(places: tuple[Path, ...], verify: bool, passphrase_file: Path | None, as_json: bool) -> None:
+    """List backups, the newest first; only --verify needs their passphrase.
+
+    Exits with 1 if a file has a problem, or if there is none to verify.
+    """
+
+    async def work(backend: Backend) -> list[ListedBackup]:
+        from core.environment.backups.listing import list_backups
+        from core.environment.backups.verification import verify_backup
+
+        listed = list_backups(places)
+        if not (verify and listed):
+            return listed
+        passphrase = await read_passphrase(passphrase_file, new=False)
+        return [verify_backup(backup, passphrase) for backup in listed]
+
+    listed = run(work)
+    if as_json:
+        print_json([_as_json(backup, verify) for backup in listed])
+    elif listed:
+        say("\n".join(columns([_HEADER, *(_row(backup, verify) for backup in listed)])))
+    if not listed:
+        stop(FAILED if verify else 0, f"there is no backup in {', '.join(map(str, places))}")
+    if problems := [f"{backup.path}: {backup.problem}" for backup in listed if backup.problem]:
+        stop(FAILED, *problems)
+
+
+def _row(backup: ListedBackup, verify: bool) -> tuple[str, ...]:
+    size, state = f"{backup.size / 1e6:.1f} MB", "failed" if backup.problem else "verified" if verify else "unverified"
+    if (label := backup.label) is None:
+        return str(backup.path), "?", "?", size, "?", "?", state
+    written = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(label.time))
+    return (
+        str(backup.path),
+        label.environment,
+        written,
+        size,
+        ",".join(label.clusters) or "-",
+        str(label.volumes),
+        state,
+    )
+
+
+def _as_json(backup: ListedBackup, verify: bool) -> dict[str, Any]:
+    label = backup.label
+    return {
+        "file": str(backup.path),
+        "size": backup.size,
+        "format": backup.format,
+        "environment": label and label.environment,
+        "time": label and label.time,
+        "clusters": label and label.clusters,
+        "volumes": label and label.volumes,
+        "verified": verify and not backup.problem,
+        "problem": backup.problem,
+    }

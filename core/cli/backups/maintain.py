@@ -1,0 +1,56 @@
+"""`gondolier maintain`: regular care, made for cron and systemd's timers."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from core.cli.backups.backup import volumes_option
+from core.cli.backups.transfer import passphrase_option, read_passphrase
+from core.cli.output import printer
+from core.cli.running import json_option, run_here
+
+if TYPE_CHECKING:
+    from core.api.home.printer import Printer
+    from core.backend import Backend
+    from core.backend.runs.outcome import Outcome
+
+
+@click.command()
+@click.argument("environment")
+@click.option("--keep", default=14, show_default=True, type=click.IntRange(1), help="Snapshots and backups to keep.")
+@click.option("--days", default=60, show_default=True, type=click.IntRange(1), help="Delete those older than this.")
+@click.option("--to", metavar="DIRECTORY", type=click.Path(path_type=Path), help="Write an encrypted backup there.")
+@volumes_option
+@passphrase_option
+@json_option
+def maintain(
+    environment: str,
+    *,
+    keep: int,
+    days: int,
+    to: Path | None,
+    volumes: bool,
+    passphrase_file: Path | None,
+    as_json: bool,
+) -> None:
+    """Renew ENVIRONMENT's certificates if they end soon, save and look after etcd, and check all conditions.
+
+    Made for a timer: it asks nothing, and exits with 0 only when all is well.
+    """
+    if to is None and (volumes or passphrase_file):
+        raise click.UsageError("--volumes and --passphrase-file are for a backup: name its directory with --to")
+
+    async def work(backend: Backend, out: Printer) -> Outcome:
+        from core.environment.backups.retention import Destination
+        from core.environment.maintenance import Retention
+
+        backend.records.ask = None
+        destination = None
+        if to is not None:
+            destination = Destination(to, await read_passphrase(passphrase_file, new=True, asking=False), volumes)
+        return await backend.maintenance.maintain(environment, out, Retention(keep, days), destination)
+
+    run_here(work, printer(as_json=as_json))

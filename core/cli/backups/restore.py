@@ -1,0 +1,81 @@
+"""`gondolier restore` and `gondolier recover`."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from core.cli.backups.transfer import passphrase_option, read_passphrase
+from core.cli.consent import accept_loss_option
+from core.cli.output import printer
+from core.cli.running import json_option, require_name, run, run_here
+
+if TYPE_CHECKING:
+    from core.backend import Backend
+    from core.environment.backups.restore_source import RestoreSource
+
+
+@click.command()
+@click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
+@click.option("--yes", is_flag=True, help="Do not ask for the name.")
+@click.option("--roll-back", is_flag=True, help="Undo an upgrade: also go back to the versions of that time.")
+@click.option("--no-volumes", is_flag=True, help="Leave the data of volumes as it is, even if FILE has some.")
+@accept_loss_option
+@passphrase_option
+@json_option
+def restore(
+    file: Path,
+    *,
+    yes: bool,
+    roll_back: bool,
+    no_volumes: bool,
+    accepted: tuple[str, ...],
+    passphrase_file: Path | None,
+    as_json: bool,
+) -> None:
+    """Take clusters back to the state in FILE, or make its environment again if it is gone.
+
+    FILE is a backup, or a snapshot that this home has taken.
+    """
+    source = run(lambda backend: _source(backend, file, passphrase_file, with_volumes=not no_volumes))
+    if not yes:
+        lines = run(lambda backend: backend.restores.describe_restore(source, accepted, roll_back=roll_back))
+        _confirm(lines, source.environment, "restore")
+    run_here(
+        lambda backend, out: backend.restores.restore(source, out, accepted, roll_back=roll_back),
+        printer(as_json=as_json),
+    )
+
+
+@click.command()
+@click.argument("target", metavar="ENVIRONMENT/CLUSTER")
+@click.option("--yes", is_flag=True, help="Do not ask for the name.")
+@accept_loss_option
+@json_option
+def recover(target: str, yes: bool, accepted: tuple[str, ...], as_json: bool) -> None:
+    """Start a cluster's etcd anew from what is left, after most of its members were lost for good."""
+    environment, _, cluster = target.rstrip("/").partition("/")
+    if not yes:
+        lines = run(lambda backend: backend.restores.describe_recovery(environment, cluster, accepted))
+        _confirm(lines, environment, "recover")
+    run_here(
+        lambda backend, out: backend.restores.recover(environment, cluster, out, accepted), printer(as_json=as_json)
+    )
+
+
+async def _source(backend: Backend, file: Path, passphrase_file: Path | None, *, with_volumes: bool) -> RestoreSource:
+    from core.environment.backups.importing import UnlockedExport, whole
+    from core.environment.backups.restore_source import backup_source, snapshot_source
+
+    if source := snapshot_source(backend.store, file):
+        return source
+    return backup_source(
+        UnlockedExport(whole(file), await read_passphrase(passphrase_file, new=False)), with_volumes=with_volumes
+    )
+
+
+def _confirm(consequences: list[str], environment: str, action: str) -> None:
+    question = f"Type the environment's name to {action} it ({environment})"
+    require_name(environment, question, consequences, "nothing was changed")

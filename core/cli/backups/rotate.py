@@ -1,0 +1,32 @@
+"""`gondolier rotate`: a cluster gets new authorities or a new encryption key, while it runs."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import click
+
+from core.cli.output import printer
+from core.cli.running import json_option, run_here
+
+if TYPE_CHECKING:
+    from core.api.home.printer import Printer
+    from core.backend import Backend
+    from core.backend.runs.outcome import Outcome
+
+
+@click.command()
+@click.argument("target", metavar="ENVIRONMENT[/CLUSTER]")
+@click.argument("what", type=click.Choice(("authorities", "encryption-key")))
+@json_option
+def rotate(target: str, what: str, as_json: bool) -> None:
+    """Exchange the certificate authorities, or the key that encrypts Secrets in etcd, without an outage.
+
+    Takes several deployments; if they are interrupted, the same command goes on.
+    """
+    environment, _, cluster = target.partition("/")
+
+    async def work(backend: Backend, out: Printer) -> Outcome:
+        return await backend.maintenance.rotate(environment, cluster, what, out)
+
+    run_here(work, printer(as_json=as_json))

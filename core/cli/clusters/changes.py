@@ -1,0 +1,134 @@
+"""`gondolier changes`."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import asdict
+from datetime import datetime
+from itertools import product
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from core.api.live.changes import Change, ChangesQuery, Timeline
+from core.api.objects import CONTEXT, ClusterRef
+from core.cli.output import columns, say
+from core.cli.running import FAILED, json_option, print_json, run, stop
+from core.support.errors import NotFound
+from core.support.periods import parse_period
+
+if TYPE_CHECKING:
+    from core.backend import Backend
+
+
+@click.command()
+@click.argument("places", nargs=-1, metavar="[PLACE]…")
+@click.option("--since", default="10m", show_default=True, help="How far to look back: 90s, 10m, 2h, 7d.")
+@json_option
+def changes(places: tuple[str, ...], since: str, as_json: bool) -> None:
+    """List what changed in clusters lately, newest first.
+
+    PLACE is ENVIRONMENT, ENVIRONMENT/CLUSTER or @CONTEXT, the last two also with /NAMESPACE.
+
+    Without a place: in the clusters of all environments, or else in the current context of your kubeconfig.
+    """
+    seconds = parse_period(since)
+    if seconds is None:
+        raise click.BadParameter(f"{since!r}: write 90s, 10m, 2h or 7d", param_hint="--since")
+
+    async def work(backend: Backend) -> list[Timeline]:
+        known = await backend.live.clusters()
+        queries = [place_query(place, known, seconds) for place in places]
+        if not queries:
+            return [await backend.changes.read(await _usual(backend, known, seconds))]
+        return [await _read_named(backend, query) for query in queries]
+
+    found = run(work)
+    told = sorted((change for timeline in found for change in timeline.changes), key=lambda change: -change.time)
+    if as_json:
+        print_json([_record(change) for change in told])
+    else:
+        for line in columns([["when", "what", "where", "object", "who", "change"], *map(_row, told)]):
+            say(line)
+    _tell_troubles(found)
+
+
+async def _read_named(backend: Backend, query: ChangesQuery) -> Timeline:
+    """The changes of a place; a namespace that does not exist is misspelt, unless something is remembered of it."""
+    from core.kube.objects.editing import require_namespace
+
+    timeline = await backend.changes.read(query)
+    remembered = {change.namespace for change in timeline.changes}
+    answering = [source.cluster for source in timeline.sources if not source.away]
+    for ref, namespace in product(answering, set(query.namespaces) - remembered):
+        await require_namespace((await backend.connections.client(ref)).cluster, ref, namespace)
+    return timeline
+
+
+async def _usual(backend: Backend, known: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
+    """The clusters of all environments, or kubectl's current context where there are none."""
+    ours = tuple(ref for ref in known if not ref.context)
+    current = () if ours else tuple(one for one in await backend.contexts.list() if one.current)
+    if not ours and not current:
+        raise NotFound("there is no cluster yet", fix="deploy an environment, or name a context of your kubeconfig")
+    names = tuple(one.namespace for one in current if one.namespace)
+    return ChangesQuery(ours or tuple(one.cluster for one in current), names, seconds=seconds)
+
+
+def place_query(place: str, known: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
+    """The clusters and the namespace that a word of the command line names."""
+    if place.startswith(CONTEXT):
+        return _context_query(place.removeprefix(CONTEXT), known, seconds)
+    environment, _, rest = place.rstrip("/").partition("/")
+    cluster, _, namespace = rest.partition("/")
+    found = tuple(ref for ref in known if ref.environment == environment and cluster in ("", ref.cluster))
+    if not found:
+        there = ", ".join(map(str, known)) or "none"
+        raise NotFound(f"there is no deployed cluster {place}", fix=f"the clusters are: {there}")
+    if "/" in namespace:
+        raise NotFound(f"there is no namespace {namespace}", fix="write ENVIRONMENT/CLUSTER/NAMESPACE")
+    return ChangesQuery(found, (namespace,) if namespace else (), seconds=seconds)
+
+
+def _context_query(place: str, known: Sequence[ClusterRef], seconds: float) -> ChangesQuery:
+    """A context's name may contain slashes, as those of EKS do: the longest known name counts."""
+    name, _, namespace = place.rpartition("/")
+    for context, inside in ((place, ()), (name, (namespace,))):
+        if ClusterRef.of_context(context) in known:
+            return ChangesQuery((ClusterRef.of_context(context),), inside, seconds=seconds)
+    raise NotFound(f"there is no context {place} in the kubeconfig", fix="`kubectl config get-contexts` lists them")
+
+
+def _record(change: Change) -> dict[str, Any]:
+    target = change.target
+    return {
+        "time": change.time,
+        "what": change.what,
+        "cluster": str(change.cluster),
+        "namespace": change.namespace,
+        "kind": target.kind.kind if target else "",
+        "name": target.name if target else change.subject,
+        "owner": change.owner,
+        "text": change.text,
+        "who": change.who,
+        "count": change.count,
+        "fields": [asdict(field) for field in change.fields],
+        "details": list(change.details),
+    }
+
+
+def _row(change: Change) -> list[str]:
+    when = datetime.fromtimestamp(change.time).strftime("%Y-%m-%d %H:%M:%S")
+    where = f"{change.cluster}/{change.namespace}" if change.namespace else str(change.cluster)
+    text = f"×{change.count} {change.text}" if change.count > 1 else change.text
+    return [when, change.what, where, change.subject, change.who, text]
+
+
+def _tell_troubles(found: Sequence[Timeline]) -> None:
+    """Name on standard error what could not be read; fail if no cluster answered."""
+    sources = [source for timeline in found for source in timeline.sources]
+    for source in sources:
+        if source.trouble:
+            say(f"{source.cluster}: cannot read {', '.join(source.missing)}: {source.trouble}", err=True)
+    if all(source.away for source in sources):
+        stop(FAILED)

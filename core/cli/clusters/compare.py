@@ -1,0 +1,83 @@
+"""`gondolier compare`."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from dataclasses import asdict
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from core.api.live.comparison import NamespaceRef, ObjectPair
+from core.api.live.search import Unread
+from core.api.objects import CONTEXT, ClusterRef
+from core.cli.output import columns, say
+from core.cli.running import FAILED, json_option, print_json, run, stop
+
+if TYPE_CHECKING:
+    from core.backend import Backend
+
+DIFFERENT = 6
+"""The exit code if the namespaces differ; 1 says that they could not be compared."""
+
+
+@click.command()
+@click.argument("left", metavar="CLUSTER/NAMESPACE")
+@click.argument("right", metavar="CLUSTER/NAMESPACE")
+@json_option
+def compare(left: str, right: str, as_json: bool) -> None:
+    """Compare two namespaces, for example `compare lab/alpha/shop @prod/shop`; exits with 6 if they differ.
+
+    A cluster is ENVIRONMENT/CLUSTER or @CONTEXT.
+    """
+    places = _place(left), _place(right)
+
+    async def work(backend: Backend) -> tuple[list[ObjectPair], list[Unread]]:
+        found = [progress async for progress in backend.comparison.namespaces(*places)]
+        pairs = [pair for progress in found for pair in progress.pairs if not pair.equal]
+        return sorted(pairs, key=_order), [unread for progress in found for unread in progress.unread]
+
+    pairs, unread = run(work)
+    if as_json:
+        print_json([_record(pair) for pair in pairs])
+    elif pairs:
+        for line in columns([["kind", "name", "result", "differences"], *(_row(pair, places) for pair in pairs)]):
+            say(line)
+    if unread:
+        stop(FAILED, *(f"failed: {one.kind} in {one.cluster}: {one.reason}" for one in unread))
+    sys.exit(DIFFERENT if pairs else 0)
+
+
+def _place(text: str) -> NamespaceRef:
+    # The name of a context may contain slashes, that of a namespace cannot.
+    cluster, _, namespace = text.rstrip("/").rpartition("/")
+    if cluster.startswith(CONTEXT) and cluster != CONTEXT and namespace:
+        return NamespaceRef(ClusterRef(cluster, ""), namespace)
+    environment, _, name = cluster.partition("/")
+    if not (environment and name and namespace):
+        raise click.UsageError(f"{text!r}: expected ENVIRONMENT/CLUSTER/NAMESPACE or @CONTEXT/NAMESPACE")
+    return NamespaceRef(ClusterRef(environment, name), namespace)
+
+
+def _order(pair: ObjectPair) -> tuple[str, str]:
+    return pair.kind.kind, pair.target.name
+
+
+def _result(pair: ObjectPair) -> str:
+    if pair.left is None:
+        return "only right"
+    return "only left" if pair.right is None else "different"
+
+
+def _row(pair: ObjectPair, places: Sequence[NamespaceRef]) -> list[str]:
+    result = {"only left": f"only in {places[0]}", "only right": f"only in {places[1]}"}.get(_result(pair), "different")
+    fields = [f"{field.path}: {field.left or 'none'} → {field.right or 'none'}" for field in pair.fields]
+    more = [f"{pair.count - len(fields)} more"] if pair.count > len(fields) else []
+    return [pair.kind.kind, pair.target.name, result, ", ".join([*fields, *more])]
+
+
+def _record(pair: ObjectPair) -> dict[str, Any]:
+    fields = [asdict(field) for field in pair.fields]
+    identity = {"kind": pair.kind.kind, "version": pair.kind.version, "name": pair.target.name}
+    return {**identity, "result": _result(pair), "count": pair.count, "fields": fields}

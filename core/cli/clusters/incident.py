@@ -1,0 +1,60 @@
+"""`gondolier incident`."""
+
+from __future__ import annotations
+
+import os
+from datetime import datetime
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import click
+
+from core.api.live.incidents import Incident
+from core.api.objects import Target
+from core.cli.clusters.changes import place_query
+from core.cli.output import say
+from core.cli.running import FAILED, run, stop
+
+if TYPE_CHECKING:
+    from core.backend import Backend
+
+
+@click.command()
+@click.argument("place", metavar="@CONTEXT[/NAMESPACE]|ENVIRONMENT/CLUSTER[/NAMESPACE]")
+@click.argument("name", metavar="[KIND/NAME]", default="")
+@click.option("-o", "--output", type=click.Path(dir_okay=False, path_type=Path), help="The new file; `-`: print it.")
+def incident(place: str, name: str, output: Path | None) -> None:
+    """Save everything about an object or a namespace in one Markdown file, with the secrets in it hidden."""
+
+    async def work(backend: Backend) -> tuple[Target, Incident]:
+        target = await _target(backend, place, name)
+        return target, await backend.incidents.report(target)
+
+    target, report = run(work)
+    if str(output) == "-":
+        say(report.text)
+        say(report.caveat, err=True)
+        return
+    file = output or Path(f"incident-{target.name}-{datetime.now():%Y%m%d-%H%M%S}.md")
+    try:
+        with os.fdopen(os.open(file, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w", encoding="utf-8") as opened:
+            opened.write(report.text)
+    except OSError as error:
+        stop(FAILED, f"failed: {file}: {error.strerror}")
+    say(f"saved in {file}")
+    say(report.caveat, err=True)
+
+
+async def _target(backend: Backend, place: str, name: str) -> Target:
+    """The object that is named, or the namespace."""
+    query = place_query(place, await backend.live.clusters(), 0)
+    if len(query.clusters) > 1:
+        raise click.UsageError(f"{place} has several clusters: name one of {', '.join(map(str, query.clusters))}")
+    cluster, namespace = query.clusters[0], (*query.namespaces, "default")[0]
+    kind, slash, object_name = name.partition("/")
+    if name and not (slash and object_name):
+        raise click.UsageError(f"{name!r}: expected KIND/NAME, for example deployment/web")
+    found = await (await backend.connections.client(cluster)).kinds.find(kind or "namespaces")
+    if not name:
+        return Target(cluster, found, namespace)
+    return Target(cluster, found, object_name, namespace if found.namespaced else "")

@@ -1,0 +1,124 @@
+"""`gondolier catalogue`: browse known applications and add them to environments."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any
+
+import click
+
+from core.cli.output import columns, say
+from core.cli.running import json_option, print_json, run
+
+if TYPE_CHECKING:
+    from core.backend import Backend
+    from core.model.catalogue.entry import Entry, Parameter
+
+
+@click.group(invoke_without_command=True)
+@click.option("--category", help="Only entries of this category.")
+@click.option("--tag", help="Only entries with this tag.")
+@click.option("--text", help="Only entries with these words in name, description or tags.")
+@json_option
+@click.pass_context
+def catalogue(context: click.Context, category: str | None, tag: str | None, text: str | None, as_json: bool) -> None:
+    """List the applications of the catalogue; `show` one, `add` one to an environment."""
+    if context.invoked_subcommand is not None:
+        return
+
+    async def work(backend: Backend) -> tuple[list[Entry], list[str]]:
+        return backend.catalogue.entries(category, tag, text), backend.catalogue.troubles()
+
+    found, troubles = run(work)
+    for trouble in troubles:
+        say(f"left out: {trouble}", err=True)
+    if as_json:
+        print_json(_plain(found))
+        return
+    rows = [["entry", "name", "category", "image", "description"]]
+    rows += [[entry.id, entry.title, entry.category, entry.image or "–", entry.description] for entry in found]
+    for line in columns(rows):
+        say(line)
+
+
+@catalogue.command()
+@click.argument("entry")
+@json_option
+def show(entry: str, as_json: bool) -> None:
+    """Show ENTRY and its parameters."""
+
+    async def work(backend: Backend) -> Entry:
+        from core.backend.documents.adding import entry_of
+
+        return entry_of(entry)
+
+    found = run(work)
+    if as_json:
+        print_json(_plain(found))
+        return
+    for line in _lines(found):
+        say(line)
+
+
+@catalogue.command()
+@click.argument("environment")
+@click.argument("entry")
+@click.option("--cluster", help="The cluster that gets a pod for it; the only one if left out.")
+@click.option("--host", help="The Docker host that it comes on.")
+@click.option("--name", help="What it is called; the entry's own id if left out.")
+@click.option("--replicas", type=click.IntRange(0, 10000), default=1, show_default=True)
+@click.option(
+    "--set", "given", multiple=True, metavar="NAME=VALUE", help="A parameter; a secret as file:PATH or env:NAME."
+)
+def add(environment: str, entry: str, given: tuple[str, ...], name: str | None, **where: Any) -> None:
+    """Add ENTRY, and what it needs, to ENVIRONMENT's draft."""
+
+    async def work(backend: Backend) -> str:
+        from core.backend.documents.adding import entry_of, typed
+        from core.model.catalogue.composition import AdditionRequest
+
+        found = entry_of(entry)
+        parameters = {key: typed(found, key, value) for key, value in map(_pair, given)}
+        order = AdditionRequest(found, name or entry, parameters=parameters, **where)
+        return await backend.catalogue.add(environment, order)
+
+    say(run(work))
+
+
+def _pair(text: str) -> tuple[str, str]:
+    key, sign, value = text.partition("=")
+    if not sign:
+        raise click.UsageError(f"{text!r}: expected NAME=VALUE")
+    return key, value
+
+
+def _plain(found: Any) -> Any:
+    from core.model.parsing.yaml_writer import to_plain_data
+
+    return to_plain_data(found)
+
+
+def _lines(entry: Entry) -> Iterator[str]:
+    yield f"{entry.title} ({entry.id}): {entry.description}"
+    yield f"  category  {entry.category}"
+    yield f"  tags      {', '.join(entry.tags)}"
+    yield f"  licence   {entry.licence}"
+    if entry.image:
+        yield f"  image     {entry.image}"
+    if entry.predecessor:
+        yield f"  replaces  {entry.predecessor}: {entry.note}"
+    for pod in entry.pods:
+        yield f"  pod       {pod.name}: {pod.replicas} of {pod.entry}"
+    for name, parameter in entry.parameters.items():
+        yield f"  {name:<10}{parameter.title}: {_about(parameter)}"
+
+
+def _about(parameter: Parameter) -> str:
+    from core.model.catalogue.expansion import describe_allowed
+
+    said = describe_allowed(parameter)
+    if parameter.entry:
+        return f"{said}; if omitted, a {parameter.entry} is added"
+    if parameter.required:
+        return f"{said} (required)"
+    return f"{said} (by default {parameter.default})" if parameter.default is not None else said

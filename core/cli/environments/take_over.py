@@ -1,0 +1,49 @@
+"""Machines that belong to another environment are taken over only by name."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import TYPE_CHECKING
+
+import click
+
+from core.cli.output import say
+from core.cli.prompts import ask, at_terminal
+from core.engine.consent import UNASKED, Consent
+
+if TYPE_CHECKING:
+    from core.api.home.printer import Printer
+    from core.backend import Backend
+    from core.backend.runs.outcome import Outcome
+
+take_over_option = click.option(
+    "--take-over",
+    "taken",
+    metavar="NAME",
+    multiple=True,
+    help="Use this machine although it belongs to somebody else, which stops everything else on it; or this context "
+    "although it leads to another cluster.",
+)
+
+
+async def deploy_asking(
+    backend: Backend, environment: str, taken: Collection[str], out: Printer, consent: Consent = UNASKED
+) -> Outcome:
+    """Deploy; at a terminal, ask for the names of machines to take over.
+
+    Raises:
+        AlreadyOwned: machines belong to somebody else, and were not named.
+    """
+    from core.providers.ownership import AlreadyOwned
+
+    try:
+        return await backend.foreground.deploy(environment, out, taken, consent)
+    except AlreadyOwned as refused:
+        if not at_terminal():
+            raise
+        say(str(refused), err=True)
+        names = " ".join(refused.owners)
+        typed = await ask(f"Type the names to take them over ({names}): ")
+        if not refused.owners.keys() <= {*typed.replace(",", " ").split()}:
+            raise
+        return await backend.foreground.deploy(environment, out, [*taken, *refused.owners], consent)

@@ -1,0 +1,72 @@
+"""`gondolier versions`: known and installed versions, and newer version tables."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import asdict
+from typing import TYPE_CHECKING
+
+import click
+
+from core.cli.output import columns, say
+from core.cli.running import json_option, print_json, run
+
+if TYPE_CHECKING:
+    from core.api.home.versions import ClusterVersions, KnownVersions
+    from core.backend import Backend
+
+
+@click.group(invoke_without_command=True)
+@json_option
+@click.pass_context
+def versions(context: click.Context, as_json: bool) -> None:
+    """List the software versions that Gondolier knows, and those of all clusters; `update` adds newer ones."""
+    if context.invoked_subcommand is not None:
+        return
+
+    async def work(backend: Backend) -> KnownVersions:
+        return backend.versions.known()
+
+    found = run(work)
+    if as_json:
+        print_json(asdict(found))
+        return
+    rows = found.kubernetes
+    names = next(iter(rows.values()))
+    for line in columns([["", *rows], *([name, *(row[name] for row in rows.values())] for name in names)]):
+        say(line)
+    if found.clusters:
+        say()
+        head = ["cluster", "version", "kubernetes", "next deployment", "next minor"]
+        for line in columns([head, *map(_row, found.clusters)]):
+            say(line)
+
+
+@versions.command()
+@click.argument("source", metavar="FILE|URL")
+@click.option("--sha256", "digest", default="", help="The table's SHA-256, as its publisher states it.")
+def update(source: str, digest: str) -> None:
+    """Use the versions of a newer table, the file versions.yaml of a later release.
+
+    Without --sha256, only shows what the table would bring.
+    """
+
+    async def work(backend: Backend) -> None:
+        content, newer = await backend.versions.read(source)
+        for one in newer:
+            say(f"Kubernetes {one.minor}: {one.component} {one.before} → {one.after}")
+        if newer:
+            backend.versions.accept(content, digest)
+        say("clusters get these versions with their next deployment" if newer else "nothing newer in this table")
+
+    run(work)
+
+
+def _row(cluster: ClusterVersions) -> list[str]:
+    installed = cluster.installed.get("kubernetes", "–")
+    brings = ", ".join(_changes(cluster.installed, cluster.next)) or "–"
+    return [f"{cluster.environment}/{cluster.cluster}", cluster.version, installed, brings, *(cluster.minors or ["–"])]
+
+
+def _changes(before: Mapping[str, str], after: Mapping[str, str]) -> Iterator[str]:
+    return (f"{name} {before[name]} → {after[name]}" for name in before if before[name] != after.get(name))

@@ -1,0 +1,148 @@
+"""Follows the changes of several clusters for one reader."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Mapping
+
+from core.api.live.changes import Change, ChangesQuery, Timeline
+from core.api.objects import ClusterRef
+from core.kube.changes.feed import ClusterFeed, SeenSpec
+from core.kube.changes.merging import merge
+from core.operations.changes.records import journal_changes, packed, packed_specs, seen_specs, unpacked
+from core.operations.connections import ClusterConnections
+from core.store.change_memory import ChangeMemory
+from core.store.store import Store
+from core.support.errors import Trouble
+
+_SAVE_SECONDS = 5.0
+_JOURNAL_SECONDS = 2.0
+_RETRY_SECONDS = 10.0
+
+_MOST_WATCHED = 8
+"""More clusters than these are read again at intervals, because each needs a connection for every kind."""
+
+_REREAD_SECONDS = 60.0
+_AT_ONCE = 4
+"""The number of clusters that are read at the same time if they are not watched."""
+
+
+class ChangeSession:
+    """Reads and watches each cluster on its own, so that one that is away harms no other."""
+
+    def __init__(
+        self,
+        query: ChangesQuery,
+        store: Store,
+        connections: ClusterConnections,
+        memory: ChangeMemory,
+        clock: Callable[[], float],
+        *,
+        once: bool = False,
+    ) -> None:
+        self.changed = asyncio.Event()
+        self._query = query
+        self._store = store
+        self._connections = connections
+        self._memory = memory
+        self._clock = clock
+        self._once = once or len(query.clusters) > _MOST_WATCHED
+        self._slots = asyncio.Semaphore(_AT_ONCE if self._once else len(query.clusters))
+        self._since = clock() - query.seconds
+        self._journal: list[Change] = []
+        self._saved: dict[str, Change] = {}
+        self._tasks: list[asyncio.Task[None]] = []
+        self._feeds = {ref: ClusterFeed(ref, query, self._since, self.changed.set, clock) for ref in query.clusters}
+
+    def start(self) -> None:
+        """Begin to read."""
+        work = [self._follow(feed) for feed in self._feeds.values()]
+        self._tasks = [asyncio.create_task(one) for one in (self._follow_journal(), *work, self._save_often())]
+
+    async def aclose(self) -> None:
+        """Stop reading, and keep what was found."""
+        for task in self._tasks:
+            task.cancel()
+        await asyncio.gather(*self._tasks, return_exceptions=True)
+        await self._save()
+
+    async def timeline(self) -> Timeline:
+        """Everything that is known now."""
+        oldest = self._clock() - self._query.seconds
+        found = [change for feed in self._feeds.values() for change in feed.changes()]
+        found += [change for change in self._journal if self._is_asked(change)]
+        sources = tuple(feed.source for feed in self._feeds.values())
+        # In a thread, so that thousands of changes do not delay keys.
+        changes = await asyncio.to_thread(merge, [change for change in found if change.time >= oldest])
+        return Timeline(tuple(changes), sources)
+
+    def _is_asked(self, change: Change) -> bool:
+        """Whether an entry of the journal belongs to the query, as far as it names an object."""
+        asked, target = self._query, change.target
+        if asked.target is not None:
+            return target is not None and (target.kind, target.namespace, target.name) == (
+                asked.target.kind,
+                asked.target.namespace,
+                asked.target.name,
+            )
+        return not asked.namespaces or (target is not None and target.namespace in asked.namespaces)
+
+    async def _follow(self, feed: ClusterFeed) -> None:
+        """Show what earlier sessions saw, then read the cluster and stay connected."""
+        try:
+            changes, specs = await asyncio.to_thread(self._remembered, feed.ref)
+            feed.remember(changes, specs)
+        except Trouble as error:
+            feed.note("memory", str(error))
+        while True:
+            pause = _REREAD_SECONDS
+            try:
+                async with self._slots:
+                    await feed.run((await self._connections.client(feed.ref)).cluster, once=self._once)
+            except Trouble as error:
+                feed.fail(str(error))
+                pause = _RETRY_SECONDS
+            await asyncio.sleep(pause)
+
+    def _remembered(self, ref: ClusterRef) -> tuple[list[Change], Mapping[str, SeenSpec]]:
+        changes = list(unpacked(self._memory.changes(str(ref), self._since)))
+        return changes, seen_specs(self._memory.newest_specs(str(ref)))
+
+    async def _follow_journal(self) -> None:
+        """Read the journal again whenever the database has changed."""
+        version = None
+        while True:
+            if version != (version := self._store.version):
+                self._journal = await asyncio.to_thread(self._read_journal)
+                self.changed.set()
+            await asyncio.sleep(_JOURNAL_SECONDS)
+
+    def _read_journal(self) -> list[Change]:
+        found = []
+        for environment in dict.fromkeys(ref.environment for ref in self._feeds):
+            records = self._store.operations.find(since=self._since, environment=environment)
+            refs = [ref for ref in self._feeds if ref.environment == environment]
+            found += [change for ref in refs for change in journal_changes(ref, records)]
+        return list({change.key: change for change in found}.values())
+
+    async def _save_often(self) -> None:
+        while True:
+            await asyncio.sleep(_SAVE_SECONDS)
+            await self._save()
+
+    async def _save(self) -> None:
+        """Keep what is new since the last time; without a usable file only later sessions know less."""
+        for feed in self._feeds.values():
+            changes = [change for change in feed.lasting() if self._saved.get(change.key) != change]
+            specs, feed.new_specs = feed.new_specs, {}
+            if changes or specs:
+                self._saved |= {change.key: change for change in changes}
+                try:
+                    await asyncio.to_thread(self._write, feed.ref, changes, specs)
+                except Trouble as error:
+                    feed.note("memory", str(error))
+
+    def _write(self, ref: ClusterRef, changes: list[Change], specs: Mapping[str, SeenSpec | None]) -> None:
+        kept = {uid: spec for uid, spec in specs.items() if spec is not None}
+        deleted = specs.keys() - kept.keys()
+        self._memory.add(str(ref), map(packed, changes), packed_specs(kept, self._clock()), deleted)

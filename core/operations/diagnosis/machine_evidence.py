@@ -1,0 +1,181 @@
+"""What a node's machine knows of a trouble: its services, and the lines of their journals that concern it."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import time
+from collections.abc import Callable, Sequence
+from contextlib import aclosing
+from dataclasses import dataclass, replace
+
+from core.api.live.diagnosis import ActionLink, Diagnosis, Evidence, Finding
+from core.api.logs import LogRecord
+from core.api.objects import ClusterRef, Kind, Target
+from core.kube.diagnosis.phrases import one_line
+from core.kube.tables.kinds import NODE
+from core.machines.connection import Connection
+from core.operations.connections import ClusterConnections
+from core.operations.machines import unit_log
+from core.support.errors import Trouble, Unreachable
+
+ENVIRONMENT = Kind("Environment", "environments", "", False)
+"""What a deployment applies to: it starts machines and services again, and restores their files."""
+
+_UNITS = ("containerd", "kubelet")
+"""The kubelet cannot work without the container runtime."""
+
+_STATES = {"inactive": "is stopped", "failed": "has failed", "activating": "does not stay running"}
+"""The states of a unit (systemctl(1)); while systemd waits before it starts a unit again, it is "activating"."""
+
+_SINCE = 900.0
+_READ = 400
+_SHOWN = 4
+_PATIENCE = 6.0
+_BILLION = 10**9
+
+# klog begins its lines with the first letter of the severity (k8s.io/klog/v2, klog.go), containerd names the level.
+_SEVERE = re.compile(r"^[EF]\d{4} |level=(?:error|fatal)")
+_HEADER = re.compile(r"^[IWEF]\d{4} [\d:.]+ +\d+ [^ \]]+\] ")
+"""Severity, date, process and line of code before klog's messages."""
+
+_OF_SYSTEMD = re.compile(r"^(?:\S+\.service: |(?:Start|Stopp)(?:ed|ing) \S+\.service)")
+"""What systemd writes into the journal of a unit (systemd/src/core/job.c, service.c)."""
+
+# kubernetes/pkg/kubelet/eviction/eviction_manager.go and images/image_gc_manager.go.
+_RECLAIMS = re.compile(r"eviction manager:|image filesystem|no space left", re.IGNORECASE)
+
+
+@dataclass(frozen=True, slots=True)
+class MachineReport:
+    """What a machine says: `trouble` is why the node cannot work, "" if its services run."""
+
+    trouble: str = ""
+    evidence: Sequence[Evidence] = ()
+
+
+async def ask_machine(connections: ClusterConnections, diagnosis: Diagnosis) -> Diagnosis:
+    """Add what the machine behind the first finding with a node says; otherwise a note why it cannot be asked.
+
+    A node counts as healthy until its kubelet was silent for a while, so its machine is asked in any case.
+    """
+    found = next((finding for finding in diagnosis.findings if finding.node), None)
+    target = diagnosis.target
+    node = found.node if found else target.name if target.kind.id == NODE.id and not diagnosis.findings else ""
+    if not node or (found is None and target.cluster.context):
+        return diagnosis
+    if target.cluster.context:
+        return _with_note(diagnosis, node, "Gondolier did not make this cluster")
+    try:
+        report = await _ask(connections, target, node, found)
+    except Trouble as trouble:
+        return diagnosis if found is None else _with_note(diagnosis, node, one_line(trouble.what))
+    if found is not None:
+        return _explained(diagnosis, found, report)
+    return _not_yet_silent(diagnosis, report) if report.trouble else diagnosis
+
+
+def _with_note(diagnosis: Diagnosis, node: str, why: str) -> Diagnosis:
+    return replace(diagnosis, notes=(*diagnosis.notes, f"machine {node} was not asked: {why}"))
+
+
+def _explained(diagnosis: Diagnosis, finding: Finding, report: MachineReport) -> Diagnosis:
+    """The diagnosis with the machine's evidence, and its trouble in the sentence."""
+    text = f"{finding.text} – {report.trouble}" if report.trouble else finding.text
+    remedies = (*finding.remedies, *_remedies(diagnosis.target, report))
+    fuller = replace(finding, text=text, evidence=(*finding.evidence, *report.evidence), remedies=remedies)
+    findings = tuple(fuller if one is finding else one for one in diagnosis.findings)
+    reason = diagnosis.reason
+    if reason.endswith(finding.text):
+        reason = reason.removesuffix(finding.text) + text
+    return replace(diagnosis, reason=reason, findings=findings)
+
+
+def _not_yet_silent(diagnosis: Diagnosis, report: MachineReport) -> Diagnosis:
+    name = diagnosis.target.name
+    text = f"node {name} still counts as ready, but {report.trouble}"
+    finding = Finding(
+        "node-service", text, "bad", tuple(report.evidence), None, _remedies(diagnosis.target, report), node=name
+    )
+    return replace(diagnosis, health="bad", reason=text, findings=(finding,))
+
+
+def _remedies(target: Target, report: MachineReport) -> tuple[ActionLink, ...]:
+    environment = Target(target.cluster, ENVIRONMENT, target.cluster.environment)
+    return (ActionLink("deploy", environment),) if report.trouble else ()
+
+
+async def _ask(connections: ClusterConnections, target: Target, name: str, finding: Finding | None) -> MachineReport:
+    node = Target(target.cluster, NODE, name)
+    try:
+        async with asyncio.timeout(_PATIENCE):
+            connection = await connections.machine(target.cluster, name)
+            units = await asyncio.gather(*(_unit(connection, target.cluster, unit) for unit in _UNITS))
+    except (TimeoutError, Unreachable) as trouble:
+        if finding is None:
+            raise Unreachable("it does not answer") from trouble
+        why = f": {one_line(str(trouble))}" if str(trouble) else ""
+        evidence = Evidence("journal", f"its machine does not answer over SSH{why}", link=ActionLink("ssh", node))
+        return MachineReport("its machine does not answer either", (evidence,))
+    broken = next((unit for unit in units if unit.state != "active"), None)
+    if broken is not None:
+        trouble_text = f"its {broken.name} {_STATES.get(broken.state, f'is {broken.state}')}"
+        return MachineReport(trouble_text, _lines(broken.last_words, node))
+    if finding is None:
+        return MachineReport()
+    concerns = _concern(target, finding)
+    records = [record for unit in units for record in unit.records if concerns(record.text)]
+    return MachineReport("", _lines(records, node))
+
+
+@dataclass(frozen=True, slots=True)
+class Unit:
+    """A systemd unit with its state and the last lines of its journal."""
+
+    name: str
+    state: str
+    records: Sequence[LogRecord]
+
+    @property
+    def last_words(self) -> Sequence[LogRecord]:
+        """What it said before it ended: its errors, otherwise its last lines; those of systemd if it was stopped."""
+        if self.state == "inactive":
+            return self.records
+        own = [record for record in self.records if not _OF_SYSTEMD.match(record.text)]
+        return [record for record in own if _SEVERE.search(record.text)] or own or self.records
+
+
+async def _unit(connection: Connection, ref: ClusterRef, unit: str) -> Unit:
+    state = (await connection.run(f"systemctl is-active {unit} || true")).stdout.strip()
+    records: list[LogRecord] = []
+    async with aclosing(unit_log(connection, ref, unit, tail=_READ, since=time.time() - _SINCE, follow=False)) as found:
+        async for batch in found:
+            records += batch
+    return Unit(unit, state, records)
+
+
+def _concern(target: Target, finding: Finding) -> Callable[[str], bool]:
+    """Whether a line belongs to the finding: it names the pod, or it is an error where the node is in trouble."""
+    if finding.cause in ("node-disk", "node-memory", "node-processes", "evicted"):
+        return lambda text: _RECLAIMS.search(text) is not None
+    pod = next(
+        (
+            link.target
+            for link in (finding.link, ActionLink("why", target))
+            if link and link.target.kind.built_in == "Pod"
+        ),
+        None,
+    )
+    if pod is None or finding.cause.startswith("node-"):
+        return lambda text: _SEVERE.search(text) is not None
+    return lambda text: pod.name in text or bool(pod.uid and pod.uid in text)
+
+
+def _lines(records: Sequence[LogRecord], node: Target) -> list[Evidence]:
+    """The newest records as evidence, each text once."""
+    link, times = ActionLink("service-logs", node), dict[str, list[float]]()
+    for record in sorted(records, key=lambda record: record.time, reverse=True):
+        text = f"{record.source.container}: {one_line(_HEADER.sub('', record.text))}"
+        times.setdefault(text, []).append(record.time / _BILLION)
+    newest = list(times.items())[:_SHOWN]
+    return [Evidence("journal", text, said[0], len(said), link) for text, said in reversed(newest)]

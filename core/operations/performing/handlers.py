@@ -1,0 +1,285 @@
+"""The handlers of operations: each changes one object and returns a message with the result."""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from core.api.live.clusters import Arguments
+from core.api.objects import Target
+from core.api.operations import Level
+from core.kube.client import paths
+from core.kube.client.api import Cluster
+from core.kube.objects.editing import path_of, read
+from core.kube.operations import gitops, rollout
+from core.kube.operations.drain import cordon, drain, uncordon
+from core.kube.operations.scale import desired_replicas, scale
+from core.kube.streams.copying import copy_from, copy_to
+from core.operations.connections import ClusterConnections
+from core.support.errors import Refusal, Trouble
+
+ReportProgress = Callable[[str, Level], None]
+
+_LONGEST_NAME = 52
+"""The maximum length of a CronJob name, which leaves room for the suffix in the names of its jobs."""
+
+
+@dataclass(frozen=True, slots=True)
+class Operation:
+    """An operation on one object, with its cluster, arguments and progress callback."""
+
+    cluster: Cluster
+    connections: ClusterConnections
+    target: Target
+    arguments: Arguments
+    send_progress: ReportProgress
+
+    def number(self, name: str) -> int | None:
+        """An optional argument as a non-negative whole number.
+
+        Raises:
+            Refusal: the value is invalid.
+        """
+        value = self.arguments.get(name)
+        if value is None or value == "":
+            return None
+        try:
+            number = int(value)
+        except ValueError:
+            raise Refusal(f"{name} must be a whole number, found {value!r}") from None
+        if number < 0:
+            raise Refusal(f"{name} must be at least 0, found {number}")
+        return number
+
+    def text(self, name: str) -> str:
+        """A required argument.
+
+        Raises:
+            Refusal: it is missing.
+        """
+        value = self.arguments.get(name)
+        if value is None or value == "":
+            raise Refusal(f"{name} is missing")
+        return str(value)
+
+    def report(self, text: str, level: Level = "info") -> None:
+        """Report progress, with the signature of `core.engine.step.Report`."""
+        self.send_progress(text, level)
+
+
+Handler = Callable[[Operation], Awaitable[str]]
+
+
+async def _delete(operation: Operation) -> str:
+    target = operation.target
+    forced = bool(operation.arguments.get("force"))
+    grace = 0 if forced else operation.number("grace")
+    propagation = str(operation.arguments.get("propagation") or "Background")
+    existed = await operation.cluster.delete(path_of(target), uid=target.uid, grace=grace, propagation=propagation)
+    return f"{target} deleted" if existed else f"{target} was already deleted"
+
+
+async def _scale_to(operation: Operation) -> str:
+    wanted = operation.number("replicas")
+    if wanted is None:
+        raise Refusal("replicas is missing")
+    return await _scale(operation, wanted)
+
+
+def _scale_by(step: int) -> Handler:
+    async def handler(operation: Operation) -> str:
+        target = operation.target
+        current = await desired_replicas(operation.cluster, target.kind.kind, target.namespace, target.name)
+        if current + step < 0:
+            raise Refusal(f"{target} already has 0 replicas")
+        return await _scale(operation, current + step)
+
+    return handler
+
+
+async def _scale(operation: Operation, wanted: int) -> str:
+    target = operation.target
+    before = await scale(operation.cluster, target.kind.kind, target.namespace, target.name, wanted, uid=target.uid)
+    return f"{target}: {before} → {wanted} replicas"
+
+
+async def _restart(operation: Operation) -> str:
+    await rollout.restart(operation.cluster, operation.target)
+    return f"{operation.target}: rolling restart started"
+
+
+async def _undo(operation: Operation) -> str:
+    revision = await rollout.undo(operation.cluster, operation.target, operation.number("revision") or 0)
+    return f"{operation.target} is rolled back to revision {revision.number} ({revision.images})"
+
+
+async def _hold(operation: Operation) -> str:
+    paused = await rollout.toggle_pause(operation.cluster, operation.target)
+    return f"the rollout of {operation.target} is {'paused' if paused else 'resumed'}"
+
+
+async def _suspend(operation: Operation) -> str:
+    wanted = operation.arguments.get("suspended")
+    suspended = await gitops.set_suspension(
+        operation.cluster, operation.target, None if wanted is None else bool(wanted)
+    )
+    return f"{operation.target} is {'suspended' if suspended else 'resumed'}"
+
+
+async def _reconcile(operation: Operation) -> str:
+    await gitops.request_reconciliation(operation.cluster, operation.target)
+    return f"{operation.target} is being reconciled"
+
+
+async def _sync(operation: Operation) -> str:
+    if operation.arguments.get("mode") == "refresh":
+        await gitops.refresh_application(operation.cluster, operation.target)
+        return f"{operation.target} is being compared with its source"
+    await gitops.sync_application(operation.cluster, operation.target, prune=bool(operation.arguments.get("prune")))
+    return f"{operation.target} is being synced"
+
+
+async def _roll_back_release(operation: Operation) -> str:
+    from core.operations.performing.helm import roll_back
+
+    return await roll_back(operation)
+
+
+async def _uninstall(operation: Operation) -> str:
+    from core.operations.performing.helm import uninstall
+
+    return await uninstall(operation)
+
+
+async def _trigger(operation: Operation) -> str:
+    cron = await read(operation.cluster, operation.target)
+    template = cron["spec"]["jobTemplate"]
+    name = f"{operation.target.name[:_LONGEST_NAME]}-{secrets.token_hex(3)}"
+    owner = {
+        "apiVersion": cron.get("apiVersion", "batch/v1"),
+        "kind": "CronJob",
+        "name": operation.target.name,
+        "uid": cron["metadata"]["uid"],
+        "controller": True,
+    }
+    metadata = template.get("metadata", {})
+    manifest = {
+        "apiVersion": "batch/v1",
+        "kind": "Job",
+        "metadata": {
+            "name": name,
+            "labels": metadata.get("labels", {}),
+            # kubectl sets this annotation on jobs that are created manually.
+            "annotations": metadata.get("annotations", {}) | {"cronjob.kubernetes.io/instantiate": "manual"},
+            "ownerReferences": [owner],
+        },
+        "spec": template["spec"],
+    }
+    await operation.cluster.create(paths.collection("batch/v1", "jobs", operation.target.namespace), manifest)
+    return f"job {name} started"
+
+
+async def _set_image(operation: Operation) -> str:
+    name, image = operation.text("container"), operation.text("image")
+    workload = await read(operation.cluster, operation.target)
+    spec, root = (workload["spec"], "/spec")
+    if "template" in spec:
+        spec, root = spec["template"]["spec"], "/spec/template/spec"
+    for group in ("containers", "initContainers"):
+        for index, container in enumerate(spec.get(group) or ()):
+            if container["name"] == name:
+                change = {"op": "replace", "path": f"{root}/{group}/{index}/image", "value": image}
+                await operation.cluster.patch_json(
+                    path_of(operation.target), [_same_name(root, group, index, name), change], uid=operation.target.uid
+                )
+                return f"{operation.target}: {name} {container.get('image')} → {image}"
+    have = ", ".join(container["name"] for container in spec.get("containers") or ())
+    raise Refusal(f"{operation.target} has no container {name}; it has {have}")
+
+
+def _same_name(root: str, group: str, index: int, name: str) -> dict[str, Any]:
+    """A JSON Patch test, because the order of the containers may have changed since they were read."""
+    return {"op": "test", "path": f"{root}/{group}/{index}/name", "value": name}
+
+
+async def _cordon(operation: Operation) -> str:
+    if not await cordon(operation.cluster, operation.target.name, uid=operation.target.uid):
+        raise Trouble(f"node {operation.target.name} no longer exists", where=operation.cluster.name)
+    return f"node {operation.target.name} is cordoned"
+
+
+async def _uncordon(operation: Operation) -> str:
+    if not await uncordon(operation.cluster, operation.target.name, uid=operation.target.uid):
+        raise Trouble(f"node {operation.target.name} no longer exists", where=operation.cluster.name)
+    return f"node {operation.target.name} is uncordoned"
+
+
+async def _drain(operation: Operation) -> str:
+    await drain(
+        operation.cluster,
+        operation.target.name,
+        operation.report,
+        deadline=float(operation.number("timeout") or 300),
+        force=bool(operation.arguments.get("force")),
+        empty=bool(operation.arguments.get("delete-emptydir-data")),
+        grace=operation.number("grace"),
+        uid=operation.target.uid,
+    )
+    return f"node {operation.target.name} is drained"
+
+
+async def _recreate(operation: Operation) -> str:
+    from core.operations.performing.instances import recreate
+
+    return await recreate(operation.cluster, operation.target, operation.report)
+
+
+async def _restart_instance(operation: Operation) -> str:
+    from core.operations.performing.instances import restart_containers
+
+    async def run_on(node: str, command: str) -> str:
+        connection = await operation.connections.machine(operation.target.cluster, node)
+        return (await connection.run(command)).stdout
+
+    return await restart_containers(operation.cluster, operation.target, run_on, operation.report)
+
+
+async def _copy_to(operation: Operation) -> str:
+    local, remote = Path(operation.text("local")).expanduser(), operation.text("remote")
+    size = await copy_to(operation.cluster, operation.target, local, remote)
+    return f"copied {local} to {operation.target.name}:{remote} ({size:,} bytes)"
+
+
+async def _copy_from(operation: Operation) -> str:
+    local, remote = Path(operation.text("local")).expanduser(), operation.text("remote")
+    size = await copy_from(operation.cluster, operation.target, remote, local)
+    return f"copied {operation.target.name}:{remote} to {local} ({size:,} bytes)"
+
+
+HANDLERS: Mapping[str, Handler] = {
+    "copy-from": _copy_from,
+    "copy-to": _copy_to,
+    "scale": _scale_to,
+    "scale-up": _scale_by(+1),
+    "scale-down": _scale_by(-1),
+    "restart": _restart,
+    "undo": _undo,
+    "hold": _hold,
+    "suspend": _suspend,
+    "reconcile": _reconcile,
+    "sync": _sync,
+    "rollback-release": _roll_back_release,
+    "uninstall": _uninstall,
+    "trigger": _trigger,
+    "set-image": _set_image,
+    "recreate": _recreate,
+    "restart-instance": _restart_instance,
+    "cordon": _cordon,
+    "uncordon": _uncordon,
+    "drain": _drain,
+    "delete": _delete,
+}
+"""Handlers by action id; the other live actions of the registry only open views."""

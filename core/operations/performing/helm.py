@@ -1,0 +1,72 @@
+"""Rolls back and uninstalls releases with the program `helm`, which knows their hooks and how to merge changes."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Mapping, Sequence
+from contextlib import aclosing
+
+from core.operations.performing.handlers import Operation
+from core.support.errors import Refusal, Trouble
+from core.support.programs import lines
+
+_VARIABLES = (
+    "HELM_KUBECONTEXT",
+    "HELM_KUBETOKEN",
+    "HELM_KUBEASUSER",
+    "HELM_KUBEASGROUPS",
+    "HELM_KUBEAPISERVER",
+    "HELM_KUBECAFILE",
+    "HELM_KUBETLS_SERVER_NAME",
+    "HELM_KUBEINSECURE_SKIP_TLS_VERIFY",
+)
+"""Variables that would lead `helm` to another cluster or user (helm/helm, pkg/cli/environment.go)."""
+
+_DRIVERS = {"ConfigMap": "configmap"}
+
+
+async def roll_back(operation: Operation) -> str:
+    """Roll back a release to a revision, by default the previous one."""
+    revision = operation.number("revision") or 0
+    await _helm(operation, "rollback", operation.target.name, str(revision))
+    return f"{operation.target} is rolled back to {f'revision {revision}' if revision else 'the previous revision'}"
+
+
+async def uninstall(operation: Operation) -> str:
+    """Delete a release with all its objects."""
+    keep = ["--keep-history"] if operation.arguments.get("keep-history") else []
+    await _helm(operation, "uninstall", operation.target.name, *keep)
+    return f"{operation.target} is uninstalled"
+
+
+async def _helm(operation: Operation, *words: str) -> None:
+    """Run `helm` for the release's cluster and namespace, and report what it prints.
+
+    Raises:
+        Refusal: it is not installed.
+        Trouble: it failed.
+    """
+    program, target = shutil.which("helm"), operation.target
+    if program is None:
+        fix = "install it as https://helm.sh/docs/intro/install says, then try again"
+        raise Refusal("this needs the program `helm`, which is not on this computer", fix=fix)
+    stored = getattr(getattr(target.row, "stored", None), "kind", "Secret")
+    variables = dict.fromkeys(_VARIABLES, "") | {"HELM_DRIVER": _DRIVERS.get(stored, "secret")}
+    async with operation.cluster.kubeconfig_file() as (path, context):
+        named = ("--kube-context", context) if context else ()
+        command = (program, *words, "--namespace", target.namespace, "--kubeconfig", str(path), *named)
+        await _run(operation, command, variables)
+
+
+async def _run(operation: Operation, command: Sequence[str], variables: Mapping[str, str]) -> None:
+    errors = []
+    try:
+        async with aclosing(lines(*command, environment=variables)) as output:
+            async for line in output:
+                text = " ".join(line.split())
+                if text.startswith("Error: "):
+                    errors.append(text.removeprefix("Error: "))
+                elif text:
+                    operation.report(text)
+    except Trouble as trouble:
+        raise Trouble(f"helm: {'; '.join(errors)}" if errors else trouble.what, where=str(operation.target)) from None
