@@ -78,7 +78,7 @@ def test_the_components_choice_goes_before_the_providers_and_zones_are_spread() 
     found = [
         dict(
             declared.provider.machine_options(
-                declared.components.components, cluster, MachineName(f"kube-{index + 1}", "worker", index)
+                declared.components, cluster, MachineName(f"kube-{index + 1}", "worker", index)
             )
         )
         for index in (1, 2)
@@ -126,7 +126,7 @@ def test_other_providers_have_no_options() -> None:
     )
     assert (
         declared.provider.machine_options(
-            declared.components.components, declared.clusters()[0], MachineName("kube-2", "worker", 1)
+            declared.components, declared.clusters()[0], MachineName("kube-2", "worker", 1)
         )
         == ()
     )
