@@ -71,10 +71,10 @@ async def connect() -> ConsoleApi:
     """Create the backend; its libraries are imported in a thread, so that the screen stays responsive."""
     import asyncio
 
-    from core.kube.client.library import load_library
+    from core.kube.client.lazy_imports import load_aiohttp
 
     # Beside the backend: a third of the time, it reads certificates and leaves the interpreter to others.
-    asyncio.get_running_loop().run_in_executor(None, load_library)
+    asyncio.get_running_loop().run_in_executor(None, load_aiohttp)
     return await asyncio.to_thread(_backend)
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from asyncio.staggered import staggered_race
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import dataclass, field
 from functools import partial
@@ -17,6 +16,7 @@ from core.machines.facts import HostFacts
 from core.providers.base import CloudMachine
 from core.providers.machine_context import MachineContext, Node, single_change
 from core.support.errors import Transient, Trouble
+from core.support.racing import staggered_race
 
 __all__ = ["ETCD_ROSTER", "ETCD_STARTED", "ClusterContext", "single_change"]
 

@@ -27,7 +27,7 @@ from core.environment.host_context import HostContext
 from core.environment.restricted_deployment import AsInstalled, is_usable
 from core.kube.client.api import Cluster
 from core.kube.client.embedded_kubeconfig import API_PORT
-from core.kube.client.library import load_library
+from core.kube.client.lazy_imports import load_aiohttp
 from core.machines.artifacts import known_table
 from core.machines.connections import Connections
 from core.machines.facts import HostFacts, gather_host
@@ -122,7 +122,7 @@ class EnvironmentContext:
         self.load_components()
         self.facts = {}
         await asyncio.gather(
-            *((asyncio.to_thread(load_library),) if self.clusters and self.machines else ()),
+            *((asyncio.to_thread(load_aiohttp),) if self.clusters and self.machines else ()),
             *(self._meet(part, nodes) for part, nodes in self.components_with_nodes()),
         )
         leaving = {node.name for cluster in self.clusters.values() for node in cluster.blueprint.layout.leaving}

@@ -34,21 +34,21 @@ async def _pod(cluster: Cluster, name: str, **container: Any) -> Target:
 async def test_ephemeral_containers_of_every_profile_are_accepted(cluster: Cluster) -> None:
     pod = await _pod(cluster, "debugged")
     for profile in PROFILES:
-        await add_container(cluster, pod, debug_container("busybox", profile, "main"))  # type: ignore[arg-type]
+        await add_container(cluster, pod, await debug_container("busybox", profile, "main"))  # type: ignore[arg-type]
     found = await cluster.get(paths.pod("default", "debugged"))
     assert found is not None
     added = found["spec"]["ephemeralContainers"]
     assert len(added) == len(PROFILES), "an earlier one stays"
     assert {one["targetContainerName"] for one in added} == {"main"}
     with pytest.raises(Refusal, match="privileged: Forbidden"):
-        await add_container(cluster, pod, debug_container("busybox", "sysadmin", "main"))
+        await add_container(cluster, pod, await debug_container("busybox", "sysadmin", "main"))
     with pytest.raises(Refusal, match="targetContainerName"):
-        await add_container(cluster, pod, debug_container("busybox", "general", "other"))
+        await add_container(cluster, pod, await debug_container("busybox", "general", "other"))
 
 
 async def test_debug_pods_of_every_profile_are_accepted(cluster: Cluster) -> None:
     for profile in PROFILES:
-        made = await cluster.create(paths.pods("default"), node_pod("kube-1", "busybox", profile))  # type: ignore[arg-type]
+        made = await cluster.create(paths.pods("default"), await node_pod("kube-1", "busybox", profile))  # type: ignore[arg-type]
         assert made["spec"]["nodeName"] == "kube-1"
         await cluster.delete(paths.pod("default", made["metadata"]["name"]), grace=0)
 

@@ -22,7 +22,6 @@ from typing import Any
 from core.api.objects import ClusterRef
 from core.api.tables import TableQuery
 from core.kube.client.api import Cluster
-from core.kube.client.kubeconfig import open_client
 from core.kube.listings.tables import Listing
 from core.kube.logs.fields import severity
 from core.kube.logs.merging import Group, LogOptions, follow_groups
@@ -230,9 +229,10 @@ async def _both(listing: Listing, cluster: Cluster, load: Load, seconds: float) 
 async def _generated(load: Load, pods: int) -> None:
     """The same list through the generated client's models."""
     from kubernetes_asyncio.client import CoreV1Api
+    from kubernetes_asyncio.config import new_client_from_config_dict
 
     before = _resident()
-    client = await open_client(load.kubeconfig, "alpha")
+    client = await new_client_from_config_dict(load.kubeconfig)
     try:
         found: list[object] = []
         more: str | None = None

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from core.kube.client.api import Object
-from core.kube.rows.quantities import parse_quantity
+from core.support.quantities import parse_quantity
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,6 +14,8 @@ from core.kube.client.contexts import KubeContext
 from core.kube.client.decoding import JSON, RowFormat, TypedRows, decode
 from core.kube.client.errors import Expired
 from core.kube.client.kubeconfig import Kubeconfig
+from core.kube.client.lazy_imports import ensure_kubernetes_asyncio
+from core.kube.client.models import request_body
 from core.kube.client.selector_filter import selector_filter
 from core.kube.client.servers import Servers, Way
 from core.kube.client.session import Session
@@ -221,17 +223,14 @@ class Cluster:
         Raises:
             Blocked: a PodDisruptionBudget does not allow it at the moment.
         """
-        options: Object = {"preconditions": {"uid": uid}} if uid else {}
-        if grace is not None:
-            options["gracePeriodSeconds"] = grace
-        eviction = {
-            "apiVersion": "policy/v1",
-            "kind": "Eviction",
-            "metadata": {"name": pod, "namespace": namespace},
-            "deleteOptions": options,
-        }
+        await ensure_kubernetes_asyncio()
+        from kubernetes_asyncio.client import V1DeleteOptions, V1Eviction, V1ObjectMeta, V1Preconditions
+
+        options = V1DeleteOptions(preconditions=V1Preconditions(uid=uid) if uid else None, grace_period_seconds=grace)
+        metadata = V1ObjectMeta(name=pod, namespace=namespace)
+        eviction = V1Eviction(api_version="policy/v1", kind="Eviction", metadata=metadata, delete_options=options)
         path = paths.pod(namespace, pod, "eviction")
-        return await self._transport.send("POST", path, body=eviction, absent_ok=True) is not None
+        return await self._transport.send("POST", path, body=request_body(eviction), absent_ok=True) is not None
 
     async def serves(self, manifest: Object) -> bool:
         """Whether the server has the kind of a manifest; one that it lacked is asked for again."""

@@ -1,73 +1,117 @@
-"""Creates API clients from kubeconfigs."""
+"""Resolves a context of a kubeconfig to the settings of a connection.
+
+kubernetes-asyncio's `KubeConfigLoader` defines what a kubeconfig means. Importing it would delay the first table, so
+contexts with nothing but a server, certificates and a fixed token are resolved here, with the same result.
+"""
 
 from __future__ import annotations
 
 import base64
 import binascii
 import os
-from collections.abc import Mapping
+from collections.abc import AsyncIterator, Mapping
+from contextlib import asynccontextmanager
 from copy import deepcopy
-from ipaddress import IPv4Network, IPv6Network, ip_address, ip_network
+from dataclasses import dataclass, field
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import TYPE_CHECKING, Any
-from urllib.parse import urlsplit
+from typing import Any
 
-from core.kube.client.library import ensure_library
+from core.kube.client.contexts import Entry
+from core.kube.client.lazy_imports import ensure_kubernetes_asyncio
 from core.support.errors import Trouble
-
-if TYPE_CHECKING:
-    from kubernetes_asyncio.client import ApiClient
 
 Kubeconfig = Path | Mapping[str, Any]
 
-_USER_AGENT = "gondolier"
-
-_KEPT_SECONDS = 75.0
-"""How long an idle connection is kept: longer than the interval between two reads of the metrics, each of which would
-otherwise need a TLS handshake, and shorter than the 90 s after which the API server closes it
-(k8s.io/apiserver, `IdleTimeout` in pkg/server/secure_serving.go)."""
+_CERTIFICATE_FIELDS = ("certificate-authority", "client-certificate", "client-key")
+_DYNAMIC_LOGINS = frozenset({"auth-provider", "exec", "tokenFile", "username"})
+"""The fields of a user from which the loader derives credentials."""
 
 
-async def open_client(
+@dataclass(frozen=True, slots=True)
+class ClientSettings:
+    """Where a server is, how it is verified, and how the client authenticates; `authorization` is the header."""
+
+    host: str
+    authority_file: str | None = None
+    certificate_file: str | None = None
+    key_file: str | None = None
+    verify: bool = True
+    server_name: str | None = None
+    proxy: str | None = None
+    authorization: str | None = field(default=None, repr=False)
+
+
+@asynccontextmanager
+async def client_settings(
     kubeconfig: Kubeconfig, name: str, context: str | None = None, *, file: Path | None = None
-) -> ApiClient:
-    """Create an API client from a kubeconfig, and load its certificates.
+) -> AsyncIterator[ClientSettings]:
+    """The settings of a context, by default the current one; `name` and the user's `file` appear in errors.
 
-    Keys embedded in the kubeconfig are on disk (0600, in a directory with mode 0700) only while the TLS library reads
-    them. Relative paths start at the directory of the kubeconfig. `file` is that of one of the user's own contexts.
+    Keys embedded in the kubeconfig are on disk (0600, in a directory with mode 0700) only inside the block. Relative
+    paths start at the directory of the kubeconfig.
 
     Raises:
-        Trouble: the kubeconfig cannot be read or is incomplete, or its certificates do not match.
+        Trouble: the kubeconfig cannot be read or is incomplete, or the block cannot use its settings.
     """
-    await ensure_library()
-    from kubernetes_asyncio.client import ApiClient, Configuration
-    from kubernetes_asyncio.config import ConfigException
-    from kubernetes_asyncio.config.kube_config import KubeConfigLoader
-
     config, base = _read(kubeconfig, name)
     with TemporaryDirectory(prefix="gondolier-") as directory:
         try:
-            _spill(config, Path(directory))
-            settings: Any = Configuration()
-            # Every watch and every followed log occupies a connection: with a limit, the next one would block.
-            settings.connection_pool_maxsize = 0
-            # Python 3.13 rejects the authorities of many clusters, which lack an extension that Go does not require.
-            settings.disable_strict_ssl_verification = file is not None
-            loader: Any = KubeConfigLoader(config, active_context=context, config_base_path=str(base))
-            await loader.load_and_set(settings)
-            client: Any = ApiClient(settings)
-            # Neither the library nor an existing aiohttp connector has a public setting for this.
-            client.rest_client.pool_manager.connector._keepalive_timeout = _KEPT_SECONDS
-            if not settings.proxy and _is_exempt(settings.host):
-                client.rest_client.pool_manager._trust_env = False
-            if str(settings.proxy or "").startswith("socks"):
-                await _use_socks(client.rest_client, settings.proxy)
-        except (ConfigException, OSError, ValueError, KeyError, TypeError, AssertionError) as error:
+            _extract_embedded_files(config, Path(directory))
+            yield static_settings(config, context, base) or await loaded_settings(config, context, base)
+        except (OSError, ValueError, KeyError, TypeError, AssertionError) as error:
             raise _unusable(name, error, file) from None
-    client.user_agent = _USER_AGENT
-    opened: ApiClient = client
-    return opened
+
+
+async def loaded_settings(config: Entry, context: str | None, base: Path) -> ClientSettings:
+    """The settings of any context, from kubernetes-asyncio, which also logs in with an `auth-provider` or a password.
+
+    Raises:
+        ValueError: the kubeconfig is incomplete or ambiguous.
+    """
+    await ensure_kubernetes_asyncio()
+    from kubernetes_asyncio.client import Configuration
+    from kubernetes_asyncio.config import ConfigException
+    from kubernetes_asyncio.config.kube_config import KubeConfigLoader
+
+    loaded = Configuration()
+    try:
+        await KubeConfigLoader(config, active_context=context, config_base_path=str(base)).load_and_set(loaded)
+    except ConfigException as error:
+        raise ValueError(str(error)) from None
+    return ClientSettings(
+        host=str(loaded.host),
+        authority_file=loaded.ssl_ca_cert,
+        certificate_file=loaded.cert_file,
+        key_file=loaded.key_file,
+        verify=loaded.verify_ssl,
+        server_name=loaded.tls_server_name,
+        proxy=loaded.proxy,
+        authorization=loaded.api_key.get("BearerToken"),
+    )
+
+
+def static_settings(config: Entry, context: str | None, base: Path) -> ClientSettings | None:
+    """The settings of a complete context with fixed credentials and no embedded files; None for any other."""
+    names = _unique_entry(config, "context", config.get("current-context") if context is None else context) or {}
+    cluster, user = (_unique_entry(config, part, names.get(part)) for part in ("cluster", "user"))
+    if cluster is None or user is None or _DYNAMIC_LOGINS & user.keys() or not isinstance(cluster.get("server"), str):
+        return None
+    host = cluster["server"].rstrip("/")
+    sources = zip(_CERTIFICATE_FIELDS, (cluster, user, user), strict=True) if host.startswith("https") else ()
+    files = {key: os.path.normpath(base / str(entry[key])) for key, entry in sources if key in entry}
+    if not all(Path(path).is_file() for path in files.values()):
+        return None
+    return ClientSettings(
+        host=host,
+        authority_file=files.get("certificate-authority"),
+        certificate_file=files.get("client-certificate"),
+        key_file=files.get("client-key"),
+        verify=not cluster.get("insecure-skip-tls-verify"),
+        server_name=cluster.get("tls-server-name"),
+        proxy=cluster.get("proxy-url"),
+        authorization=f"Bearer {user['token']}" if user.get("token") else None,
+    )
 
 
 def client_certificate(kubeconfig: Kubeconfig, name: str, context: str | None = None) -> bytes:
@@ -77,14 +121,27 @@ def client_certificate(kubeconfig: Kubeconfig, name: str, context: str | None = 
         Trouble: the kubeconfig cannot be read. OSError, ValueError: the certificate cannot be read.
     """
     config, base = _read(kubeconfig, name)
-    wanted = context or config.get("current-context")
-    chosen = next(
-        (entry["context"].get("user") for entry in config.get("contexts") or () if entry["name"] == wanted), None
+    context = context or config.get("current-context")
+    user_name = next(
+        (entry["context"].get("user") for entry in config.get("contexts") or () if entry["name"] == context), None
     )
-    user = next((entry.get("user") or {} for entry in config.get("users") or () if entry["name"] == chosen), {})
-    if data := user.get("client-certificate-data"):
-        return base64.b64decode(data)
+    user = next((entry.get("user") or {} for entry in config.get("users") or () if entry["name"] == user_name), {})
+    if encoded := user.get("client-certificate-data"):
+        return base64.b64decode(encoded)
     return (base / user["client-certificate"]).read_bytes() if "client-certificate" in user else b""
+
+
+def _unique_entry(config: Entry, part: str, name: object) -> Entry | None:
+    """The context, cluster or user with this name; None unless there is exactly one, and it has no null fields."""
+    entries = config.get(f"{part}s")
+    if not name or not isinstance(entries, list):
+        return None
+    if not all(isinstance(entry, dict) and "name" in entry for entry in entries):
+        return None
+    match [entry.get(part) for entry in entries if entry["name"] == name]:
+        case [dict() as fields] if None not in fields.values():
+            return fields
+    return None
 
 
 def _read(kubeconfig: Kubeconfig, name: str) -> tuple[dict[str, Any], Path]:
@@ -103,58 +160,24 @@ def _read(kubeconfig: Kubeconfig, name: str) -> tuple[dict[str, Any], Path]:
     return config, kubeconfig.parent
 
 
-def _spill(config: dict[str, Any], directory: Path) -> None:
+def _extract_embedded_files(config: dict[str, Any], directory: Path) -> None:
     """Write embedded data (`…-data`) to files, because the TLS library only reads files."""
     entries = [entry.get("cluster") for entry in config.get("clusters") or ()]
     entries += [entry.get("user") for entry in config.get("users") or ()]
     for number, entry in enumerate(entry for entry in entries if entry):
-        for key in ("certificate-authority", "client-certificate", "client-key"):
-            if data := entry.pop(f"{key}-data", None):
-                entry[key] = str(_secret_file(directory / f"{number}-{key}", data, key))
+        for key in _CERTIFICATE_FIELDS:
+            if encoded := entry.pop(f"{key}-data", None):
+                entry[key] = str(_write_private_file(directory / f"{number}-{key}", encoded, key))
 
 
-def _secret_file(path: Path, data: str, key: str) -> Path:
+def _write_private_file(path: Path, encoded: str, key: str) -> Path:
     try:
-        content = base64.b64decode(data, validate=False)
+        content = base64.b64decode(encoded, validate=False)
     except (binascii.Error, ValueError):
         raise ValueError(f"{key}-data is not base64") from None
     path.touch(mode=0o600)
     path.write_bytes(content)
     return path
-
-
-def _is_exempt(server: str) -> bool:
-    """Whether $NO_PROXY names a network with the server, such as 10.0.0.0/8, which Python ignores.
-
-    kubectl honours it (golang.org/x/net/http/httpproxy, `FromEnvironment`).
-    """
-    named = os.environ.get("no_proxy") or os.environ.get("NO_PROXY") or ""
-    try:
-        address = ip_address(urlsplit(server).hostname or "")
-    except ValueError:
-        return False
-    return any(address in network for network in map(_network, named.split(",")) if network is not None)
-
-
-def _network(text: str) -> IPv4Network | IPv6Network | None:
-    try:
-        return ip_network(text.strip(), strict=False) if "/" in text else None
-    except ValueError:
-        return None
-
-
-async def _use_socks(client: Any, proxy: str) -> None:
-    """Replace the pool by one that connects through a SOCKS proxy, which also looks up the server's name as in Go."""
-    from aiohttp import ClientSession
-    from aiohttp_socks import ProxyConnector
-
-    before = client.pool_manager
-    connector = ProxyConnector.from_url(
-        proxy, rdns=True, ssl=before.connector._ssl, limit=0, keepalive_timeout=_KEPT_SECONDS
-    )
-    client.pool_manager = ClientSession(connector=connector, read_bufsize=before._read_bufsize)
-    client.proxy = None
-    await before.close()
 
 
 def _unusable(name: str, error: Exception, file: Path | None = None) -> Trouble:

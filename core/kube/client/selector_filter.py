@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import cache
 from typing import Any
 
 import msgspec
@@ -68,6 +69,12 @@ def _at(item: Any, path: str) -> Any:
 def _field(item: Any, name: str) -> Any:
     if isinstance(item, Mapping):
         return item.get(name)
-    if isinstance(item, msgspec.Struct) and name in item.__struct_encode_fields__:
-        return getattr(item, item.__struct_fields__[item.__struct_encode_fields__.index(name)])
+    if isinstance(item, msgspec.Struct) and (attribute := _attribute_names(type(item)).get(name)):
+        return getattr(item, attribute)
     return None if item is None else _UNKNOWN
+
+
+@cache
+def _attribute_names(row_type: type[msgspec.Struct]) -> Mapping[str, str]:
+    """The attributes of a row type by their names in JSON."""
+    return {field.encode_name: field.name for field in msgspec.structs.fields(row_type)}

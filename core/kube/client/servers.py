@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from asyncio.staggered import staggered_race
 from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
 
 from core.support.errors import Unreachable
+from core.support.racing import staggered_race
 
 Way = Callable[[], Awaitable[str]]
 """Gives the URL of an API server, and opens the way to it if there is none yet."""

@@ -14,14 +14,14 @@ from typing import TYPE_CHECKING, Any
 from weakref import WeakSet
 
 from core.kube.client.contexts import Entry, KubeContext
-from core.kube.client.kubeconfig import Kubeconfig, open_client
+from core.kube.client.http_client import HttpClient, open_client
+from core.kube.client.kubeconfig import Kubeconfig
 from core.kube.client.login import Credential, Login, login_of
 from core.kube.client.servers import Servers, attentive_socket
 from core.support.errors import Refusal
 
 if TYPE_CHECKING:
     from aiohttp import ClientResponse, ClientSession
-    from kubernetes_asyncio.client import ApiClient
     from multidict import CIMultiDict
 
 _CHECK_SECONDS = 3.0
@@ -67,7 +67,7 @@ class Session:
         self._retired = ""
         self._name = name
         self._login: Login | None = login_of(kubeconfig) if isinstance(kubeconfig, KubeContext) else None
-        self._client: ApiClient | None = None
+        self._client: HttpClient | None = None
         self._certificate = ""
         self._opening = asyncio.Lock()
 
@@ -108,13 +108,9 @@ class Session:
         if self._retired:
             raise Refusal(self._retired, where=self._name)
         credential = await self._login.credential() if self._login is not None else Credential()
-        client: Any = await self._open(credential)
-        rest = client.rest_client
-        options = {"proxy": rest.proxy, "proxy_headers": rest.proxy_headers, "server_hostname": rest.server_hostname}
-        known = {name: value for name, value in options.items() if value}
-        headers = await self._headers(client, credential)
+        client = await self._open(credential)
         server, host = await self._choose(client)
-        return Connection(rest.pool_manager, host, headers, known, credential, server)
+        return Connection(client.pool, host, self._headers(client, credential), client.options, credential, server)
 
     async def connections(self) -> list[Connection]:
         """Connections to all API servers to which there is a way."""
@@ -140,15 +136,15 @@ class Session:
         if self.servers is not None:
             self.servers.leave(connection.server)
 
-    async def _choose(self, client: Any) -> tuple[str, str]:
+    async def _choose(self, client: HttpClient) -> tuple[str, str]:
         """The name and URL of the API server to ask."""
         if self.servers is None:
-            return "", client.configuration.host
+            return "", client.host
         from aiohttp import ClientTimeout
 
         async def check(url: str) -> None:
-            pool, limit = client.rest_client.pool_manager, ClientTimeout(total=_CHECK_SECONDS)
-            async with pool.get(f"{url}/readyz", timeout=limit, raise_for_status=True):
+            limit = ClientTimeout(total=_CHECK_SECONDS)
+            async with client.pool.get(f"{url}/readyz", timeout=limit, raise_for_status=True):
                 pass
 
         return await self.servers.choose(check)
@@ -177,28 +173,26 @@ class Session:
             answer.close()
         await self.close()
 
-    async def _open(self, credential: Credential) -> ApiClient:
+    async def _open(self, credential: Credential) -> HttpClient:
         async with self._opening:
             if self._client is not None and self._certificate != credential.certificate:
                 await self._interrupt()
             if self._client is None:
                 self._certificate = credential.certificate
-                if isinstance(self.kubeconfig, KubeContext):
-                    config = _kubeconfig(self.kubeconfig, credential)
-                    self._client = await open_client(config, self._name, file=self.kubeconfig.file)
-                else:
-                    self._client = await open_client(self.kubeconfig, self._name, self.context)
-                if self.attempts > 1:
-                    pool: Any = self._client.rest_client.pool_manager
-                    # An existing connector has no public setting for this.
-                    pool.connector._socket_factory = attentive_socket
+                self._client = await self._new_client(credential)
             return self._client
 
-    async def _headers(self, client: Any, credential: Credential) -> CIMultiDict[str]:
+    async def _new_client(self, credential: Credential) -> HttpClient:
+        sockets = attentive_socket if self.attempts > 1 else None
+        if isinstance(self.kubeconfig, KubeContext):
+            config = _kubeconfig(self.kubeconfig, credential)
+            return await open_client(config, self._name, file=self.kubeconfig.file, socket_factory=sockets)
+        return await open_client(self.kubeconfig, self._name, self.context, socket_factory=sockets)
+
+    def _headers(self, client: HttpClient, credential: Credential) -> CIMultiDict[str]:
         from multidict import CIMultiDict
 
-        headers = dict(client.default_headers)
-        await client.update_params_for_auth(headers, [], ["BearerToken"])
+        headers = dict(client.headers)
         if credential.token:
             headers["Authorization"] = f"Bearer {credential.token}"
         user = self.kubeconfig.user if isinstance(self.kubeconfig, KubeContext) else {}

@@ -12,7 +12,7 @@ import msgspec
 
 from core.kube.client.decoding import JSON
 from core.kube.client.errors import StreamTimeout, api_error
-from core.kube.client.library import ensure_library
+from core.kube.client.lazy_imports import ensure_aiohttp
 from core.kube.client.session import Connection, Session
 from core.kube.client.tls_errors import certificate_error, expired_certificate
 from core.support.errors import Trouble, Unreachable
@@ -65,7 +65,7 @@ class Transport:
 
     async def fetch_from_all(self, path: str) -> Sequence[bytes]:
         """The answers of all API servers that give one: each has metrics of its own."""
-        await ensure_library()
+        await ensure_aiohttp()
         import aiohttp
 
         async def ask(connection: Connection) -> bytes:
@@ -81,7 +81,7 @@ class Transport:
         self, path: str, query: Query, *, silence: float | None, accept: str
     ) -> AsyncIterator[ClientResponse]:
         """A streamed answer; `silence` is the maximum time without data, in seconds."""
-        await ensure_library()
+        await ensure_aiohttp()
         import aiohttp
 
         timeout = aiohttp.ClientTimeout(total=None, sock_connect=_CONNECT_SECONDS, sock_read=silence)
@@ -97,7 +97,7 @@ class Transport:
         After `heartbeat` idle seconds a ping is sent; the socket is closed if the answer takes longer than half of that
         time.
         """
-        await ensure_library()
+        await ensure_aiohttp()
         import aiohttp
 
         connection = await self._session.connection()
@@ -131,7 +131,7 @@ class Transport:
         timeout: ClientTimeout | None = None,
     ) -> AsyncIterator[ClientResponse]:
         """A successful answer, or a 404 if `absent_ok`; connection errors are raised as Unreachable."""
-        await ensure_library()
+        await ensure_aiohttp()
         import aiohttp
 
         data = None if body is None else msgspec.json.encode(body)

@@ -14,8 +14,8 @@ from core.api.live.diagnosis import ActionLink, Finding
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
 from core.kube.diagnosis.objects import Container, Node, Pod
 from core.kube.diagnosis.phrases import listed, one_line
-from core.kube.rows.quantities import parse_quantity
 from core.kube.tables.kinds import NODE
+from core.support.quantities import parse_quantity
 
 _TOTAL = re.compile(r"0/(\d+) nodes are available: (.*)", re.DOTALL)
 _REASON = re.compile(r"(\d+) ((?:Insufficient|Too many|node\(s\)).*?)(?=, \d+ |\. |\.?$)")

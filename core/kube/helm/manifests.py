@@ -15,8 +15,8 @@ from core.kube.comparison.order import are_named, is_reordered
 from core.kube.helm.storage import Hook, Release
 from core.kube.helm.values import computed
 from core.kube.objects.editing import to_yaml
-from core.kube.rows.quantities import parse_quantity
 from core.model.parsing.yaml_scalars import object_scalar
+from core.support.quantities import parse_quantity
 from core.support.redact.known import NONE_KNOWN, KnownSecrets
 from core.support.redact.objects import hide_secrets, secrets_in
 

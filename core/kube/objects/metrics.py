@@ -11,8 +11,8 @@ import msgspec
 from core.api.views import Usage, UsagePoint
 from core.kube.client.api import Cluster
 from core.kube.client.decoding import decode
-from core.kube.rows.quantities import parse_quantity
 from core.support.errors import Trouble
+from core.support.quantities import parse_quantity
 
 _GROUP = "/apis/metrics.k8s.io"
 POINTS = 8

@@ -12,6 +12,7 @@ from core.engine.step import Report
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.errors import Conflict
+from core.kube.client.lazy_imports import ensure_kubernetes_asyncio
 from core.kube.client.watch import Added, Deleted, Modified, Synced, watch
 from core.kube.operations.completeness import controllers, wait_for_spare, workload_names
 from core.kube.rows import PodRow
@@ -113,6 +114,8 @@ async def drain(
     leaving = (*node_pods.moved, *node_pods.orphans)
     if not leaving:
         return
+    # Evictions need it, and its import must not count against the deadline.
+    await ensure_kubernetes_asyncio()
     async with _departures(cluster, fields, leaving) as gone:
         eviction = _Eviction(cluster, gone, report, grace)
         left = await eviction.all(leaving, deadline, steady=steady)

@@ -6,7 +6,7 @@ from functools import lru_cache
 
 from core.api.tables import Bound, LiveRow, Resource
 from core.kube.rows import Container, NodeRow, PodRow, Resources
-from core.kube.rows.quantities import parse_quantity
+from core.support.quantities import parse_quantity
 
 _amount = lru_cache(maxsize=4096)(parse_quantity)
 """Thousands of pods have the same few quantities."""

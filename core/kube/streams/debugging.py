@@ -14,6 +14,8 @@ from core.api.live.debugging import Profile
 from core.api.objects import Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
+from core.kube.client.lazy_imports import ensure_kubernetes_asyncio
+from core.kube.client.models import request_body
 from core.kube.client.watch import Added, Deleted, Modified, watch
 from core.kube.rows import ContainerStatus, PodRow
 from core.support.errors import Trouble
@@ -25,7 +27,7 @@ LIFETIME = 4 * 3600
 """Seconds after which Kubernetes ends a debug pod on a node, should nobody remove it."""
 
 _CONTAINER = "debugger"
-_HOST = {"name": "host-root", "hostPath": {"path": "/"}}
+_HOST_VOLUME = "host-root"
 
 _RESTRICTED = {
     "runAsNonRoot": True,
@@ -59,31 +61,38 @@ _HOPELESS = frozenset(
 """Reasons with which the kubelet says that waiting does not help (kubernetes, pkg/kubelet/images and kuberuntime)."""
 
 
-def debug_container(image: str, profile: Profile, beside: str) -> Object:
-    """An ephemeral container that sees the processes of the container `beside`."""
-    return _container(f"{_CONTAINER}-{secrets.token_hex(3)}", image, _IN_POD[profile]) | {"targetContainerName": beside}
+async def debug_container(image: str, profile: Profile, target_container: str) -> Object:
+    """An ephemeral container that sees the processes of `target_container`."""
+    await ensure_kubernetes_asyncio()
+    from kubernetes_asyncio.client import V1EphemeralContainer
+
+    fields = _container_fields(f"{_CONTAINER}-{secrets.token_hex(3)}", image, _IN_POD[profile])
+    return request_body(V1EphemeralContainer(target_container_name=target_container, **fields))
 
 
-def node_pod(node: str, image: str, profile: Profile) -> Object:
+async def node_pod(node: str, image: str, profile: Profile) -> Object:
     """A pod on a node, with the host's namespaces and its files in /host, as far as the profile allows."""
-    container = _container(_CONTAINER, image, _ON_NODE[profile])
-    spec: Object = {
-        "nodeName": node,
-        "restartPolicy": "Never",
-        "tolerations": [{"operator": "Exists"}],
-        "activeDeadlineSeconds": LIFETIME,
-        "terminationGracePeriodSeconds": 0,
-        "automountServiceAccountToken": False,
-        "containers": [container],
-    }
+    await ensure_kubernetes_asyncio()
+    from kubernetes_asyncio import client
+
+    container = client.V1Container(**_container_fields(_CONTAINER, image, _ON_NODE[profile]))
+    spec = client.V1PodSpec(
+        node_name=node,
+        restart_policy="Never",
+        tolerations=[client.V1Toleration(operator="Exists")],
+        active_deadline_seconds=LIFETIME,
+        termination_grace_period_seconds=0,
+        automount_service_account_token=False,
+        containers=[container],
+    )
     if profile in _WITH_HOST_FILES:
-        container["volumeMounts"] = [{"name": _HOST["name"], "mountPath": "/host"}]
-        spec["volumes"] = [_HOST]
+        container.volume_mounts = [client.V1VolumeMount(name=_HOST_VOLUME, mount_path="/host")]
+        spec.volumes = [client.V1Volume(name=_HOST_VOLUME, host_path=client.V1HostPathVolumeSource(path="/"))]
     if profile in _WITH_HOST_NAMESPACES:
-        spec |= {"hostNetwork": True, "hostPID": True, "hostIPC": True}
+        spec.host_network = spec.host_pid = spec.host_ipc = True
     # A node's name can be longer than a pod's may be with the suffix.
-    name = f"node-debugger-{node[:200]}-{secrets.token_hex(3)}"
-    return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": LABELS}, "spec": spec}
+    metadata = client.V1ObjectMeta(name=f"node-debugger-{node[:200]}-{secrets.token_hex(3)}", labels=LABELS)
+    return request_body(client.V1Pod(api_version="v1", kind="Pod", metadata=metadata, spec=spec))
 
 
 async def add_container(cluster: Cluster, target: Target, container: Object) -> Object:
@@ -114,16 +123,16 @@ async def waiting_reasons(cluster: Cluster, namespace: str, pod: str, container:
                 yield reason
 
 
-def _container(name: str, image: str, security: Object) -> dict[str, Any]:
-    made: dict[str, Any] = {
+def _container_fields(name: str, image: str, security: Object) -> dict[str, Any]:
+    return {
         "name": name,
         "image": image,
         "stdin": True,
         "tty": True,
-        "imagePullPolicy": "IfNotPresent",
-        "terminationMessagePolicy": "File",
+        "image_pull_policy": "IfNotPresent",
+        "termination_message_policy": "File",
+        "security_context": security or None,
     }
-    return made | ({"securityContext": security} if security else {})
 
 
 def _status(pod: PodRow, container: str) -> ContainerStatus | None:

@@ -13,7 +13,8 @@ from dataclasses import dataclass, field
 from functools import lru_cache
 from typing import Any, Protocol
 
-from core.kube.rows.quantities import parse_duration, parse_quantity
+from core.support.periods import parse_duration
+from core.support.quantities import parse_quantity
 
 Compare = Callable[[Any, float], bool]
 

@@ -8,8 +8,9 @@ from typing import Any
 from core.api.objects import Kind
 from core.api.tables import Column, Health, LiveRow, SortKey, TableShape
 from core.kube.client.decoding import ColumnDefinition
-from core.kube.rows.quantities import parse_duration, parse_quantity
 from core.kube.tables.columns import AGE, NAME, NAMESPACE
+from core.support.periods import parse_duration
+from core.support.quantities import parse_quantity
 
 _NUMBERS = frozenset({"integer", "number"})
 _HEALTHS: dict[str, Health] = {

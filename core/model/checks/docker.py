@@ -11,8 +11,8 @@ from core.model.contradiction import Contradiction
 from core.model.schema.container import Application, ClaimVolume, HostPathVolume
 from core.model.schema.docker_host import FIRST_ADDRESS, DockerStandaloneHost
 from core.model.schema.providers import ProviderModel
-from core.model.schema.quantities import memory_bytes, nano_processors
 from core.model.schema.strings import is_address, is_dns_name
+from core.support.quantities import memory_bytes, nano_processors
 
 _SHORTEST_NAME = 2
 """For names of containers and volumes: `[a-zA-Z0-9][a-zA-Z0-9_.-]+` (daemon/names/names.go)."""

@@ -17,7 +17,7 @@ from core.model.parsing.syntax_problems import UnreadableYaml
 from core.model.parsing.yaml_errors import explain_yaml_error
 
 try:
-    from yaml._yaml import CParser as Parser
+    from yaml import CBaseLoader as Parser
 except ImportError:  # PyYAML was built without libyaml: the Python parser is slower and accepts fewer tabs.
     from core.model.parsing.yaml_fallback import Parser  # type: ignore[assignment]
 

@@ -106,7 +106,7 @@ class Debugging:
     async def _create_on_node(
         self, cluster: Cluster, target: Target, image: str, profile: Profile, namespace: str
     ) -> DebugSession:
-        manifest = node_pod(target.name, image, profile)
+        manifest = await node_pod(target.name, image, profile)
         name, container = manifest["metadata"]["name"], manifest["spec"]["containers"][0]["name"]
         # Recorded before it exists, so that it is found whenever this process ends.
         self._pods.add(DebugPod(target.cluster, namespace, name))
@@ -145,7 +145,7 @@ class Debugging:
 
 async def _add_to_pod(cluster: Cluster, target: Target, image: str, profile: Profile) -> DebugSession:
     beside = await container_of(cluster, target)
-    container = debug_container(image, profile, beside)
+    container = await debug_container(image, profile, beside)
     await add_container(cluster, target, container)
     owners = (await read_pod(cluster, target))["metadata"].get("ownerReferences") or ()
     session = Target(

@@ -22,10 +22,10 @@ from core.model.schema.container import (
     Probe,
     TemporaryVolume,
 )
-from core.model.schema.quantities import memory_bytes, nano_processors
 from core.model.schema.scope import Scope
 from core.store.vault import MarkedSecret
 from core.support.errors import Refusal
+from core.support.quantities import memory_bytes, nano_processors
 from core.workloads.docker import labels
 from core.workloads.references import expanded, referred, without_secrets
 from core.workloads.variables import Value

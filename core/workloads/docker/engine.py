@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import re
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Iterator, Mapping
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Iterable, Iterator, Mapping
 from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
@@ -16,9 +16,11 @@ from core.support.errors import Refusal, Transient, Trouble, Unreachable
 from core.workloads.docker import labels
 from core.workloads.docker.engine_socket import engine_socket
 from core.workloads.docker.log_frames import HEADER, Frames, size_of
+from core.workloads.docker.raw_requests import raw_response
 
 if TYPE_CHECKING:
     from aiodocker import Docker
+    from aiodocker.containers import DockerContainer
     from aiohttp import StreamReader
 
 _NOT_FOUND, _CONFLICT = 404, 409
@@ -28,6 +30,8 @@ _NO_ANSWER = 900
 
 _YOUNG = re.compile(r"Up (Less than a second|1 second|2 seconds)\b")
 """The engine's status text of a container that has run for less than three seconds."""
+
+_LISTED_FIELDS = ("Id", "Names", "Image", "State", "Status", "Labels", "Created", "Mounts", "NetworkSettings")
 
 _STREAMED = 0
 """aiodocker's status of an error that follows a response with status 200 and some progress."""
@@ -100,13 +104,13 @@ class Engine:
         filters = {"label": [f"{labels.HOST}={owner.host}"]}
         with self.translated_errors("listing containers"):
             rows = await self.docker.containers.list(all=True, filters=filters)
-        return [found for found in (_parse_container(row._container) for row in rows) if owner.owns(found.labels)]
+        return [found for found in (_parse_container(row) for row in rows) if owner.owns(found.labels)]
 
     async def running_containers(self, volume: str = "") -> dict[str, str]:
         """The names of all running containers, or of those with a volume, including foreign ones, by id."""
         with self.translated_errors("listing containers"):
             rows = await self.docker.containers.list()
-        running = (_parse_container(row._container) for row in rows)
+        running = (_parse_container(row) for row in rows)
         return {found.id: found.name for found in running if not volume or volume in found.volumes}
 
     async def find_container(self, name: str) -> Mapping[str, Any] | None:
@@ -115,7 +119,7 @@ class Engine:
         The engine also returns a container whose id starts with the name, and refuses if there are several
         (`GetContainer` in moby's daemon/container.go).
         """
-        found = await self._inspect(f"containers/{name}/json", f"inspecting container {name}")
+        found = await self._inspect(self.docker.containers.container(name).show(), f"inspecting container {name}")
         return found if found and found["Name"] == f"/{name}" else None
 
     async def has_image(self, image: str) -> bool:
@@ -124,22 +128,25 @@ class Engine:
         The request includes the tag, because the engine would otherwise also accept the name as the start of an id
         (`getImage` in moby's daemon/images/image.go).
         """
-        return await self._inspect(f"images/{with_tag(image)}/json", f"inspecting image {image}") is not None
+        return await self._inspect(self.docker.images.inspect(with_tag(image)), f"inspecting image {image}") is not None
 
     async def volume(self, name: str) -> Mapping[str, Any] | None:
         """The volume with this name, even a foreign one, or None."""
-        return await self._inspect(f"volumes/{name}", f"inspecting volume {name}")
+        from aiodocker.volumes import DockerVolume
+
+        request = DockerVolume(self.docker, name).show()  # type: ignore[no-untyped-call]
+        return await self._inspect(request, f"inspecting volume {name}")
 
     async def volume_names(self) -> list[str]:
         """The names of all volumes, including foreign and anonymous ones."""
-        listed = await self._inspect("volumes", "listing volumes") or {}
-        return sorted(volume["Name"] for volume in listed.get("Volumes") or ())
+        return sorted(volume["Name"] for volume in await self.volumes())
 
     async def volumes(self) -> list[Mapping[str, Any]]:
         """All volumes, even foreign ones."""
+        volumes: Any = self.docker.volumes
         with self.translated_errors("listing volumes"):
-            listed = await self.docker._query_json("volumes")
-        return list(listed["Volumes"] or ())
+            listed = await volumes.list()
+        return list(listed.get("Volumes") or ())
 
     async def create_volume(self, name: str, owner: labels.Owner) -> None:
         """Create a volume with the host's labels."""
@@ -147,13 +154,12 @@ class Engine:
         with self.translated_errors(f"creating volume {name}"):
             await volumes.create({"Name": name, "Labels": owner.marks})
 
-    async def _inspect(self, path: str, doing: str) -> Mapping[str, Any] | None:
+    async def _inspect(self, request: Awaitable[Mapping[str, Any]], doing: str) -> Mapping[str, Any] | None:
         from aiodocker import DockerError
 
         with self.translated_errors(doing):
             try:
-                found: Mapping[str, Any] = await self.docker._query_json(path)
-                return found
+                return await request
             except DockerError as error:
                 if error.status == _NOT_FOUND or _AMBIGUOUS in str(error.message).lower():
                     return None
@@ -166,7 +172,10 @@ class Engine:
 
     async def containers_in(self, network: str) -> dict[str, str]:
         """The names of the running containers in a network, by id."""
-        found = await self._inspect(f"networks/{network}", "inspecting a network") or {}
+        from aiodocker.networks import DockerNetwork
+
+        request = DockerNetwork(self.docker, network).show()  # type: ignore[no-untyped-call]
+        found = await self._inspect(request, "inspecting a network") or {}
         return {id: each.get("Name", id) for id, each in (found.get("Containers") or {}).items()}
 
     async def remove_network(self, network: str) -> None:
@@ -259,12 +268,12 @@ class Engine:
         The log starts at the second `since`, and with the last `tail` lines. With `follow`, it continues until the
         container ends.
         """
-        options: dict[str, bool | int] = {"stdout": True, "stderr": True, "timestamps": True, "follow": follow}
+        options = {"stdout": 1, "stderr": 1, "timestamps": 1, "follow": int(follow)}
         options |= {key: value for key, value in (("since", since), ("tail", tail)) if value is not None}
         frames = Frames()
         with self.translated_errors("reading a container's log"):
             # aiodocker decodes each frame separately, and loses a character that is split between two frames.
-            async with self.docker._query(f"containers/{container}/logs", params=options, timeout=None) as answer:
+            async with raw_response(self.docker, f"containers/{container}/logs", options) as answer:
                 while header := await _read_up_to(answer.content, HEADER):
                     for line in frames.add(await _read_up_to(answer.content, size_of(header))):
                         yield line
@@ -313,7 +322,8 @@ async def _read_up_to(content: StreamReader, count: int) -> bytes:
         return error.partial
 
 
-def _parse_container(row: Mapping[str, Any]) -> Container:
+def _parse_container(listed: DockerContainer) -> Container:
+    row = {key: listed[key] for key in _LISTED_FIELDS if key in listed}
     network = row.get("NetworkSettings", {}).get("Networks", {}).get(labels.NETWORK) or {}
     configured = (network.get("IPAMConfig") or {}).get("IPv4Address", "")
     return Container(

@@ -18,6 +18,7 @@ from typing import Any, cast
 # What a run would import on its way is imported before the process is forked.
 import aiodocker  # noqa: F401
 import asyncssh  # noqa: F401
+import kubernetes_asyncio  # noqa: F401
 
 import core.cluster.plan.graph
 import core.engine.run
@@ -28,13 +29,9 @@ from core.engine.journal import Journal
 from core.engine.step import Change, Graph, Report, Step
 from core.environment.backups.restore_source import RestoreSource
 from core.environment.backups.snapshots import take_snapshots
-from core.kube.client.library import load_library
 from core.store.journal import StepEvent
 from core.store.store import Store
 from tests.simulator.crash.points import Point, Where
-
-# The same for what opening a cluster imports.
-load_library()
 
 TURNS = "turns.json"
 

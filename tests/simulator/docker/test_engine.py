@@ -15,6 +15,7 @@ from core.machines.connections import Connections
 from core.simulator.machine.machine import Machine
 from core.simulator.programs.docker import engine_of
 from core.simulator.world import World
+from core.support.errors import Trouble
 from core.workloads.docker.engine import open_engine
 from tests.simulator.docker.conftest import Runner
 
@@ -153,6 +154,9 @@ async def test_a_line_of_any_length_is_one_line(host: Machine, connections: Conn
     async with open_engine(await connections.get(host.name)) as found:
         assert [line.partition(" ")[2] async for line in found.lines(container.id, follow=True)] == [text, "b"]
         assert await found.last_lines(container.id, 1) == ["b"]
+        with pytest.raises(Trouble, match="reading a container's log: No such container: missing"):
+            await found.last_lines("missing", 1)
+        assert await found.containers_in("missing") == {} and await found.volume("missing") is None
 
 
 async def test_a_failed_container_is_restarted_by_its_policy(docker: Docker, run: Runner) -> None:

@@ -13,7 +13,7 @@ from typing import Any
 
 from aiohttp import ClientSession
 
-from core.kube.client.kubeconfig import open_client
+from core.kube.client.http_client import open_client
 from tests.simulator.kubernetes.recorded_requests import REQUESTS, Request
 
 Object = dict[str, Any]
@@ -42,7 +42,7 @@ def common(value: Any) -> Any:
 async def main(kubeconfig: Path) -> None:
     """Write the responses to a file next to this one."""
     client = await open_client(kubeconfig, "real")
-    http, server = client.rest_client.pool_manager, client.configuration.host
+    http, server = client.pool, client.host
     answers = [await ask(http, server, request) for request in REQUESTS]
     RECORDED.write_text("[\n" + ",\n".join(json.dumps(each, sort_keys=True) for each in answers) + "\n]\n")
     await client.close()

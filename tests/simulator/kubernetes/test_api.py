@@ -11,7 +11,7 @@ from aiohttp import ClientSession
 
 from core.kube.client.api import Cluster
 from core.kube.client.errors import Conflict, Forbidden, Leaving
-from core.kube.client.kubeconfig import open_client
+from core.kube.client.http_client import open_client
 from core.support.errors import Refusal, Trouble
 from tests.simulator.kubernetes.kubelets import run_pod
 from tests.simulator.kubernetes.serving import Served, serving
@@ -59,7 +59,7 @@ async def test_versions_that_are_too_old_or_too_new(cluster: Cluster, served: Se
 async def test_tables_in_lists_and_watches(served: Served) -> None:
     run_pod(served.objects, "a")
     client = await open_client(served.kubeconfig(), "sim")
-    http: ClientSession = client.rest_client.pool_manager
+    http: ClientSession = client.pool
     async with http.get(f"{served.url}{PODS}", headers={"Accept": TABLE}) as response:
         listed = await response.json()
     assert listed["kind"] == "Table" and listed["rows"][0]["cells"][:3] == ["a", "1/1", "Running"]

@@ -52,6 +52,7 @@ _LATER = (
     "cryptography",
     "jinja2",
     "asyncssh",
+    "kubernetes_asyncio",
     "core.model.document",
     "core.engine",
     "core.environment",

@@ -12,7 +12,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from core.kube.client.kubeconfig import open_client
+from core.kube.client.http_client import open_client
 from core.simulator.kubernetes.patching.patch import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from core.simulator.kubernetes.rules.rules import validate
 from core.simulator.kubernetes.rules.shapes import check_shape
@@ -90,7 +90,7 @@ def directory(tmp_path_factory: pytest.TempPathFactory) -> Path:
 async def session(directory: Path) -> AsyncIterator[tuple[Served, Any]]:
     async with serving(directory) as served:
         client = await open_client(served.kubeconfig(), "sim")
-        yield served, client.rest_client.pool_manager
+        yield served, client.pool
         await client.close()
 
 

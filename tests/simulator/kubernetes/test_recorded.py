@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from core.kube.client.kubeconfig import open_client
+from core.kube.client.http_client import open_client
 from tests.simulator.kubernetes.record import RECORDED, ask
 from tests.simulator.kubernetes.recorded_requests import CREATED, REQUESTS, Request
 from tests.simulator.kubernetes.serving import Served
@@ -38,7 +38,7 @@ async def test_responses_match_the_recorded_ones(served: Served) -> None:
     assert len(recorded) == len(REQUESTS)
     found: list[str] = []
     for request, real in zip(REQUESTS, recorded, strict=True):
-        ours = await ask(client.rest_client.pool_manager, served.url, request)
+        ours = await ask(client.pool, served.url, request)
         found += [f"{_title(request)} {each}" for each in differences(real, ours)]
     await client.close()
     assert all(any(re.match(pattern, each) for each in found) for pattern, _ in KNOWN)

@@ -8,7 +8,7 @@ import pytest
 
 from core.kube.client.api import Cluster
 from core.kube.objects.metrics import POINTS, watch_usage
-from core.kube.rows.quantities import parse_quantity
+from core.support.quantities import parse_quantity
 from tests.unit.kube.fake_api import FakeApi, Fault
 
 

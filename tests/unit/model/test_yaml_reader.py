@@ -9,7 +9,7 @@ import subprocess
 from typing import Any
 
 import pytest
-import yaml._yaml
+import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -215,7 +215,7 @@ def test_the_result_is_the_same_without_libyaml(monkeypatch: pytest.MonkeyPatch)
     texts = (EXAMPLE, 'a: "\\ud83c"', 'a: "\\UFFFFFFFF"', "a: [", "a: 'b", "a:\n  - b\n c: d\n", "a: \x07")
     with_it = [read_again(text) for text in texts]
     with monkeypatch.context() as without:
-        without.delattr(yaml._yaml, "CParser")
+        without.delattr(yaml, "CBaseLoader")
         importlib.reload(yaml_nodes)
         assert vars(yaml_nodes)["Parser"].__module__ == "core.model.parsing.yaml_fallback"
         found = [read_again(text) for text in texts]

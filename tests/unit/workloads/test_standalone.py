@@ -15,11 +15,11 @@ from core.model.ports.allocation import ALL_PORTS, PortKey
 from core.model.ports.endpoint import GatewayAddress
 from core.model.schema.container import Application
 from core.model.schema.docker_host import DockerStandaloneHost
-from core.model.schema.quantities import memory_bytes
 from core.model.schema.registry import Registry
 from core.model.schema.scope import Protocol
 from core.store.vault import MarkedSecret
 from core.support.errors import Refusal
+from core.support.quantities import memory_bytes
 from core.workloads.docker import labels
 from core.workloads.docker.configuration import Configuration, Placement, container_configuration
 from core.workloads.docker.endpoints import application_endpoints

@@ -144,9 +144,10 @@ async def test_an_invalid_kubeconfig_is_reported(tmp_path: Path) -> None:
 
 
 def test_the_modules_do_not_import_kubernetes_or_http_libraries() -> None:
-    modules = "access, drain, events, exec, log_follow, logs, rows, scale, waiting, watch, words"
     code = (
-        f"from core.kube import {modules}; from core.workloads import pod, actions; import sys;"
+        "import sys, core.kube.client.waiting, core.kube.logs.following, core.kube.operations.drain;"
+        "import core.kube.streams.debugging, core.kube.streams.exec;"
+        "import core.workloads.pods.actions, core.workloads.pods.steps;"
         "print([name for name in ('kubernetes_asyncio', 'aiohttp', 'asyncssh') if name in sys.modules])"
     )
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)

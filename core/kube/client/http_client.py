@@ -1,0 +1,120 @@
+"""Creates the connection pool for a kubeconfig, with its TLS settings and its proxy."""
+
+from __future__ import annotations
+
+import os
+import ssl
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from ipaddress import IPv4Network, IPv6Network, ip_address, ip_network
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+from urllib.parse import urlsplit
+
+from core.kube.client.kubeconfig import ClientSettings, Kubeconfig, client_settings
+from core.kube.client.lazy_imports import ensure_aiohttp
+
+if TYPE_CHECKING:
+    from aiohttp import ClientSession, SocketFactoryType
+
+_USER_AGENT = "gondolier"
+
+_KEEPALIVE_SECONDS = 75.0
+"""How long an idle connection is kept: longer than the interval between two reads of the metrics, each of which would
+otherwise need a TLS handshake, and shorter than the 90 s after which the API server closes it
+(k8s.io/apiserver, `IdleTimeout` in pkg/server/secure_serving.go)."""
+
+_READ_BUFFER_BYTES = 2**21
+"""Room for a watch event with the largest object that etcd accepts (1.5 MiB), as in kubernetes-asyncio's rest.py."""
+
+
+@dataclass(frozen=True, slots=True)
+class HttpClient:
+    """A connection pool, the server's URL, and the headers and aiohttp options that every request needs."""
+
+    pool: ClientSession
+    host: str
+    headers: Mapping[str, str] = field(repr=False)
+    options: Mapping[str, str]
+
+    async def close(self) -> None:
+        await self.pool.close()
+
+
+async def open_client(
+    kubeconfig: Kubeconfig,
+    name: str,
+    context: str | None = None,
+    *,
+    file: Path | None = None,
+    socket_factory: SocketFactoryType | None = None,
+) -> HttpClient:
+    """Create a client from a kubeconfig, and load its certificates; `file` is that of one of the user's own contexts.
+
+    Raises:
+        Trouble: the kubeconfig cannot be read or is incomplete, or its certificates do not match.
+    """
+    await ensure_aiohttp()
+    async with client_settings(kubeconfig, name, context, file=file) as settings:
+        pool = _pool(settings, _tls_context(settings, strict=file is None), socket_factory)
+    headers = {"User-Agent": _USER_AGENT, "authorization": settings.authorization}
+    options = {"proxy": None if _uses_socks(settings) else settings.proxy, "server_hostname": settings.server_name}
+    return HttpClient(pool, settings.host, _without_empty(headers), _without_empty(options))
+
+
+def _tls_context(settings: ClientSettings, *, strict: bool) -> ssl.SSLContext:
+    tls = ssl.create_default_context(cafile=settings.authority_file)
+    if settings.certificate_file:
+        tls.load_cert_chain(settings.certificate_file, settings.key_file)
+    if not settings.verify:
+        tls.check_hostname = False
+        tls.verify_mode = ssl.CERT_NONE
+    if not strict:
+        # Python 3.13 rejects the authorities of many clusters, which lack an extension that Go does not require.
+        tls.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    return tls
+
+
+def _pool(settings: ClientSettings, tls: ssl.SSLContext, socket_factory: SocketFactoryType | None) -> ClientSession:
+    from aiohttp import ClientSession, TCPConnector
+
+    # Every watch and every followed log occupies a connection: with a limit, the next one would block.
+    options: dict[str, Any] = {"limit": 0, "keepalive_timeout": _KEEPALIVE_SECONDS, "socket_factory": socket_factory}
+    if _uses_socks(settings):
+        from aiohttp_socks import ProxyConnector
+
+        # As in Go, the proxy also resolves the server's name.
+        connector = ProxyConnector.from_url(str(settings.proxy), rdns=True, ssl=tls, **options)
+        return ClientSession(connector=connector, read_bufsize=_READ_BUFFER_BYTES)
+    trust_env = bool(settings.proxy) or not _is_in_no_proxy_network(settings.host)
+    return ClientSession(
+        connector=TCPConnector(ssl=tls, **options), trust_env=trust_env, read_bufsize=_READ_BUFFER_BYTES
+    )
+
+
+def _uses_socks(settings: ClientSettings) -> bool:
+    return str(settings.proxy or "").startswith("socks")
+
+
+def _is_in_no_proxy_network(server: str) -> bool:
+    """Whether $NO_PROXY names a network with the server, such as 10.0.0.0/8, which Python ignores.
+
+    kubectl honours it (golang.org/x/net/http/httpproxy, `FromEnvironment`).
+    """
+    no_proxy = os.environ.get("no_proxy") or os.environ.get("NO_PROXY") or ""
+    try:
+        address = ip_address(urlsplit(server).hostname or "")
+    except ValueError:
+        return False
+    return any(address in network for network in map(_network, no_proxy.split(",")) if network is not None)
+
+
+def _network(text: str) -> IPv4Network | IPv6Network | None:
+    try:
+        return ip_network(text.strip(), strict=False) if "/" in text else None
+    except ValueError:
+        return None
+
+
+def _without_empty(fields: Mapping[str, str | None]) -> dict[str, str]:
+    return {name: text for name, text in fields.items() if text}
