@@ -1,5 +1,5 @@
 """Gondolier's core: everything but the screen."""
 
-from core.support.former_names import install_finder
+from core.support.legacy_modules import install_finder
 
 install_finder()

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from core.kube.client.api import Cluster
-from core.workloads.pods.manifest import secret_name
+from core.workloads.pods.rendering import secret_name
 from tests.simulator.lab import Lab
 
 Object = dict[str, Any]

@@ -9,7 +9,7 @@ from contextlib import asynccontextmanager
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.watch import Added, Deleted, Synced, watch
-from core.workloads.pods.writers import Replica
+from core.workloads.pods.claim_writers import Replica
 
 
 @asynccontextmanager

@@ -37,7 +37,7 @@ class Applications:
                 await context.observe()
                 with requiring_deployment(found.cluster):
                     api = await context.api(found.cluster)()
-                told = pod_log(api, context.place, found.name, application, follow)
+                told = pod_log(api, context.tenant, found.name, application, follow)
             else:
                 told = log_of_host(context, found.name, application, follow)
             async with aclosing(told) as batches, aclosing(lines_of(batches)) as lines:

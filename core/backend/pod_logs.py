@@ -11,23 +11,23 @@ from core.kube.logs.following import follow
 from core.kube.logs.lines import LogBack, LogDeleted, LogItem, LogLine, LogLost, LogRestarted, source_name
 from core.kube.logs.reading import history, sources
 from core.kube.rows import PodRow
-from core.workloads.place import Place
+from core.workloads.tenant import Tenant
 
 
 async def pod_log(
-    cluster: Cluster, place: Place, pod: str, application: str, following: bool
+    cluster: Cluster, tenant: Tenant, pod: str, application: str, following: bool
 ) -> AsyncGenerator[Sequence[LogItem], None]:
     """The log of all replicas by time; with `follow`, new lines without end.
 
     Only that of one application, unless `application` is empty.
     """
-    labels = place.selector(pod)
+    labels = tenant.selector(pod)
     if following:
-        async with aclosing(follow(cluster, place.namespace, labels=labels, container=application)) as batches:
+        async with aclosing(follow(cluster, tenant.namespace, labels=labels, container=application)) as batches:
             async for batch in batches:
                 yield batch
         return
-    rows = await cluster.list(paths.pods(place.namespace), PodRow, labels=labels)
+    rows = await cluster.list(paths.pods(tenant.namespace), PodRow, labels=labels)
     found = [source for row in rows for source in sources(row, application)]
     async with aclosing(history(cluster, found)) as items:
         async for item in items:

@@ -11,8 +11,8 @@ from core.cluster.daemons.etcd import etcdctl
 from core.cluster.spec.blueprint import Blueprint, quirks_of
 from core.cluster.spec.versions import recorded_versions
 from core.kube.client.api import Cluster
-from core.machines.connection import Connection
-from core.machines.facts import HostFacts
+from core.machines.observed import HostFacts
+from core.machines.ssh.connection import Connection
 from core.providers.base import CloudMachine
 from core.providers.machine_context import MachineContext, Node, single_change
 from core.support.errors import Transient, Trouble

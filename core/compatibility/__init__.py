@@ -1,1 +1,1 @@
-"""What former releases offered to programs, under today's implementation; `core.support.former_names` leads here."""
+"""What former releases offered to programs, under today's implementation; `core.support.legacy_modules` leads here."""

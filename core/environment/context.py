@@ -28,9 +28,10 @@ from core.environment.restricted_deployment import AsInstalled, is_usable
 from core.kube.client.api import Cluster
 from core.kube.client.embedded_kubeconfig import API_PORT
 from core.kube.client.lazy_imports import load_aiohttp
-from core.machines.artifacts import known_table
-from core.machines.connections import Connections
-from core.machines.facts import HostFacts, gather_host
+from core.machines.artifacts import effective_table
+from core.machines.facts import gather_host
+from core.machines.observed import HostFacts
+from core.machines.ssh.connections import Connections
 from core.model.environment import Environment
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.declaration import declared_machines
@@ -49,7 +50,7 @@ from core.store.settings import read_settings
 from core.store.store import Store
 from core.support.errors import Trouble
 from core.support.programs import Completed
-from core.workloads.place import OWN, Place
+from core.workloads.tenant import SOLE_TENANT, Tenant
 
 MachineOwner = KubernetesCluster | DockerStandaloneHost
 """A component with machines."""
@@ -79,7 +80,7 @@ class EnvironmentContext:
         self.keys = keys_directory(store.home, self.name)
         self.cloud: Cloud = open_provider(ProviderContext(environment, store, artifact_cache(), self._inspect_host))
         self.artifacts = self.cloud.artifacts or open_artifacts(
-            read_settings(), known_table(store.home), environment.bundle
+            read_settings(), effective_table(store.home), environment.bundle
         )
         self.machine_access = MachineAccess(
             environment,
@@ -211,9 +212,9 @@ class EnvironmentContext:
         return [*of_clusters, *(self._machine_spec(context.host, context.node, "") for context in self.hosts.values())]
 
     @property
-    def place(self) -> Place:
+    def tenant(self) -> Tenant:
         """Where the objects of the environment's pods are in their cluster."""
-        return self.existing.place if self.existing is not None else OWN
+        return self.existing.tenant if self.existing is not None else SOLE_TENANT
 
     def api(self, cluster: str) -> Callable[[], Awaitable[Cluster]]:
         """A cluster's API with the operator's rights, opened once."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from core.cluster.spec.blueprint import Quirks, quirks_of
-from core.machines.facts import HostFacts
+from core.machines.observed import HostFacts
 from core.machines.steps import Unknown
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.providers.machine_context import MachineContext, Node

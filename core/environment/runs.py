@@ -182,7 +182,7 @@ async def _act_on_pod(context: EnvironmentContext, pod: KubernetesPod, action: s
     api = await context.api(pod.cluster)()
     if action == "recreate-pod":
         # As it is declared with the catalogue's applications filled in.
-        await recreate_pod(api, pod, variables_of(context, pod), report, place=context.place)
+        await recreate_pod(api, pod, variables_of(context, pod), report, tenant=context.tenant)
     else:
         await restart_containers(api, pod, variables_of(context, pod), context.run_on, report)
 

@@ -7,13 +7,19 @@ from collections.abc import Iterator, Sequence
 
 from core.engine.step import Change, Report
 from core.machines.artifacts import Artifacts, Program
-from core.machines.connection import Connection
 from core.machines.difference import PROGRAM_MODE, diff, pending_packages, pending_programs
 from core.machines.facts import gather
-from core.machines.file_operations import absent_pieces, copy_pieces, directory_pieces, files_pieces, missing_copies
 from core.machines.kernel import set_modules, set_sysctls
 from core.machines.observed import Facts
 from core.machines.packages import install
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.file_operations import (
+    encode_copy,
+    encode_directory,
+    encode_files,
+    encode_removal,
+    missing_copies,
+)
 from core.machines.state import DesiredState
 from core.machines.unit_actions import run_units, stop_units
 
@@ -34,7 +40,7 @@ async def apply_state(
         Unreachable: the connection was lost.
         Refusal: an artifact cannot be verified or is for another architecture.
     """
-    desired = desired.without_kept(facts.paths)
+    desired = desired.without_preserved(facts.paths)
     programs = await _fetch_programs(connection, desired, facts, artifacts, report)
     changes = diff(desired, facts, artifacts)
     if not changes:
@@ -57,7 +63,7 @@ async def _fetch_programs(
     connection: Connection, desired: DesiredState, facts: Facts, artifacts: Artifacts, report: Report
 ) -> list[Program]:
     """The programs that the machine needs, downloaded to the cache if necessary."""
-    unknown = {(b.artifact, b.version) for b in desired.binaries if artifacts.known(b, facts.arch) is None}
+    unknown = {(b.artifact, b.version) for b in desired.binaries if artifacts.cached_programs(b, facts.arch) is None}
     if unknown:
         report(f"{connection.name}: downloading {', '.join(sorted(f'{name} {version}' for name, version in unknown))}")
     found = await asyncio.gather(*(artifacts.programs(binary, facts.arch) for binary in desired.binaries))
@@ -71,8 +77,8 @@ async def _apply_files(
     programs: Sequence[Program],
     report: Report,
 ) -> None:
-    pieces = list(_file_pieces(desired, {change.subject for change in changes}))
-    placed = connection.place(pieces, timeout=120) if pieces else _nothing()
+    chunks = list(_file_pieces(desired, {change.subject for change in changes}))
+    placed = connection.run_file_operations(chunks, timeout=120) if chunks else _nothing()
     await asyncio.gather(placed, _install_programs(connection, programs, report))
     for change in changes:
         if change.subject.startswith(("directory ", "file ")):
@@ -89,23 +95,23 @@ _PAST = {"create": "created", "update": "updated", "delete": "removed"}
 def _file_pieces(desired: DesiredState, subjects: set[str]) -> Iterator[bytes]:
     for directory in desired.directories:
         if f"directory {directory.path}" in subjects:
-            yield from directory_pieces(directory)
-    yield from files_pieces(file for file in desired.files if f"file {file.path}" in subjects)
+            yield from encode_directory(directory)
+    yield from encode_files(file for file in desired.files if f"file {file.path}" in subjects)
     for path in desired.absent:
         if f"file {path}" in subjects:
-            yield from absent_pieces(path)
+            yield from encode_removal(path)
 
 
 async def _install_programs(connection: Connection, programs: Sequence[Program], report: Report) -> None:
     """Copy programs from the cache mounted on the machine, and upload the others."""
     if not programs:
         return
-    pieces = [
-        piece
+    chunks = [
+        chunk
         for program in programs
-        for piece in copy_pieces(program.path, f"{CACHE_ON_MACHINE}/{program.place}", program.sha256, PROGRAM_MODE)
+        for chunk in encode_copy(program.path, f"{CACHE_ON_MACHINE}/{program.place}", program.sha256, PROGRAM_MODE)
     ]
-    missing = missing_copies(await connection.place(pieces, timeout=600))
+    missing = missing_copies(await connection.run_file_operations(chunks, timeout=600))
     uploads = [program for program in programs if program.path in missing]
     await asyncio.gather(
         *(connection.upload(item.local, item.path, PROGRAM_MODE, sha256=item.sha256) for item in uploads)

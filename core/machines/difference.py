@@ -21,7 +21,7 @@ def diff(desired: DesiredState, facts: Facts, artifacts: Artifacts) -> list[Chan
 
     A program whose artifact is not cached counts as different, because its checksum is not known yet.
     """
-    desired = desired.without_kept(facts.paths)
+    desired = desired.without_preserved(facts.paths)
     found = [
         *_package_changes(desired, facts),
         *_module_changes(desired, facts),
@@ -44,13 +44,13 @@ def pending_sysctls(desired: DesiredState, facts: Facts) -> dict[str, str]:
     return {
         key: value
         for key, value in desired.sysctls.items()
-        if not (_holds(value, facts.sysctls.get(key), facts.kept_sysctls.get(key)) or _is_enough(key, value, facts))
+        if not (_holds(value, facts.sysctls.get(key), facts.boot_sysctls.get(key)) or _is_enough(key, value, facts))
     }
 
 
 def pending_modules(desired: DesiredState, facts: Facts) -> list[str]:
     """Kernel modules that are not loaded, now or after the next boot."""
-    there = facts.modules & facts.kept_modules
+    there = facts.modules & facts.boot_modules
     return [name for name in desired.modules if name not in there]
 
 
@@ -143,7 +143,7 @@ def _words(value: str) -> str:
 
 def _binary_changes(binary: Binary, facts: Facts, artifacts: Artifacts) -> Iterator[Change]:
     release = f"{binary.artifact} {binary.version}"
-    programs = artifacts.known(binary, facts.arch)
+    programs = artifacts.cached_programs(binary, facts.arch)
     if programs is None:
         action = "update" if binary.path in facts.paths else "create"
         yield Change("update" if action == "update" else "create", f"program {binary.path}", after=release)

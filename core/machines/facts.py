@@ -3,30 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
 from functools import partial
 
-from core.machines.checksums import Checksums
-from core.machines.connection import Connection
-from core.machines.facts_text import parse_facts, parse_host_facts, requests
-from core.machines.observed import Facts, HostFacts, PathFact, SysctlFact, UnitFact
-from core.machines.outcome import last_lines
+from core.machines.checksum_cache import ChecksumCache
+from core.machines.facts_parser import parse_facts, parse_host_facts, requests
+from core.machines.observed import Facts, GatheredFacts, HostFacts
 from core.machines.scripts import script
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.errors import last_lines
 from core.machines.state import DesiredState, combine
 from core.support.errors import Trouble
 from core.support.shared_requests import BatchedRequests
 
-__all__ = ["Facts", "HostFacts", "PathFact", "SysctlFact", "UnitFact", "gather", "gather_host"]
-
 _FACTS = script("facts.sh")
-
-
-@dataclass(frozen=True, slots=True)
-class GatheredFacts:
-    """The facts returned for one combined request; `host` is None if nobody asked for it."""
-
-    state: Facts
-    host: HostFacts | None
 
 
 async def gather(connection: Connection, desired: DesiredState) -> Facts:
@@ -56,11 +45,11 @@ async def gather_host(connection: Connection) -> HostFacts:
 
 def _requests(connection: Connection) -> BatchedRequests[DesiredState | None, GatheredFacts]:
     if connection.fact_requests is None:
-        connection.fact_requests = BatchedRequests(partial(_gather, connection, Checksums()))
+        connection.fact_requests = BatchedRequests(partial(_gather, connection, ChecksumCache()))
     return connection.fact_requests
 
 
-async def _gather(connection: Connection, known: Checksums, states: Sequence[DesiredState | None]) -> GatheredFacts:
+async def _gather(connection: Connection, known: ChecksumCache, states: Sequence[DesiredState | None]) -> GatheredFacts:
     """Run one request for all desired states; None asks for the facts about the machine itself."""
     desired = combine([state for state in states if state is not None])
     host = None in states

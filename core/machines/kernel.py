@@ -7,11 +7,11 @@ import re
 from collections.abc import Mapping
 
 from core.engine.step import Report
-from core.machines.connection import Connection
 from core.machines.difference import pending_modules, pending_sysctls
-from core.machines.facts_text import sysctl_path
+from core.machines.facts_parser import sysctl_path
 from core.machines.observed import Facts
-from core.machines.outcome import last_lines
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.errors import last_lines
 from core.machines.state import DesiredState, File
 from core.support.errors import Trouble
 

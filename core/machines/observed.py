@@ -62,7 +62,7 @@ class Facts:
     """The parts of a machine's state that were requested. What is missing in a mapping is missing on the machine.
 
     `clock` is the machine's time in seconds since 1970. `arch` is the output of `uname -m`, or "" for a machine that
-    does not exist. `packages` maps installed packages to versions. `kept_sysctls` and `kept_modules` are those that
+    does not exist. `packages` maps installed packages to versions. `boot_sysctls` and `boot_modules` are those that
     are configured for the next boot.
     """
 
@@ -71,8 +71,8 @@ class Facts:
     packages: Mapping[str, str] = field(default_factory=dict)
     sysctls: Mapping[str, SysctlFact] = field(default_factory=dict)
     modules: frozenset[str] = frozenset()
-    kept_sysctls: Mapping[str, str] = field(default_factory=dict)
-    kept_modules: frozenset[str] = frozenset()
+    boot_sysctls: Mapping[str, str] = field(default_factory=dict)
+    boot_modules: frozenset[str] = frozenset()
     clock: float = 0.0
     arch: str = ""
 
@@ -120,3 +120,11 @@ class HostFacts:
     resolv_conf: str = RESOLV_CONF
     network_manager: bool = False
     unreserved: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class GatheredFacts:
+    """The facts returned for one combined request; `host` is None if nobody asked for it."""
+
+    state: Facts
+    host: HostFacts | None

@@ -10,13 +10,13 @@ from contextlib import nullcontext
 from core.engine.step import Report
 from core.machines.bundle.archive import Bundle
 from core.machines.bundle.repository import bundled_repository
-from core.machines.connection import Connection
-from core.machines.outcome import last_lines
 from core.machines.scripts import script
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.errors import last_lines
 from core.support.errors import Transient, Trouble
 from core.support.programs import Completed
 
-LOCK_PATIENCE = 180
+LOCK_TIMEOUT = 180
 """Seconds to wait for other processes (cloud-init, unattended upgrades) that hold apt's locks."""
 
 _PACKAGES = script("packages.sh")
@@ -39,7 +39,7 @@ async def install(connection: Connection, names: Sequence[str], report: Report, 
             raise Trouble(f"{name!r} is not a valid package name", where=connection.name)
     report(f"{connection.name}: installing {', '.join(names)}")
     # A separate session, so that no signal from us interrupts the installation.
-    command = f"setsid --wait sh -c {shlex.quote(_PACKAGES)} packages {LOCK_PATIENCE}"
+    command = f"setsid --wait sh -c {shlex.quote(_PACKAGES)} packages {LOCK_TIMEOUT}"
     source = bundled_repository(connection, names, bundle) if bundle and bundle.index.system else nullcontext("")
     async with connection.exclusive, source as variables:
         done = await connection.feed(variables + command, [" ".join(names).encode()], timeout=900)

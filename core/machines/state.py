@@ -61,8 +61,8 @@ class DesiredState:
     """The desired state of a machine. The order of the parts does not matter, see `apply_state`.
 
     `absent` are paths that should not exist. `sysctls` map keys to values, both as text; a read-only one is accepted
-    if it already has this value or a larger one. The programs and files at the paths in `kept` stay as they are if they
-    exist.
+    if it already has this value or a larger one. Existing programs and files at the paths in `preserved` are
+    left unchanged.
     """
 
     packages: tuple[str, ...] = ()
@@ -73,11 +73,11 @@ class DesiredState:
     files: tuple[File, ...] = ()
     absent: tuple[str, ...] = ()
     units: tuple[Unit, ...] = ()
-    kept: frozenset[str] = frozenset()
+    preserved: frozenset[str] = frozenset()
 
-    def without_kept(self, existing: Container[str]) -> DesiredState:
+    def without_preserved(self, existing: Container[str]) -> DesiredState:
         """The state without the programs and files that stay as they are on a machine with these paths."""
-        staying = {path for path in self.kept if path in existing}
+        staying = {path for path in self.preserved if path in existing}
         binaries = tuple(binary for binary in self.binaries if binary.path not in staying)
         return replace(self, binaries=binaries, files=tuple(file for file in self.files if file.path not in staying))
 
@@ -98,7 +98,7 @@ def combine(states: Sequence[DesiredState]) -> DesiredState:
         files=tuple(dict.fromkeys(file for state in states for file in state.files)),
         absent=tuple(dict.fromkeys(path for state in states for path in state.absent)),
         units=tuple(_units(unit for state in states for unit in state.units)),
-        kept=frozenset(path for state in states for path in state.kept),
+        preserved=frozenset(path for state in states for path in state.preserved),
     )
 
 

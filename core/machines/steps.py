@@ -8,11 +8,11 @@ from collections.abc import Awaitable, Callable, Sequence
 from core.engine.step import Change, Report, Step
 from core.machines.apply_state import apply_state
 from core.machines.artifacts import Artifacts
-from core.machines.connection import Connection
-from core.machines.connections import Connections
 from core.machines.difference import diff
 from core.machines.facts import gather
 from core.machines.observed import Facts
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.connections import Connections
 from core.machines.state import DesiredState
 
 _FRESH = 1.0

@@ -6,10 +6,10 @@ import shlex
 from collections.abc import Iterator, Sequence
 
 from core.engine.step import Action, Change, Report
-from core.machines.connection import Connection
 from core.machines.observed import Facts, UnitFact
-from core.machines.outcome import last_lines
 from core.machines.scripts import script
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.errors import last_lines
 from core.machines.state import DesiredState, Unit
 from core.machines.unit_difference import RUNNING, needs_disabling, needs_enabling
 from core.support.errors import Trouble

@@ -14,8 +14,8 @@ from core.kube.rights.reviews import Reviews
 from core.support.errors import Refusal
 
 if TYPE_CHECKING:
-    from core.machines.access import Access
-    from core.machines.connection import Connection
+    from core.machines.ssh.access import Access
+    from core.machines.ssh.connection import Connection
 
 
 @dataclass(frozen=True, slots=True)

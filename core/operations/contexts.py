@@ -25,8 +25,8 @@ from core.operations.own_contexts import is_same_login, own_clusters
 from core.support.errors import NotFound, Refusal, Trouble
 
 if TYPE_CHECKING:
-    from core.machines.access import Access
-    from core.machines.connection import Connection
+    from core.machines.ssh.access import Access
+    from core.machines.ssh.connection import Connection
 
 
 class _Version(msgspec.Struct, frozen=True, rename="camel"):

@@ -11,7 +11,7 @@ from typing import Any
 from core.api.views import EtcdView, MemberView
 from core.cluster.daemons.etcd import etcdctl
 from core.cluster.spec.membership import quorum, tolerance
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.support.errors import Trouble
 
 _ALARMS = {1: "NOSPACE", 2: "CORRUPT"}

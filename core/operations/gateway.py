@@ -11,7 +11,7 @@ from typing import Any
 
 from core.api.views import GatewayView, PublicationView
 from core.cluster.health.conditions import GATEWAY_STATUS
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.operations.haproxy import COMMANDS, HaproxyStatus, parse
 from core.support.errors import Trouble
 

@@ -13,8 +13,8 @@ from pathlib import Path
 
 from core.api.logs import LogRecord, LogSource, back_record, lost_record
 from core.api.objects import ClusterRef
-from core.machines.access import Access
-from core.machines.connection import Connection
+from core.machines.ssh.access import Access
+from core.machines.ssh.connection import Connection
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Trouble, Unreachable
 

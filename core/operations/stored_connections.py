@@ -12,9 +12,9 @@ from core.kube.client.embedded_kubeconfig import API_PORT, EmbeddedCertificates,
 from core.kube.client.servers import fixed
 from core.kube.objects.discovery import Kinds
 from core.kube.rights.reviews import Reviews
-from core.machines.access import Access
-from core.machines.connection import Connection
-from core.machines.routes import route
+from core.machines.ssh.access import Access
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.routes import route
 from core.operations.connections import ClusterClient
 from core.store.documents import parsed
 from core.store.environments import EnvironmentRecord

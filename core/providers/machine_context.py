@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 
 from core.engine.step import Action, Apply, Change, Probe, Step
 from core.machines.artifacts import Artifacts
-from core.machines.connection import Connection
-from core.machines.connections import Connections
-from core.machines.facts import HostFacts
+from core.machines.observed import HostFacts
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.connections import Connections
 from core.machines.state import DesiredState
 from core.machines.steps import Verify, machine_step
 from core.model.schema.role import Role

@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from core.engine.step import Change, Report
-from core.machines.connection import Connection
-from core.machines.connections import Connections
 from core.machines.facts import gather_host
 from core.machines.observed import HostFacts
-from core.machines.outcome import command_error
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.connections import Connections
+from core.machines.ssh.errors import command_error
 from core.providers.marks import Mark, describe_owner, desired_mark, is_same_machine, read_mark
 from core.support.errors import Refusal, Trouble
 

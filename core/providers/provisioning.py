@@ -6,9 +6,10 @@ import time
 from collections.abc import Callable, Sequence
 
 from core.engine.step import Change, Report, Step
-from core.machines.connection import Connection
-from core.machines.facts import HostFacts, gather_host
-from core.machines.outcome import LoginRefused
+from core.machines.facts import gather_host
+from core.machines.observed import HostFacts
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.errors import LoginRefused
 from core.providers.base import MachineSpec, ManagesNetwork
 from core.providers.machine_context import MachineContext, Node, single_change
 from core.support.errors import Refusal, Trouble, Unreachable

@@ -13,7 +13,7 @@ from urllib.parse import urlsplit
 import platformdirs
 
 from core.simulator.errors import SimulatorError
-from core.support.system import LOOPBACK, has_loopback_network
+from core.support.loopback import LOOPBACK, has_loopback_network
 
 SSH_PORT = 2022
 API_PORT = 6443

@@ -13,7 +13,9 @@ _PAUSE = 0.1
 
 
 @asynccontextmanager
-async def hold(path: Path, waiting: Callable[[], None] = lambda: None, mode: int = 0o600) -> AsyncGenerator[int, None]:
+async def lock_file(
+    path: Path, waiting: Callable[[], None] = lambda: None, mode: int = 0o600
+) -> AsyncGenerator[int, None]:
     """Lock the file `path` inside this block; waiting for it can be cancelled.
 
     Yields the file's descriptor; a program that inherits it keeps the lock while it runs. `waiting` is called once if

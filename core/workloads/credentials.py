@@ -15,7 +15,7 @@ from core.model.schema.docker_host import DockerStandaloneHost
 from core.model.schema.env_values import GeneratedValue
 from core.store.vault import MarkedSecret, Vault
 
-FormerDocuments = Callable[[], Iterable[Declaration]]
+PreviousDocuments = Callable[[], Iterable[Declaration]]
 """The expanded documents of former deployments, the most likely to describe the data first."""
 
 
@@ -25,7 +25,7 @@ class Credential:
 
     vault: Vault
     declaration: Declaration
-    former: FormerDocuments
+    former: PreviousDocuments
     holder: ApplicationHost
     application: Application
     variable: str
@@ -36,20 +36,20 @@ class Credential:
         of_data = [secret for claim in self._claims() if (secret := self._of_claim(claim))]
         return own if own in of_data or not of_data else of_data[0]
 
-    def make(self, wanted: GeneratedValue) -> MarkedSecret:
+    def make(self, desired: GeneratedValue) -> MarkedSecret:
         """The credential, generated if there is none, and stored for the application's claims."""
-        secret = self.find() or self.vault.make(self.holder.name, self.application.name, self.variable, wanted)
+        secret = self.find() or self.vault.make(self.holder.name, self.application.name, self.variable, desired)
         for claim in self._claims():
             self.vault.keep_for_claim(scope_id(self.holder), claim, self.variable, secret)
         return secret
 
     def _claims(self) -> list[str]:
         """Its writable claims, without those for which another application generates a variable of the same name."""
-        place = scope_id(self.holder)
+        scope = scope_id(self.holder)
         return [
             claim
             for claim in sorted(self.application.writable_claims)
-            if sum(scope_id(holder) == place for holder, _ in self._users(self.declaration, claim)) <= 1
+            if sum(scope_id(holder) == scope for holder, _ in self._users(self.declaration, claim)) <= 1
         ]
 
     def _of_claim(self, claim: str) -> MarkedSecret | None:

@@ -71,7 +71,7 @@ class Hooks:
     async def finish(self, _: Sequence[Change], report: Report) -> None:
         """Call the second hook, and store the digest of the declaration."""
         await self._call("installation_finished", self.made.installation_finished, report)
-        self.sources.note(self._key, declaration_digest(self.application, self._values(generate=True)))
+        self.sources.save_hook_digest(self._key, declaration_digest(self.application, self._values(generate=True)))
         self.finished = True
 
     @property
@@ -83,7 +83,7 @@ class Hooks:
             digest = declaration_digest(self.application, self._values(generate=False))
         except Unknown:
             return True
-        if self.sources.noted(self._key) != digest:
+        if self.sources.last_hook_digest(self._key) != digest:
             return True
         return any(change.action == "create" for change in await self.part.probe())
 

@@ -22,17 +22,17 @@ from core.model.ports.endpoint import Endpoint
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 from core.support.errors import Refusal, Trouble
-from core.workloads.place import APPLICATION, BY_HAND, MANAGED_BY, MANAGER, MANIFEST, OWN, Marks
 from core.workloads.pods.actions import RunOnNode, restart_containers
-from core.workloads.pods.context import Site
+from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.endpoints import pod_endpoints
 from core.workloads.pods.ownership import apply_owned, labels_of
-from core.workloads.pods.ports import wanted_services
+from core.workloads.pods.ports import desired_services
 from core.workloads.pods.workload import remove_workload, workload_path
+from core.workloads.tenant import APPLICATION, BY_HAND, MANAGED_BY, MANAGER, MANIFEST, SOLE_TENANT, Labels
 from core.workloads.variables import Resolver
 
-_PATIENCE = 120.0
-NAMESPACE = OWN.namespace
+_TIMEOUT = 120.0
+NAMESPACE = SOLE_TENANT.namespace
 _CONTROLLERS = paths.collection("v1", "replicationcontrollers", NAMESPACE)
 
 
@@ -46,9 +46,9 @@ class ManagedCluster:
         Refusal: the operation is not possible. Trouble: the server does not answer, or refuses.
     """
 
-    site: Site
+    site: WorkloadContext
     run_on_node: RunOnNode
-    patience: float = _PATIENCE
+    patience: float = _TIMEOUT
 
     def is_available(self) -> bool:
         """Whether the control plane's machine is running."""
@@ -104,15 +104,15 @@ class ManagedCluster:
         declared = self._find_pod(pod, application)
         cluster, site = await self._open_cluster(), self.site
         live = await site.services()
-        for wanted in wanted_services(site.declaration, site.name, declared, live, site.ports):
-            if wanted.application == application:
-                await apply_owned(cluster, wanted.manifest, OWN.owned_by(pod))
+        for desired in desired_services(site.declaration, site.name, declared, live, site.ports):
+            if desired.application == application:
+                await apply_owned(cluster, desired.manifest, SOLE_TENANT.owned_by(pod))
         return await self.endpoints(pod, application)
 
     async def delete_services(self, pod: str, application: str) -> str:
         """Delete the services of one application of a pod, but not those of its other applications."""
         cluster = await self._open_cluster()
-        marks = paths.selector(OWN.labels(pod) | {APPLICATION: application})
+        marks = paths.selector(SOLE_TENANT.labels(pod) | {APPLICATION: application})
         found = await cluster.list(paths.services(NAMESPACE), ServiceRow, labels=marks)
         names = sorted(row.metadata.name for row in found)
         for row in found:
@@ -161,7 +161,7 @@ class ManagedCluster:
         """The live object, or None. Raises `Refusal` if it was not created here."""
         live = await cluster.get(workload_path(kind, NAMESPACE, name))
         if live is not None and not _created_here(labels_of(live)):
-            fix = "change the document and deploy it" if OWN.owns(labels_of(live)) else "ask its creator"
+            fix = "change the document and deploy it" if SOLE_TENANT.owns(labels_of(live)) else "ask its creator"
             raise Refusal(f"{kind} {name} was not created with this interface", where=self.site.name, fix=fix)
         return live
 
@@ -180,8 +180,8 @@ class ManagedCluster:
         return await self.site.cluster()
 
 
-def _created_here(marks: Marks) -> bool:
-    return OWN.owns(marks) and marks.get(MANIFEST) == BY_HAND
+def _created_here(marks: Labels) -> bool:
+    return SOLE_TENANT.owns(marks) and marks.get(MANIFEST) == BY_HAND
 
 
 def _has_size(row: ReplicationControllerRow, size: int) -> bool:

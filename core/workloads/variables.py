@@ -13,7 +13,7 @@ from core.model.schema.declaration import Declaration
 from core.model.schema.env_values import ConnectionValue, EnvValue, GeneratedValue, SecretValue, SharedValue
 from core.model.schema.pod import KubernetesPod
 from core.store.vault import UNMARKED, MarkedSecret, Vault
-from core.workloads.credentials import Credential, FormerDocuments
+from core.workloads.credentials import Credential, PreviousDocuments
 
 Value = str | MarkedSecret
 Variables = Mapping[str, Mapping[str, Value]]
@@ -27,19 +27,19 @@ NOT_GENERATED = MarkedSecret("", UNMARKED)
 class ValueSources:
     """The sources of variables' values: the document, the recorded endpoints by component, and the secrets.
 
-    `kept` returns the address that a connection was last given, by "component/application/variable"; it is used as long
-    as it is valid. `noted` returns the digest for which an application's hooks were last called, by
-    "component/application". `keep` and `note` store these values. `former` gives the documents of former deployments.
+    `last_address` returns the address last used for a connection, by "component/application/variable"; it is reused
+    while it is valid. `last_hook_digest` returns the digest for which an application's hooks were last called, by
+    "component/application". `previous_documents` returns the documents of earlier deployments.
     """
 
     declaration: Declaration
     recorded: Callable[[str], Sequence[Endpoint]]
     vault: Vault
-    kept: Callable[[str], str | None] = lambda key: None
-    keep: Callable[[str, str], None] = lambda key, value: None
-    noted: Callable[[str], str | None] = lambda key: None
-    note: Callable[[str, str], None] = lambda key, value: None
-    former: FormerDocuments = tuple
+    last_address: Callable[[str], str | None] = lambda key: None
+    save_address: Callable[[str, str], None] = lambda key, value: None
+    last_hook_digest: Callable[[str], str | None] = lambda key: None
+    save_hook_digest: Callable[[str, str], None] = lambda key, value: None
+    previous_documents: PreviousDocuments = tuple
 
 
 class Resolver:
@@ -86,7 +86,9 @@ class Resolver:
         self, holder: ApplicationHost, application: Application, name: str, value: GeneratedValue
     ) -> MarkedSecret:
         sources = self._sources
-        credential = Credential(sources.vault, sources.declaration, sources.former, holder, application, name)
+        credential = Credential(
+            sources.vault, sources.declaration, sources.previous_documents, holder, application, name
+        )
         return credential.make(value) if self._generate else credential.find() or NOT_GENERATED
 
     def _connection(self, holder: ApplicationHost, application: Application, name: str, value: ConnectionValue) -> str:
@@ -107,12 +109,12 @@ class Resolver:
         if owner.name == holder.name and isinstance(holder, KubernetesPod):
             return LOOPBACK, value.port
         known = [endpoint for endpoint in self._sources.recorded(owner.name) if endpoint.application == target.name]
-        kept = self._sources.kept(key) if key else None
+        kept = self._sources.last_address(key) if key else None
         found = nearest(known, required_scope(holder, owner), value.port, value.protocol, kept=kept)
         if found is None:
             raise Unknown(f"the address of {owner.name}/{target.name}")
         if self._generate and key and kept != found.place:
-            self._sources.keep(key, found.place)
+            self._sources.save_address(key, found.place)
         return found.address, found.port
 
     def _target(

@@ -17,7 +17,7 @@ from core.kube.client.errors import Forbidden
 from core.kube.rows import AnyRow, PodRow
 from core.store.store import Store
 from core.support.errors import Trouble
-from core.workloads.pods.manifest import workload_manifest
+from core.workloads.pods.rendering import workload_manifest
 from tests.apiserver.servers import guest
 from tests.simulator.lab import Lab
 from tests.writers import one_writer

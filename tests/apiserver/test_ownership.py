@@ -16,8 +16,8 @@ from core.kube.operations.drain import drain
 from core.kube.operations.scale import scale
 from core.kube.rows import PodRow
 from core.support.errors import Refusal
-from core.workloads.place import OWN
 from core.workloads.pods.ownership import apply_owned, labels_of
+from core.workloads.tenant import SOLE_TENANT
 
 Object = dict[str, Any]
 
@@ -43,13 +43,13 @@ def _manifest(kind: str, name: str, **labels: str) -> Object:
 
 @pytest.mark.parametrize("kind", SPECS)
 async def test_only_what_was_looked_at_is_written_over(cluster: Cluster, kind: str) -> None:
-    mine = _manifest(kind, "mine", **OWN.labels("mine"))
+    mine = _manifest(kind, "mine", **SOLE_TENANT.labels("mine"))
     made = await cluster.apply(mine, over="")
     assert made["metadata"]["resourceVersion"] != "1"
     with pytest.raises(Conflict):
         await cluster.apply(mine, over="")
     mine["metadata"]["annotations"] = {"changed": "yes"}
-    changed = await apply_owned(cluster, mine, OWN.owned_by("mine"))
+    changed = await apply_owned(cluster, mine, SOLE_TENANT.owned_by("mine"))
     assert changed["metadata"]["uid"] == made["metadata"]["uid"]
     with pytest.raises(Conflict):
         await cluster.apply(mine, over=made["metadata"]["resourceVersion"])
@@ -59,9 +59,11 @@ async def test_only_what_was_looked_at_is_written_over(cluster: Cluster, kind: s
 async def test_what_others_made_stays_as_it_is(cluster: Cluster, kind: str) -> None:
     theirs = await cluster.apply(_manifest(kind, "theirs"))
     with pytest.raises(Refusal, match=f"{kind.rpartition('/')[2]} theirs in namespace default"):
-        await apply_owned(cluster, _manifest(kind, "theirs", **OWN.labels("mine")), OWN.owned_by("mine"))
+        await apply_owned(
+            cluster, _manifest(kind, "theirs", **SOLE_TENANT.labels("mine")), SOLE_TENANT.owned_by("mine")
+        )
     path = await cluster.path_of(theirs)
-    assert not OWN.owns(labels_of(await cluster.get(path) or {}))
+    assert not SOLE_TENANT.owns(labels_of(await cluster.get(path) or {}))
 
 
 async def test_an_object_is_deleted_and_scaled_only_as_it_was_looked_at(cluster: Cluster) -> None:

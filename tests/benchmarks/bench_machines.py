@@ -20,10 +20,10 @@ from pathlib import Path
 from core.engine.step import Level
 from core.machines.apply_state import apply_state
 from core.machines.artifacts import Artifacts
-from core.machines.connection import Connection
-from core.machines.connections import Connections
 from core.machines.difference import diff
 from core.machines.facts import gather, gather_host
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.connections import Connections
 from core.machines.state import DesiredState, Directory, File, Unit
 from core.simulator.world import World
 from tests.benchmarks.calibration import calibrate

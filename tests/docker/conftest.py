@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from core.machines.access import Access
+from core.machines.ssh.access import Access
 from tests.kubernetes.lab import Lab, obstacle, registry_running
 
 ENVIRONMENT = "dock"

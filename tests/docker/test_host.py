@@ -9,7 +9,7 @@ import time
 import urllib.request
 from typing import Any
 
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.workloads.docker.engine import open_engine
 from core.workloads.docker.labels import Owner
 from tests.docker.conftest import ENVIRONMENT, MACHINE, DockerLab

@@ -16,8 +16,8 @@ from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
 from core.store.vault import Vault
 from core.workloads.pods.claims import claim_manifests, local_volume
-from core.workloads.pods.manifest import Manifest, files_manifest, secret_manifest, workload_manifest
-from core.workloads.pods.ports import wanted_services
+from core.workloads.pods.ports import desired_services
+from core.workloads.pods.rendering import Manifest, files_manifest, secret_manifest, workload_manifest
 from core.workloads.variables import Resolver, ValueSources
 from tests.kubernetes.lab import Lab, document
 
@@ -80,7 +80,7 @@ def every_manifest(folder: Path) -> list[Manifest]:
     found: list[Manifest] = []
     for one in environment.pods():
         values = Resolver(around, one, generate=True).all(one.applications)
-        found += [each.manifest for each in wanted_services(environment, "alpha", one, [])]
+        found += [each.manifest for each in desired_services(environment, "alpha", one, [])]
         for application in one.applications:
             kept = secret_manifest(one, application, values[application.name]), files_manifest(one, application)
             found += [each for each in kept if each is not None]

@@ -9,8 +9,8 @@ from pathlib import Path
 
 from core.engine.step import Level
 from core.environment.access.ssh_keys import host_key, login_key
-from core.machines.access import Access
-from core.machines.connection import Connection
+from core.machines.ssh.access import Access
+from core.machines.ssh.connection import Connection
 from core.providers.base import MachineSpec
 from core.providers.nspawn.provider import NspawnCloud
 from tests.mirror import store

@@ -9,8 +9,8 @@ import asyncssh
 import pytest
 
 from core.machines.artifacts import Artifacts
-from core.machines.connection import Connection
-from core.machines.connections import Connections
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.connections import Connections
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
 from tests.simulator.keys import Keys

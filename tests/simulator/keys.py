@@ -8,7 +8,7 @@ from typing import Any
 
 import asyncssh
 
-from core.machines.access import Access
+from core.machines.ssh.access import Access
 from core.simulator.addresses import SSH_PORT
 from core.simulator.machine.machine import Machine, MachineSpec
 

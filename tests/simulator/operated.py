@@ -15,7 +15,7 @@ from core.cluster.spec.certificates import cluster_leaves, node_leaves
 from core.cluster.spec.membership import Member
 from core.environment.context import EnvironmentContext
 from core.kube.client.api import Cluster
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.model.document import parse
 from core.store.store import Store
 from core.support.errors import Transient, Trouble

@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 from core.api.home.versions import ClusterVersions, KnownVersions, NewerVersion
 from core.backend.records import Records
 from core.cluster.spec.versions import newest_versions, recorded_versions
-from core.machines.artifacts import VersionTable, known_table, version_table
+from core.machines.artifacts import VersionTable, effective_table, version_table
 from core.machines.artifacts.download import Downloads
 from core.machines.artifacts.updates import accept_update, list_newer
 from core.model.schema.cluster import KubernetesCluster
@@ -29,7 +29,7 @@ class Versions:
 
     def known(self) -> KnownVersions:
         """The known versions and those of all clusters, from the database alone."""
-        table = known_table(self._home)
+        table = effective_table(self._home)
         clusters = tuple(self._clusters(table))
         return KnownVersions(table.minors, table.minors != version_table().minors, clusters)
 
@@ -51,7 +51,7 @@ class Versions:
             Refusal: it is damaged, or older than the known one.
         """
         content = await _content(source)
-        return content, list_newer(known_table(self._home), content)
+        return content, list_newer(effective_table(self._home), content)
 
     def accept(self, content: bytes, digest: str) -> None:
         """Use a table from now on. Raises `Refusal` if it does not have this SHA-256."""

@@ -129,12 +129,12 @@ def image(directory: Path, minors: Sequence[str], *, arch: str, system: str, bui
 
     async def work(backend: Backend) -> ImageBuild:
         from core.environment.artifacts import open_artifacts
-        from core.machines.artifacts import known_table
+        from core.machines.artifacts import effective_table
         from core.providers.openstack.image.build import bake
 
         if build and shutil.which(BUILDER) is None:
             raise Refusal(f"{BUILDER} is not installed", fix="pip install diskimage-builder, or leave out --build")
-        artifacts = open_artifacts(read_settings(), known_table(backend.store.home))
+        artifacts = open_artifacts(read_settings(), effective_table(backend.store.home))
         try:
             return await bake(artifacts, directory, minors or VERSIONS, arch, system)
         finally:

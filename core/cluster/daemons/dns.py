@@ -5,7 +5,7 @@ dnspython is imported with the first query: most commands make none.
 
 from __future__ import annotations
 
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.support.errors import Transient
 
 

@@ -11,7 +11,7 @@ from core.cluster.spec.blueprint import Blueprint, drop_in_file, pair_files, ren
 from core.cluster.spec.certificates import ETCD_MEMBER
 from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.machines.state import Binary, DesiredState, Directory, File, Unit
 from core.support.errors import Transient
 

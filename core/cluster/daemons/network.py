@@ -10,7 +10,7 @@ from core.cluster.daemons.etcd import etcdctl
 from core.cluster.spec.blueprint import Blueprint, pair_files, secret_file, unit_file
 from core.cluster.spec.layout import Node
 from core.cluster.templates import TEMPLATES
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.machines.state import Binary, DesiredState, Directory, File, Unit
 from core.support.errors import Unreachable
 

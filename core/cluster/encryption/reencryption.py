@@ -13,7 +13,7 @@ from core.engine.step import Change, Report, Step
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows import AnyRow
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.support.errors import Trouble
 
 _PREFIX = "/registry/secrets/"

@@ -14,7 +14,7 @@ from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.daemons.etcd import etcdctl
 from core.cluster.spec.certificates import ETCD_API, ETCD_NETWORK, ETCD_OPERATOR
 from core.engine.step import Change, Report, Step
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.support.errors import Transient
 
 PREFIXES = {"calico": "/calico/", "flannel": "/coreos.com/network/"}

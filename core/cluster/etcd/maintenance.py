@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.etcd import etcdctl, list_members
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.support.errors import Trouble
 
 _WORTH, _FREE = 100 * 1024**2, 0.45

@@ -14,7 +14,7 @@ from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import quorum
 from core.cluster.templates import TEMPLATES
 from core.engine.step import Report
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.support.errors import Refusal, Trouble
 
 _SCRIPT = TEMPLATES.joinpath("rescue.sh").read_text(encoding="utf-8")

@@ -25,7 +25,7 @@ from core.cluster.immutable_options import OPTIONS
 from core.cluster.spec.keyring import Keyring
 from core.cluster.spec.versions import recorded_versions
 from core.engine.step import Change, Report, Step
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.model.schema.versions import version_order
 from core.store.keys import private_draft
 from core.support.errors import Refusal, Transient, Trouble

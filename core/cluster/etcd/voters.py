@@ -22,9 +22,10 @@ from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member, MemberChange, all_voters_started, why_unsafe
 from core.engine.step import Change, Report, Step
 from core.machines.apply_state import apply_state
-from core.machines.connection import Connection
 from core.machines.difference import diff
-from core.machines.facts import Facts, gather
+from core.machines.facts import gather
+from core.machines.observed import Facts
+from core.machines.ssh.connection import Connection
 from core.machines.steps import Unknown
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Transient, Trouble

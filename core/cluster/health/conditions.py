@@ -25,7 +25,7 @@ from core.cluster.spec.versions import node_versions, versions_condition
 from core.cluster.volumes.condition import reminders, volumes_condition
 from core.cluster.volumes.local import local_volumes
 from core.engine.step import Change
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.machines.steps import Unknown
 from core.support.errors import Trouble
 

@@ -12,8 +12,8 @@ from core.cluster.spec.layout import Node
 from core.cluster.updates.rolling import UpdateOrder
 from core.engine.step import Change, Report, Step
 from core.machines.bundle.archive import Bundle, image_member
-from core.machines.connection import Connection
-from core.machines.outcome import command_error
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.errors import command_error
 
 _PODS, _SERVICES = "k8s.io", "gondolier"
 """containerd's namespaces: that of the kubelet, and that of the pod network's services."""
@@ -92,7 +92,7 @@ class _Loading:
         """The labels come last, and only to this name: an image that has them is whole."""
         load = f"{_ctr(namespace)} import --local - >/dev/null"
         command = f"{load} && {_label(namespace, image, self._mark(image), 'pinned')}"
-        done = await connection.feed(command, self.bundle.pieces(image_member("containerd", image)), timeout=1800)
+        done = await connection.feed(command, self.bundle.chunks(image_member("containerd", image)), timeout=1800)
         if done.status:
             raise command_error(self.node.name, command, done)
 

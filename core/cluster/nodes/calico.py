@@ -11,10 +11,10 @@ from core.cluster.daemons.network import calicoctl, calicoctl_state
 from core.cluster.daemons.system_objects import differing_paths
 from core.engine.step import Change, Report, Step
 from core.machines.apply_state import apply_state
-from core.machines.connection import Connection
 from core.machines.difference import diff
 from core.machines.facts import gather
-from core.machines.outcome import last_lines
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.errors import last_lines
 from core.machines.steps import Unknown
 from core.support.errors import Transient
 from core.support.programs import Completed

@@ -6,7 +6,7 @@ import shlex
 
 from core.cluster.templates import TEMPLATES
 from core.engine.step import Report
-from core.machines.connections import Connections
+from core.machines.ssh.connections import Connections
 from core.support.errors import Trouble
 
 _CONNECT_TIMEOUT = 20.0

@@ -34,8 +34,8 @@ from core.cluster.spec.layout import Node
 from core.cluster.spec.versions import ROLLING_BACK
 from core.engine.step import Change, Report, Step
 from core.machines.apply_state import apply_state
-from core.machines.connection import Connection
 from core.machines.facts import gather
+from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState
 from core.machines.steps import Unknown
 from core.support.backoff import Backoff

@@ -25,7 +25,7 @@ from core.cluster.waiting import api_problem, wait_until_done
 from core.engine.step import Change, Report, Step
 from core.kube.client import paths
 from core.kube.client.api import Cluster
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.machines.state import DesiredState, combine
 from core.machines.steps import Unknown, Verify
 from core.model.schema.secret import Credentials

@@ -16,8 +16,7 @@ from core.cluster.spec.membership import cluster_voters
 from core.cluster.spec.pki import Pair, Pki
 from core.cluster.templates import TEMPLATES
 from core.kube.client.embedded_kubeconfig import API_PORT, EmbeddedCertificates, embedded_kubeconfig
-from core.machines.facts import HostFacts
-from core.machines.observed import RESOLV_CONF
+from core.machines.observed import RESOLV_CONF, HostFacts
 from core.machines.state import DesiredState, File
 from core.machines.steps import Unknown
 from core.model.schema.cluster import KubernetesCluster
@@ -114,7 +113,7 @@ class Blueprint:
     def versioned(self, state: DesiredState, *files: File) -> DesiredState:
         """A state whose programs have versions, as have these files, which name an image."""
         paths = (*(binary.path for binary in state.binaries), *(file.path for file in files))
-        return replace(state, kept=frozenset(paths)) if self.keeps_versions else state
+        return replace(state, preserved=frozenset(paths)) if self.keeps_versions else state
 
     def address(self, node: Node) -> str:
         try:

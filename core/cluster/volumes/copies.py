@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from core.cluster.context import ClusterContext
 from core.cluster.spec.layout import Node
 from core.cluster.volumes.local import LocalVolume, local_volumes
-from core.machines.trees import Tree, find_trees, new_stamp
+from core.machines.directory_trees import Tree, find_trees, new_stamp
 from core.support.errors import Trouble
 
 EMPTY_START = 1

@@ -12,7 +12,7 @@ from core.cluster.volumes.copies import Survey, survey_volumes
 from core.cluster.volumes.local import ROOTS, LocalVolume
 from core.cluster.waiting import api_problem
 from core.engine.step import Change, Loss, Report, Step
-from core.machines.trees import LONGEST, find_trees
+from core.machines.directory_trees import TREE_TIMEOUT, find_trees
 from core.support.errors import Refusal, Transient, Unreachable
 
 PHASE = "move-data"
@@ -22,7 +22,7 @@ def evacuation_step(context: ClusterContext, node: Node, requires: Sequence[str]
     """Move a machine's volumes; those of a dead one are its losses. `gone` are machines that are replaced with it."""
     leaving, title = Evacuation(context, node, gone), f"move the volumes of {node.name}"
     step = context.step(PHASE, title, leaving.probe, leaving.apply, node=node, requires=frozenset(requires))
-    return replace(step, deadline=LONGEST, losses=leaving.losses, removes=True)
+    return replace(step, deadline=TREE_TIMEOUT, losses=leaving.losses, removes=True)
 
 
 @dataclass(slots=True)

@@ -19,8 +19,8 @@ from core.cluster.volumes.local import LOST, PARKED, VOLUMES, LocalVolume
 from core.cluster.volumes.placement import Placement, read_placement
 from core.engine.step import Report
 from core.kube.client.api import Cluster
-from core.machines import trees
-from core.machines.connection import Connection
+from core.machines import directory_trees
+from core.machines.ssh.connection import Connection
 from core.support.errors import Refusal, Trouble
 
 RESERVE = 1024**3
@@ -78,10 +78,14 @@ async def _first_with_space(
     promised: dict[str, int],
 ) -> str:
     """The first of the nodes that can take the group, whose size is added to what is `promised` to it."""
-    sizes = [await trees.used_bytes(await _connect(context, survey.holder(each)), each.directory) for each in group]
+    sizes = [
+        await directory_trees.used_bytes(await _connect(context, survey.holder(each)), each.directory) for each in group
+    ]
     free: dict[str, int] = {}
     for node in nodes:
-        free[node] = await trees.free_bytes(await _connect(context, node), group[0].directory) - promised.get(node, 0)
+        free[node] = await directory_trees.free_bytes(await _connect(context, node), group[0].directory) - promised.get(
+            node, 0
+        )
         if free[node] >= sum(sizes) + RESERVE:
             promised[node] = promised.get(node, 0) + sum(sizes)
             return node
@@ -119,9 +123,9 @@ async def _move(context: ClusterContext, survey: Survey, volume: LocalVolume, mo
         if pod["spec"]["nodeName"] == source.name:
             await binding.wait_for_termination(api, pod, volume)
     report(f"{volume.title}: copying its data from {source.name} to {move.target}")
-    aside = await trees.copy_tree(source, directory, target, directory, survey.next_stamp(volume))
+    aside = await directory_trees.copy_tree(source, directory, target, directory, survey.next_stamp(volume))
     _report_aside(volume, move.target, aside, report)
-    await trees.remove_tree(source, directory)
+    await directory_trees.remove_tree(source, directory)
     # Until the last of a pod's volumes has arrived, the pod cannot run with the others.
     waits = move.parked or volume != move.volumes[-1]
     await _bind(api, volume.annotated({PARKED: "true" if waits else None}), move.target, report)
@@ -146,12 +150,12 @@ async def bind_to_data(context: ClusterContext, survey: Survey, volume: LocalVol
     await binding.withdraw(api, volume)
     await binding.stop_consumers(api, volume, report, exclude=holder)
     # Pods will write here, so a copy on a machine that does not answer now must never count as the later one.
-    await trees.stamp_tree(await _connect(context, holder), volume.directory, survey.next_stamp(volume))
+    await directory_trees.stamp_tree(await _connect(context, holder), volume.directory, survey.next_stamp(volume))
     for machine in survey.trees:
         connection = await _connect(context, machine)
-        await trees.discard_incoming(connection, volume.directory)
+        await directory_trees.discard_incoming(connection, volume.directory)
         if machine != holder and machine in survey.copies(volume):
-            _report_aside(volume, machine, await trees.set_aside(connection, volume.directory), report)
+            _report_aside(volume, machine, await directory_trees.set_aside(connection, volume.directory), report)
     await _bind(api, volume.annotated({PARKED: "true"} if holder != volume.node else {}), holder, report)
     report(f"{volume.title} is bound to {holder}, where its data is")
 
@@ -185,7 +189,7 @@ async def _start_empty(context: ClusterContext, volume: LocalVolume, node: str, 
     # The note has the mark of the loss before the directory exists, after which nothing else would show it.
     await binding.withdraw(api, volume)
     await binding.stop_consumers(api, volume, report)
-    await trees.create_tree(await _connect(context, node), volume.directory, stamp)
+    await directory_trees.create_tree(await _connect(context, node), volume.directory, stamp)
     await _bind(api, volume, node, report)
 
 

@@ -18,7 +18,7 @@ from core.cluster.volumes.evacuation import PHASE as MOVE
 from core.cluster.volumes.local import PARKED, LocalVolume, local_volumes
 from core.cluster.volumes.placement import read_placement
 from core.engine.step import Change, Loss, Report, Step
-from core.machines.trees import LONGEST
+from core.machines.directory_trees import TREE_TIMEOUT
 
 BIND, LOSE, UNPARK = "volumes", "lost-data", "unpark"
 _TITLES = {BIND: "bind volumes to their data", LOSE: "replace lost volumes", UNPARK: "move parked volumes"}
@@ -90,7 +90,7 @@ def _ids(context: ClusterContext, phase: str, nodes: Sequence[Node]) -> list[str
 
 def _step(context: ClusterContext, phase: str, part: _Binding | _Losing | _Unparking, before: str) -> Step:
     requires = frozenset({context.id(before)})
-    return context.step(phase, _TITLES[phase], part.probe, part.apply, requires=requires, deadline=LONGEST)
+    return context.step(phase, _TITLES[phase], part.probe, part.apply, requires=requires, deadline=TREE_TIMEOUT)
 
 
 @dataclass(frozen=True, slots=True)

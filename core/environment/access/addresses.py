@@ -7,8 +7,8 @@ from pathlib import Path
 
 from core.environment.access.logins import declared_access, with_login
 from core.environment.access.ssh_keys import host_key
-from core.machines.access import Access
-from core.machines.routes import BASTION, Route, route
+from core.machines.ssh.access import Access
+from core.machines.ssh.routes import BASTION, Route, route
 from core.model.environment import Environment
 from core.model.schema.ssh_login import Login
 from core.store.machines import MachineRecord

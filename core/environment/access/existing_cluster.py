@@ -18,7 +18,7 @@ from core.model.schema.providers import Kubeconfig
 from core.providers.ownership import AlreadyOwned
 from core.store.store import Store
 from core.support.errors import Refusal, Trouble
-from core.workloads.place import Place
+from core.workloads.tenant import Tenant
 
 _IDENTITY, _NAMESPACE = "cluster", "namespace"
 """The store's keys, of the environment as a whole, for what it was deployed to."""
@@ -63,10 +63,10 @@ class ExistingCluster:
         self._opening = asyncio.Lock()
 
     @property
-    def place(self) -> Place:
+    def tenant(self) -> Tenant:
         """Where the environment's objects are in the cluster."""
         record = self._store.environments.require(self._environment)
-        return Place(self.namespace, f"{record.name}.{record.id.replace('-', '')[:12]}")
+        return Tenant(self.namespace, f"{record.name}.{record.id.replace('-', '')[:12]}")
 
     @property
     def namespace(self) -> str:

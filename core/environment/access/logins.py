@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import replace
 
-from core.machines.access import Access
-from core.machines.ssh_config import declared_place
+from core.machines.ssh.access import Access
+from core.machines.ssh.config import resolve_login
 from core.model.environment import Environment
 from core.model.schema.secret import SecretReference
 from core.model.schema.ssh_login import Login
@@ -41,7 +41,7 @@ def with_login(access: Access, declared: Login) -> Access:
 
 def declared_access(name: str, declared: Login, jump: Access | None = None) -> Access:
     """Access to a machine whose address is declared."""
-    found = declared_place(declared)
+    found = resolve_login(declared)
     return with_login(Access(name, found.address, found.port, found.user, declared.host_key, None, jump), declared)
 
 
@@ -72,7 +72,7 @@ async def unlock_keys(environment: Environment, ask: Ask) -> None:
 
 
 async def _locked(declared: Login) -> bool:
-    from core.machines.login_keys import PassphraseNeeded
+    from core.machines.ssh.login_keys import PassphraseNeeded
 
     try:
         await _tried(declared)
@@ -90,7 +90,7 @@ def _by_key(environment: Environment) -> Iterable[Sequence[Login]]:
 
 
 async def _tried(declared: Login) -> None:
-    from core.machines.login_keys import login_keys
+    from core.machines.ssh.login_keys import login_keys
 
     async with login_keys(declared_access("", declared)):
         pass

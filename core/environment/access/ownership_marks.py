@@ -8,7 +8,7 @@ from pathlib import Path
 
 from core.cluster.nodes.cleanup import clean_up_machine
 from core.cluster.spec.key_rotation import FIRST_AUTHORITY
-from core.machines.connections import Connections
+from core.machines.ssh.connections import Connections
 from core.providers.marks import Mark, fingerprint
 from core.providers.ownership import Ownership
 from core.store.home import home_identity

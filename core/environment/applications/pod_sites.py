@@ -8,14 +8,14 @@ from core.environment.applications.endpoints import record_endpoints
 from core.environment.applications.variables import value_sources
 from core.environment.context import EnvironmentContext
 from core.model.ports.endpoint import GatewayAddress
-from core.workloads.pods.context import AddressPatience, Site
+from core.workloads.pods.context import AddressTimeouts, WorkloadContext
 
-ADDRESS_PATIENCE = AddressPatience()
+ADDRESS_PATIENCE = AddressTimeouts()
 
 
-def pod_site(context: EnvironmentContext, cluster: ClusterContext) -> Site:
+def pod_site(context: EnvironmentContext, cluster: ClusterContext) -> WorkloadContext:
     """The place of a cluster's pods."""
-    return Site(
+    return WorkloadContext(
         sources=value_sources(context),
         name=cluster.name,
         cluster=cluster.api,
@@ -26,18 +26,18 @@ def pod_site(context: EnvironmentContext, cluster: ClusterContext) -> Site:
     )
 
 
-def existing_site(context: EnvironmentContext, existing: ExistingCluster) -> Site:
+def existing_site(context: EnvironmentContext, existing: ExistingCluster) -> WorkloadContext:
     """The place of the pods in a cluster that exists."""
-    return Site(
+    return WorkloadContext(
         sources=value_sources(context),
         name=context.name,
         cluster=existing.api,
         exists=lambda: True,
         gateways=lambda: (),
         record=lambda component, endpoints: record_endpoints(context, component, endpoints),
-        place=existing.place,
+        tenant=existing.tenant,
         publish=existing.provider.publish,
-        address_patience=ADDRESS_PATIENCE,
+        address_timeouts=ADDRESS_PATIENCE,
     )
 
 

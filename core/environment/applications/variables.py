@@ -37,11 +37,11 @@ def value_sources(context: EnvironmentContext) -> ValueSources:
         declaration=context.environment,
         recorded=lambda component: recorded_endpoints(context, component),
         vault=Vault(context.keys / "secrets"),
-        kept=partial(found, prefix=_CONNECTION),
-        keep=partial(put, prefix=_CONNECTION),
-        noted=partial(found, prefix=_INSTALLED),
-        note=partial(put, prefix=_INSTALLED),
-        former=cache(lambda: list(_former_documents(context))),
+        last_address=partial(found, prefix=_CONNECTION),
+        save_address=partial(put, prefix=_CONNECTION),
+        last_hook_digest=partial(found, prefix=_INSTALLED),
+        save_hook_digest=partial(put, prefix=_INSTALLED),
+        previous_documents=cache(lambda: list(_former_documents(context))),
     )
 
 

@@ -13,10 +13,10 @@ from core.kube.logs.lines import LogItem
 from core.model.schema.container import Application
 from core.support.errors import Refusal, Trouble
 from core.workloads.docker.actions import container_usage, recreate_containers, restart_containers
-from core.workloads.docker.context import HostSite
+from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.logs import host_log
 
-Work = Callable[[HostSite, Sequence[Application], Report], Awaitable[None]]
+Work = Callable[[DockerHostContext, Sequence[Application], Report], Awaitable[None]]
 
 HOST_ACTIONS: dict[str, Work] = {
     "restart-containers": restart_containers,
@@ -53,7 +53,7 @@ async def usage_of_host(context: EnvironmentContext, host: str, application: str
     return await container_usage(site, _chosen(site, application))
 
 
-async def _site(context: EnvironmentContext, host: str) -> HostSite:
+async def _site(context: EnvironmentContext, host: str) -> DockerHostContext:
     await context.observe()
     site = host_site(context, context.hosts[host])
     if not site.exists():
@@ -64,7 +64,7 @@ async def _site(context: EnvironmentContext, host: str) -> HostSite:
     return site
 
 
-def _chosen(site: HostSite, application: str) -> list[Application]:
+def _chosen(site: DockerHostContext, application: str) -> list[Application]:
     """The application of this name, or all of the host.
 
     Raises:

@@ -10,7 +10,7 @@ from core.environment.access.former_hosts import former_hosts, former_login
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts.volume_handover import volumes_by_former_owner
 from core.environment.host_context import HostContext
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.store.machines import MachineRecord
 
 _EXCHANGED = "exchanged-machines"

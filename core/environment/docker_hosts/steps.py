@@ -20,7 +20,7 @@ from core.model.ports.endpoint import GatewayAddress
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.providers.machine_context import Node
 from core.support.errors import Trouble
-from core.workloads.docker.context import HostSite
+from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Container, open_engine
 from core.workloads.docker.labels import APPLICATION, Owner
 from core.workloads.docker.steps import host_steps
@@ -56,9 +56,9 @@ def _open_ports(context: EnvironmentContext, host: DockerStandaloneHost, inside:
     return ports_steps(context, host.name, lambda: published_ports(context, [host.name]), known)
 
 
-def host_site(context: EnvironmentContext, host: HostContext) -> HostSite:
+def host_site(context: EnvironmentContext, host: HostContext) -> DockerHostContext:
     """The place of a host's applications."""
-    return HostSite(
+    return DockerHostContext(
         sources=value_sources(context),
         host=host.host,
         connect=lambda: host.connect(host.node),

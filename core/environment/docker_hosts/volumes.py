@@ -19,9 +19,9 @@ from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts import former_machines as former
 from core.environment.docker_hosts.volume_handover import volumes_by_former_owner
 from core.environment.host_context import HostContext
-from core.machines import trees
-from core.machines.connection import Connection
-from core.machines.trees import Tree
+from core.machines import directory_trees
+from core.machines.directory_trees import Tree
+from core.machines.ssh.connection import Connection
 from core.model.schema.container import ClaimVolume
 from core.model.schema.docker_host import DockerStandaloneHost
 from core.store.machines import MachineRecord
@@ -54,7 +54,13 @@ def with_host_volumes(context: EnvironmentContext, host: HostContext, steps: Seq
     )
     title, engine = f"move volumes to {host.node.name}", frozenset({host.id("engine", host.node)})
     move = host.step(
-        "move-data", title, moving.probe, moving.apply, node=host.node, requires=engine, deadline=trees.LONGEST
+        "move-data",
+        title,
+        moving.probe,
+        moving.apply,
+        node=host.node,
+        requires=engine,
+        deadline=directory_trees.TREE_TIMEOUT,
     )
     move = replace(move, after=frozenset(step.id for step in steps if step.phase == "image"), losses=moving.losses)
     needs = {"create": {note.id}, "container": {move.id}}
@@ -211,7 +217,7 @@ class _Move:
             return _Former(record, "is not running" if machine else "does not exist any more")
         try:
             connection = await former.connect_former(self.context, record)
-            if not await trees.find_trees(connection, [_DOCKERS]):
+            if not await directory_trees.find_trees(connection, [_DOCKERS]):
                 return _Former(record)
         except Trouble as trouble:
             if keeps:
@@ -239,7 +245,7 @@ class _Move:
         if not self.host.exists(self.host.node) or former.being_replaced(self.context, self.host):
             return {}
         connection = await self.host.connect(self.host.node)
-        if not await trees.find_trees(connection, [_DOCKERS]):
+        if not await directory_trees.find_trees(connection, [_DOCKERS]):
             return {}
         async with open_engine(connection) as engine:
             directories = {volume["Name"]: volume["Mountpoint"] for volume in await engine.volumes()}
@@ -257,14 +263,14 @@ class _Move:
             await engine.create_volume(volume.name, self._owner)
             directory = (await engine.volume(volume.name) or {})["Mountpoint"]
         report(f"volume {volume.name}: copying its data from {volume.connection.name} to {target.name}")
-        stamp = trees.new_stamp(volume.tree, *([older.tree] if older else []))
-        if aside := await trees.copy_tree(volume.connection, volume.directory, target, directory, stamp):
+        stamp = directory_trees.new_stamp(volume.tree, *([older.tree] if older else []))
+        if aside := await directory_trees.copy_tree(volume.connection, volume.directory, target, directory, stamp):
             report(f"{target.name} had older files for volume {volume.name}: they are kept in {aside}", "warning")
         report(f"volume {volume.name}: its data is on {target.name} now, and was verified")
 
 
 async def _with_content(connection: Connection, directories: Mapping[str, str]) -> list[_Volume]:
-    existing = await trees.find_trees(connection, [path for path in directories.values() if path])
+    existing = await directory_trees.find_trees(connection, [path for path in directories.values() if path])
     volumes = (
         _Volume(name, connection, path, existing[path]) for name, path in directories.items() if path in existing
     )

@@ -12,12 +12,12 @@ from core.environment.context import EnvironmentContext
 from core.kube.client.api import Object
 from core.workloads.manifests.foreign_objects import reasons_to_keep
 from core.workloads.manifests.live import find_live, remove
-from core.workloads.manifests.objects import Name
 from core.workloads.manifests.steps import manifest_steps
-from core.workloads.place import OWN
+from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.claims import ClaimRemoval
 from core.workloads.pods.ownership import apply_owned, labels_of
 from core.workloads.pods.steps import pod_steps
+from core.workloads.tenant import SOLE_TENANT
 
 
 def existing_cluster_steps(context: EnvironmentContext, existing: ExistingCluster) -> list[Step]:
@@ -61,9 +61,9 @@ def _place_step(context: EnvironmentContext, existing: ExistingCluster) -> Step:
     async def apply(_: Sequence[Change], report: Report) -> None:
         found = await existing.opened()
         if not found.has_namespace:
-            labels = existing.place.labels(name)
+            labels = existing.tenant.labels(name)
             body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": existing.namespace, "labels": labels}}
-            await apply_owned(found.api, body, existing.place.owns)
+            await apply_owned(found.api, body, existing.tenant.owns)
             report(f"namespace {existing.namespace} created")
         existing.record(found.identity)
         await existing.close()
@@ -73,13 +73,13 @@ def _place_step(context: EnvironmentContext, existing: ExistingCluster) -> Step:
 
 def _namespace_removal(context: EnvironmentContext, existing: ExistingCluster, requires: frozenset[str]) -> Step:
     """Remove the namespace if the environment created it, and others have nothing in it."""
-    name, place = context.name, existing.place
-    namespace = Name("v1", "Namespace", OWN.namespace, place.namespace)
+    name, tenant = context.name, existing.tenant
+    namespace = ObjectRef("v1", "Namespace", SOLE_TENANT.namespace, tenant.namespace)
 
-    def is_ours(_: Name, live: Object) -> bool:
-        return place.owns(labels_of(live))
+    def is_ours(_: ObjectRef, live: Object) -> bool:
+        return tenant.owns(labels_of(live))
 
-    async def removable() -> list[Name]:
+    async def removable() -> list[ObjectRef]:
         cluster = await existing.api()
         live = await find_live(cluster, [namespace] if existing.provider.create_namespace else [])
         ours = {name: thing for name, thing in live.items() if is_ours(name, thing)}
@@ -91,5 +91,5 @@ def _namespace_removal(context: EnvironmentContext, existing: ExistingCluster, r
     async def apply(_: Sequence[Change], report: Report) -> None:
         await remove(await existing.api(), is_ours, await removable(), report)
 
-    title = f"remove namespace {place.namespace}"
+    title = f"remove namespace {tenant.namespace}"
     return Step(f"{name}/namespace/removed", name, name, "remove", title, probe, apply, requires)

@@ -55,7 +55,7 @@ from core.providers.ownership import AlreadyOwned
 from core.support.errors import Refusal, Trouble
 from core.workloads.manifests.steps import manifest_steps
 from core.workloads.pods.claims import claim_manifests
-from core.workloads.pods.context import Site
+from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.steps import pod_steps
 
 _LOOKS, _LOOK_PAUSE = 3, 2.0
@@ -174,7 +174,9 @@ def _before_pods(cluster: ClusterContext) -> frozenset[str]:
     return frozenset({cluster.id("access"), *gateways, *drained, *registry})
 
 
-async def _with_addons(cluster: ClusterContext, site: Site, raw: Sequence[Step], pods: Sequence[Step]) -> list[Step]:
+async def _with_addons(
+    cluster: ClusterContext, site: WorkloadContext, raw: Sequence[Step], pods: Sequence[Step]
+) -> list[Step]:
     """The steps of add-ons, manifests and pods; only those that use an add-on, or may take its place, wait for it."""
     # An add-on may take the place of raw objects, too: the first of their steps removes them.
     addons = [replace(step, after=step.after | {raw[0].id}) for step in await addon_steps(cluster, site.declaration)]
@@ -210,7 +212,7 @@ def _after_new_workers(cluster: ClusterContext, steps: Sequence[Step]) -> list[S
     return [replace(step, after=after) if step.phase == "workload" else step for step in steps]
 
 
-def _after_forced_drains(cluster: ClusterContext, site: Site, steps: Sequence[Step]) -> list[Step]:
+def _after_forced_drains(cluster: ClusterContext, site: WorkloadContext, steps: Sequence[Step]) -> list[Step]:
     """Create the document's pods without a controller when no drain can delete them any more."""
     forced = cluster.blueprint.cluster.updates.drain.force
     bare = {f"{pod.name}/workload" for pod in site.pods if forced and pod.effective_workload == "Pod"}

@@ -20,8 +20,8 @@ from core.model.schema.scope import Scope
 from core.support.backoff import Backoff
 from core.support.errors import Trouble
 from core.support.shared_requests import SharedRequest
-from core.workloads.place import OWN
-from core.workloads.pods.manifest import service_name
+from core.workloads.pods.rendering import service_name
+from core.workloads.tenant import SOLE_TENANT
 
 SERVED = "served"
 
@@ -77,7 +77,7 @@ async def _status(cluster: ClusterContext, node: Node) -> bytes | None:
 def _services(pod: KubernetesPod) -> set[str]:
     """The possible names of the Services of the pod's applications."""
     return {
-        f"{OWN.namespace}/{service_name(pod.name, application.name, unique=unique)}"
+        f"{SOLE_TENANT.namespace}/{service_name(pod.name, application.name, unique=unique)}"
         for application in pod.applications
         for unique in (True, False)
     }

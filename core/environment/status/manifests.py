@@ -13,9 +13,9 @@ from core.machines.steps import Unknown
 from core.model.schema.manifest import KubernetesManifest
 from core.support.errors import Trouble
 from core.workloads.manifests.live import find_live
-from core.workloads.manifests.objects import differs, wanted_objects
-from core.workloads.place import Place
+from core.workloads.manifests.objects import desired_objects, differs
 from core.workloads.pods.ownership import labels_of
+from core.workloads.tenant import Tenant
 
 _PATIENCE = 15.0
 
@@ -45,7 +45,7 @@ async def probe_manifest(context: EnvironmentContext, component: KubernetesManif
         return replace(manifest_status(component, away), seen=None if away.status == "False" else 0.0)
     try:
         async with asyncio.timeout(_PATIENCE):
-            lacking = await _lacking(await context.api(component.cluster)(), context.place, component)
+            lacking = await _lacking(await context.api(component.cluster)(), context.tenant, component)
     except (Trouble, OSError, TimeoutError, Unknown) as trouble:
         words = str(trouble) or "the API does not answer"
         return replace(manifest_status(component, ConditionStatus("Ready", "Unknown", "CannotLook", words)), seen=0.0)
@@ -58,9 +58,9 @@ async def probe_manifest(context: EnvironmentContext, component: KubernetesManif
     return manifest_status(component, ConditionStatus("Ready", "True", "AllApplied", said), ready)
 
 
-async def _lacking(cluster: Cluster, place: Place, component: KubernetesManifest) -> list[str]:
+async def _lacking(cluster: Cluster, tenant: Tenant, component: KubernetesManifest) -> list[str]:
     """The problems, by object."""
-    wanted, is_ours = wanted_objects(component, place), place.owned_by_manifest(component.name)
+    wanted, is_ours = desired_objects(component, tenant), tenant.owned_by_manifest(component.name)
     live = await find_live(cluster, [one.name for one in wanted])
     words = []
     for one in wanted:

@@ -26,7 +26,7 @@ from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 from core.store.environments import EnvironmentRecord
 from core.support.errors import Trouble
-from core.workloads.place import Place
+from core.workloads.tenant import Tenant
 
 PATIENCE = 15.0
 
@@ -72,7 +72,7 @@ async def live_status(context: EnvironmentContext, record: EnvironmentRecord) ->
         unseen = tuple(replace(_declared(one, unknown), seen=0.0) for one in context.environment.components)
         return replace(found, components=unseen, trouble=str(trouble) or "the provider does not answer")
     parts = await asyncio.gather(*(_component(context, component) for component in context.environment.components))
-    namespace = context.place.namespace
+    namespace = context.tenant.namespace
     return replace(found, components=_in_namespace(parts, namespace), taken=time.time())
 
 
@@ -125,7 +125,7 @@ async def _look_at_pod(context: EnvironmentContext, pod: KubernetesPod) -> Compo
         return replace(_pod_status(pod, (away,), ()), seen=None if away.status == "False" else 0.0)
     try:
         async with asyncio.timeout(PATIENCE):
-            rows = await _replicas(await context.api(pod.cluster)(), context.place, pod)
+            rows = await _replicas(await context.api(pod.cluster)(), context.tenant, pod)
     except (Trouble, OSError, TimeoutError, Unknown) as trouble:
         unknown = ConditionStatus("Ready", "Unknown", "CannotLook", str(trouble) or "the API does not answer")
         return replace(_pod_status(pod, (unknown,), ()), seen=0.0)
@@ -133,8 +133,8 @@ async def _look_at_pod(context: EnvironmentContext, pod: KubernetesPod) -> Compo
     return _pod_status(pod, (_pod_condition(pod, instances),), instances)
 
 
-async def _replicas(cluster: Cluster, place: Place, pod: KubernetesPod) -> Sequence[PodRow]:
-    return await cluster.list(paths.pods(place.namespace), PodRow, labels=place.selector(pod.name))
+async def _replicas(cluster: Cluster, tenant: Tenant, pod: KubernetesPod) -> Sequence[PodRow]:
+    return await cluster.list(paths.pods(tenant.namespace), PodRow, labels=tenant.selector(pod.name))
 
 
 def _pod_condition(pod: KubernetesPod, instances: Sequence[InstanceStatus]) -> ConditionStatus:

@@ -89,7 +89,7 @@ class StatusWatcher:
 
     def _watch(self) -> None:
         """Watch the pods of all clusters, and the nodes of those that the document declares."""
-        pods, existing = paths.pods(self._context.place.namespace), self._context.existing
+        pods, existing = paths.pods(self._context.tenant.namespace), self._context.existing
         watched = [("", pods)] if existing else []
         watched += [(name, path) for name in self._context.clusters for path in ("/api/v1/nodes", pods)]
         for cluster, path in watched:

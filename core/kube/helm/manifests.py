@@ -17,7 +17,7 @@ from core.kube.helm.values import computed
 from core.kube.objects.editing import to_yaml
 from core.model.parsing.yaml_scalars import object_scalar
 from core.support.quantities import parse_quantity
-from core.support.redact.known import NONE_KNOWN, KnownSecrets
+from core.support.redact.known import NO_SECRETS, KnownSecrets
 from core.support.redact.objects import hide_secrets, secrets_in
 
 Identity = tuple[str, str, str, str]
@@ -63,14 +63,14 @@ def notes_text(release: Release, *, reveal: bool) -> str:
     return KnownSecrets(secrets_in([_all_values(release), *manifests])).redact(release.info.notes)
 
 
-def manifest_text(text: str, *, reveal: bool, known: KnownSecrets = NONE_KNOWN) -> str:
+def manifest_text(text: str, *, reveal: bool, known: KnownSecrets = NO_SECRETS) -> str:
     """The text as Helm keeps it; documents with secrets are written anew without them."""
     if reveal:
         return text
     return "\n---".join(_hidden_document(part, known) for part in _split(text))
 
 
-def hooks_text(hooks: Sequence[Hook], *, reveal: bool, known: KnownSecrets = NONE_KNOWN) -> str:
+def hooks_text(hooks: Sequence[Hook], *, reveal: bool, known: KnownSecrets = NO_SECRETS) -> str:
     """All hooks, each with its moments."""
     texts = (manifest_text(hook.manifest, reveal=reveal, known=known).strip() for hook in hooks)
     return "---\n".join(f"# {', '.join(hook.events or ())}\n{text}\n" for hook, text in zip(hooks, texts, strict=True))
@@ -86,7 +86,7 @@ def release_text(release: Release, other: Release, *, reveal: bool) -> str:
 
 
 def objects_text(
-    objects: Iterable[Object], others: Iterable[Object], *, reveal: bool, known: KnownSecrets = NONE_KNOWN
+    objects: Iterable[Object], others: Iterable[Object], *, reveal: bool, known: KnownSecrets = NO_SECRETS
 ) -> str:
     """These objects as YAML; secrets that differ from those in the same one of the others are marked."""
     before = {identity(other): other for other in others}

@@ -20,7 +20,7 @@ from core.model.parsing.yaml_reader import read as read_tree
 from core.model.parsing.yaml_scalars import object_scalar
 from core.model.parsing.yaml_writer import represent_text
 from core.support.errors import NotFound, Refusal
-from core.support.redact.objects import has_marks, hide_secret_data, restore_hidden
+from core.support.redact.objects import has_placeholders, hide_secret_data, restore_hidden
 
 APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
@@ -92,7 +92,7 @@ async def replace_yaml(cluster: Cluster, target: Target, base: str, edited: str)
 
 async def _with_hidden_parts(cluster: Cluster, target: Target, mine: Object) -> Object:
     """An edited object with the real values where it still has the marks that stand for them."""
-    if not has_marks(mine):
+    if not has_placeholders(mine):
         return mine
     return restore_hidden(mine, await read(cluster, target))
 

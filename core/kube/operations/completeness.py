@@ -47,7 +47,7 @@ async def wait_until_complete(api: Cluster, workloads: Collection[str], seconds:
 
     It ends earlier if only pods are missing that no node takes.
     """
-    began, pauses = time.monotonic(), Backoff(most=2)
+    began, pauses = time.monotonic(), Backoff(maximum=2)
     while lacking := await _incomplete(api, workloads):
         waited = time.monotonic() - began
         unplaced = lacking & await _unplaced(api) if waited > UNPLACED_SECONDS else frozenset()
@@ -62,7 +62,7 @@ async def wait_for_spare(api: Cluster, workload: str, seconds: float) -> bool:
 
     It may miss a quarter of its replicas, as during the rollout of a Deployment, and always one.
     """
-    began, pauses = time.monotonic(), Backoff(most=1)
+    began, pauses = time.monotonic(), Backoff(maximum=1)
     while not await _has_spare(api, workload):
         waited = time.monotonic() - began
         if waited > seconds or (waited > UNPLACED_SECONDS and workload in await _unplaced(api)):

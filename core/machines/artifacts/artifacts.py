@@ -16,7 +16,7 @@ from core.machines.artifacts.table import Release, VersionTable, version_table
 from core.machines.bundle.archive import Bundle, program_member
 from core.machines.state import Binary
 from core.support.errors import Refusal, Transient, Trouble
-from core.support.file_lock import hold
+from core.support.file_lock import lock_file
 
 MIRROR_VARIABLE = "GONDOLIER_MIRROR"
 
@@ -67,7 +67,7 @@ class Artifacts:
         """Component versions for a Kubernetes version. Raises `Refusal` if its minor version is not supported."""
         return self.table.versions(version)
 
-    def known(self, binary: Binary, arch: str) -> tuple[Program, ...] | None:
+    def cached_programs(self, binary: Binary, arch: str) -> tuple[Program, ...] | None:
         """The files of a binary for this architecture, or None if its artifact is not cached. Downloads nothing.
 
         Raises:
@@ -81,7 +81,7 @@ class Artifacts:
         return None if entry is None else self._programs(binary, release, entry)
 
     async def programs(self, binary: Binary, arch: str) -> tuple[Program, ...]:
-        """The files of a binary, downloaded if necessary. Raises the errors of `known` and `fetch`."""
+        """The files of a binary, downloaded if necessary. Raises the errors of `cached_programs` and `fetch`."""
         release = self.table.release(binary.artifact, binary.version, arch)
         return self._programs(binary, release, await self._obtain(release))
 
@@ -120,7 +120,7 @@ class Artifacts:
                 return entry
             try:
                 self._folder(release).mkdir(parents=True, exist_ok=True)
-                async with hold(self.cache / f"{release.path}.lock", mode=0o644):
+                async with lock_file(self.cache / f"{release.path}.lock", mode=0o644):
                     return self._entry(release) or await self._download(release)
             except OSError as error:
                 what = f"cannot store {release} in the cache {self.cache}: {error.strerror or error}"

@@ -24,12 +24,12 @@ from core.store.keys import read_private, write_private
 from core.support.errors import Refusal
 
 FILE = "versions.yaml"
-MOST_BYTES = 1_000_000
+MAX_BYTES = 1_000_000
 
 _VERSION = re.compile(r"[0-9]+(\.[0-9]+)+(-[0-9a-z]+)?")
 
 
-def known_table(home: Path) -> VersionTable:
+def effective_table(home: Path) -> VersionTable:
     """The built-in table, with the newer versions of the home directory's.
 
     Raises:
@@ -84,7 +84,7 @@ def read_update(content: bytes, known: VersionTable) -> VersionTable:
     Raises:
         Refusal: it is no version table, or incomplete.
     """
-    if len(content) > MOST_BYTES:
+    if len(content) > MAX_BYTES:
         raise Refusal("this is no version table: it is too long")
     try:
         found = yaml.safe_load(content)

@@ -89,21 +89,21 @@ class Bundle:
             raise self._refusal(f"the bundle has no {member}", "make a new one with `gondolier bundle`")
         return self.index.members[member]
 
-    def pieces(self, member: str) -> Iterator[bytes]:
+    def chunks(self, member: str) -> Iterator[bytes]:
         """A member's content; the last piece comes only if all of it is right."""
         expected, found, held = self.digest(member), hashlib.sha256(), b""
         with self._opened() as archive, archive.open(member) as stream:
-            while piece := stream.read(_CHUNK):
-                found.update(piece)
+            while chunk := stream.read(_CHUNK):
+                found.update(chunk)
                 yield held
-                held = piece
+                held = chunk
         if found.hexdigest() != expected:
             raise self._refusal(f"the bundle is damaged: {member} has another SHA-256 than its index says")
         yield held
 
     def extract(self, member: str, target: Path) -> None:
         with target.open("wb") as stream:
-            stream.writelines(self.pieces(member))
+            stream.writelines(self.chunks(member))
 
     def verify(self, cache: Path) -> None:
         """Check every member, unless the cache remembers that this very file was checked."""
@@ -113,7 +113,7 @@ class Bundle:
         if mark.exists():
             return
         for member in members:
-            for _ in self.pieces(member):
+            for _ in self.chunks(member):
                 pass
         mark.parent.mkdir(parents=True, exist_ok=True)
         mark.touch()

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from core.machines.bundle.archive import Engine
-from core.machines.outcome import last_lines
+from core.machines.ssh.errors import last_lines
 from core.store.keys import write_private
 from core.support.errors import Trouble
 from core.support.programs import run

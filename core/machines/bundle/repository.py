@@ -7,10 +7,10 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 
 from core.machines.bundle.archive import PACKAGE_LIST, Bundle, package_member
-from core.machines.connection import Connection
 from core.machines.facts import gather_host
-from core.machines.file_operations import absent_pieces
-from core.machines.outcome import last_lines
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.errors import last_lines
+from core.machines.ssh.file_operations import encode_removal
 from core.machines.state import File
 from core.support.errors import Refusal, Trouble
 
@@ -45,12 +45,12 @@ async def bundled_repository(connection: Connection, names: Sequence[str], bundl
     await connection.put(
         File(f"{_FOLDER}/apt.conf", _SETTINGS.encode()),
         File(f"{_FOLDER}/sources.list", _SOURCES.encode()),
-        File(f"{_FOLDER}/Packages", b"".join(bundle.pieces(PACKAGE_LIST))),
+        File(f"{_FOLDER}/Packages", b"".join(bundle.chunks(PACKAGE_LIST))),
     )
     for name in await _lacking(connection, names):
-        await connection.put(File(f"{_FOLDER}/{name}.deb", b"".join(bundle.pieces(package_member(name)))), timeout=600)
+        await connection.put(File(f"{_FOLDER}/{name}.deb", b"".join(bundle.chunks(package_member(name)))), timeout=600)
     yield _ENVIRONMENT
-    await connection.place(absent_pieces(_FOLDER))
+    await connection.run_file_operations(encode_removal(_FOLDER))
 
 
 async def _lacking(connection: Connection, names: Sequence[str]) -> list[str]:

@@ -14,7 +14,7 @@ from core.api.logs import LogRecord
 from core.api.objects import ClusterRef, Kind, Target
 from core.kube.diagnosis.phrases import one_line
 from core.kube.tables.kinds import NODE
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.operations.connections import ClusterConnections
 from core.operations.machines import unit_log
 from core.support.errors import Trouble, Unreachable

@@ -12,9 +12,9 @@ from core.kube.client.api import Cluster
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_ready, pod_summary
 from core.support.errors import Refusal, Trouble
-from core.workloads.pods.actions import container_ids, list_command, own_containers, stop_command
+from core.workloads.pods.actions import container_ids, list_command, parse_container_ids, stop_command
+from core.workloads.pods.claim_writers import replace_replicas, sole_writer
 from core.workloads.pods.missing_images import PodCondition, wait_for_pods
-from core.workloads.pods.writers import replace_replicas, sole_writer
 
 READY_SECONDS = 300.0
 """The time that pods have to become ready again."""
@@ -69,7 +69,7 @@ async def restart_containers(
     if not node:
         raise Refusal(f"{target.name} is not scheduled to a node yet", where=cluster.name)
     before = container_ids(pod)
-    ids = own_containers(await run_on(node, list_command(pod.metadata.uid)), pod)
+    ids = parse_container_ids(await run_on(node, list_command(pod.metadata.uid)), pod)
     if not ids:
         raise Trouble(f"no container of {target.name} is running on {node}", where=cluster.name)
     await run_on(node, stop_command(ids))

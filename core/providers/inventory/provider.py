@@ -13,7 +13,7 @@ from typing import Any
 from core.engine.step import Report
 from core.machines.artifacts import Artifacts
 from core.machines.observed import HostFacts
-from core.machines.ssh_config import declared_place
+from core.machines.ssh.config import resolve_login
 from core.model.ports.allocation import ALL_PORTS
 from core.model.schema.providers import Inventory
 from core.model.schema.strings import is_address
@@ -45,7 +45,7 @@ def open_provider(context: ProviderContext) -> InventoryCloud:
         )
         for machine in environment.provider.machines
         if machine.roles != ("jump",)
-        for found in (declared_place(machine),)
+        for found in (resolve_login(machine),)
     ]
     environments = [record.name for record in store.environments.list()]
     renamed = renamed_hosts(

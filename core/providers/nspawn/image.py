@@ -18,7 +18,7 @@ from core.engine.step import Report
 from core.providers.nspawn import apt_archive, mounts
 from core.store.home import expand_path
 from core.support.errors import Refusal, Trouble
-from core.support.file_lock import hold
+from core.support.file_lock import lock_file
 from core.support.programs import lines
 
 PACKAGES = (
@@ -85,7 +85,7 @@ async def ensure(cache: Path, given: str | None, report: Report) -> Path:
     final = image_directory(cache, given)
     if final.is_dir():
         return final
-    async with hold(cache / "images" / f".{final.name}.lock", _waiting(report)) as held:
+    async with lock_file(cache / "images" / f".{final.name}.lock", _waiting(report)) as held:
         if not final.is_dir():
             await _build(final, given, held, report)
     return final

@@ -22,7 +22,7 @@ from core.providers.nspawn.machine_paths import MachinePaths, Record, read_recor
 from core.providers.nspawn.names import Names, check_hostname
 from core.providers.nspawn.processes import MachineProcesses, find_processes
 from core.support.errors import Refusal, Trouble
-from core.support.file_lock import hold
+from core.support.file_lock import lock_file
 
 _SEEN_CACHE = "/var/cache/gondolier"
 _RESOLVERS = (Path("/etc/resolv.conf"), Path("/run/systemd/resolve/resolv.conf"))
@@ -308,7 +308,7 @@ class NspawnCloud:
         return CloudMachine(paths.name, identity, "running" if found.running else "stopped", record.address)
 
     def _environment_lock(self) -> AbstractAsyncContextManager[int]:
-        return hold(self._directory / ".lock")
+        return lock_file(self._directory / ".lock")
 
 
 def _host_key(spec: MachineSpec) -> bytes:

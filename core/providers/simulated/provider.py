@@ -10,7 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from core.engine.step import Report
-from core.machines.artifacts import Artifacts, known_table
+from core.machines.artifacts import Artifacts, effective_table
 from core.model.ports.allocation import AvailablePorts
 from core.providers.base import CloudMachine, MachineSpec, Obstacle
 from core.providers.factory import ProviderContext
@@ -19,7 +19,7 @@ from core.simulator.addresses import SSH_PORT
 from core.simulator.client import Client
 from core.simulator.messages import MachineStatus, Quota, simulator_directory
 from core.support.errors import Trouble
-from core.support.system import LOOPBACK, has_loopback_network
+from core.support.loopback import LOOPBACK, has_loopback_network
 
 _UNPRIVILEGED = Path("/proc/sys/net/ipv4/ip_unprivileged_port_start")
 _PRIVILEGED_BELOW = 1024
@@ -44,7 +44,7 @@ class SimulatedCloud:
     def __init__(self, environment: str, home: Path) -> None:
         self._environment = environment
         self._world = Client(home)
-        self.artifacts: Artifacts | None = FakeArtifacts(simulator_directory(home), known_table(home))
+        self.artifacts: Artifacts | None = FakeArtifacts(simulator_directory(home), effective_table(home))
         self.gateway_ports = AvailablePorts(lowest_port(), frozenset({SSH_PORT}))
 
     async def preflight(self, specs: Sequence[MachineSpec]) -> list[Obstacle]:

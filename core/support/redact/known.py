@@ -9,7 +9,7 @@ from urllib.parse import quote, quote_plus, unquote
 
 from core.support.redact.texts import HIDDEN, Span, hide_spans, redact, secret_spans
 
-SHORTEST = 4
+MIN_LENGTH = 4
 """Shorter values are in every text, such as "1" or "yes"."""
 
 _RECOGNIZABLE = 8
@@ -22,7 +22,7 @@ _EVERYWHERE = ("true", "false", "none", "null")
 class KnownSecrets:
     """Secret values; the time to hide them is linear in the text."""
 
-    def __init__(self, values: Iterable[str | bytes] = (), *, shortest: int = SHORTEST) -> None:
+    def __init__(self, values: Iterable[str | bytes] = (), *, shortest: int = MIN_LENGTH) -> None:
         data = {value.encode(errors="replace") if isinstance(value, str) else value for value in values}
         texts = {piece for value in data for piece in _pieces(value.decode(errors="replace"), shortest)}
         self._forms = {form for text in texts for form in _written(text)}
@@ -50,7 +50,7 @@ class KnownSecrets:
                 yield from _beginnings(text, form)
 
 
-NONE_KNOWN = KnownSecrets()
+NO_SECRETS = KnownSecrets()
 
 
 def _places(text: str, form: str) -> Iterator[Span]:
@@ -72,7 +72,7 @@ def _pieces(value: str, shortest: int) -> set[str]:
     """A value, and what a program may print of it: each line, and the password in an address or a file of settings."""
     lines = [line.strip() for line in value.splitlines() if not line.rstrip().endswith(":")]
     inner = [value[start:end].strip("\"'") for start, end in secret_spans(value)]
-    parts = {part for part in (*lines, *inner, *map(unquote, inner)) if len(part) >= SHORTEST}
+    parts = {part for part in (*lines, *inner, *map(unquote, inner)) if len(part) >= MIN_LENGTH}
     whole = {text for text in (value, value.strip(), " ".join(value.split())) if len(text) >= shortest}
     return {text for text in whole | parts if text.strip() and text.strip().lower() not in _EVERYWHERE}
 
@@ -85,7 +85,7 @@ def _written(text: str) -> set[str]:
 
 def _encoded(value: bytes) -> Iterator[str]:
     """A value in base64: alone, and at each of the three offsets that it can have in a longer text."""
-    if len(value) >= SHORTEST:
+    if len(value) >= MIN_LENGTH:
         yield base64.b64encode(value).decode()
     for offset in range(3):
         whole_groups = value[offset : offset + (len(value) - offset) // 3 * 3]

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from core.support.redact.annotations import from_base64, repeats_object
-from core.support.redact.known import NONE_KNOWN, KnownSecrets
+from core.support.redact.known import NO_SECRETS, KnownSecrets
 from core.support.redact.names import is_reference, is_secret_name, is_secret_table
 from core.support.redact.texts import HIDDEN, is_harmless, secret_spans
 
@@ -29,7 +29,7 @@ _PUBLIC = frozenset({"ca.crt", "namespace", "tls.crt"})
 """Keys of Secrets whose values everybody may know."""
 
 
-def hide_secrets(value: Any, before: Any = _MISSING, *, known: KnownSecrets = NONE_KNOWN) -> Any:
+def hide_secrets(value: Any, before: Any = _MISSING, *, known: KnownSecrets = NO_SECRETS) -> Any:
     """A copy without secrets, for what leaves the screen; those that differ from the ones in `before` are marked."""
     return _Hiding(known).part(value, before)
 
@@ -72,7 +72,7 @@ def hide_copies(manifest: Mapping[str, Any]) -> dict[str, Any]:
     return {**manifest, "metadata": {**metadata, "annotations": metadata["annotations"] | copies}}
 
 
-def has_marks(manifest: Mapping[str, Any]) -> bool:
+def has_placeholders(manifest: Mapping[str, Any]) -> bool:
     """Whether an object has parts that `hide_secret_data` has hidden."""
     return any(_is_mark(value) for table in _hidable(manifest).values() for value in table.values())
 
@@ -159,7 +159,7 @@ _SECRET = _Place(named_secret=True)
 class _Hiding:
     """One walk through an object, beside the object that it is compared with."""
 
-    known: KnownSecrets = NONE_KNOWN
+    known: KnownSecrets = NO_SECRETS
     equal: str = HIDDEN
     changed: str = CHANGED
     public_words: Collection[str] = ()

@@ -19,9 +19,9 @@ from core.workloads.docker.configuration import (
     container_configuration,
     container_name,
 )
-from core.workloads.docker.context import HostSite
+from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Container, Engine
-from core.workloads.docker.placement import held_ports, place_applications
+from core.workloads.docker.placement import allocated_ports, place_applications
 from core.workloads.docker.volumes import missing_volumes
 
 
@@ -35,27 +35,27 @@ class ContainerStep:
         Refusal: a foreign container or volume has this name, or no port is free.
     """
 
-    def __init__(self, site: HostSite, application: Application) -> None:
-        self._site = site
+    def __init__(self, context: DockerHostContext, application: Application) -> None:
+        self._context = context
         self._application = application
         self._name = container_name(application.name)
 
     async def probe(self) -> Sequence[Change]:
-        if not self._site.exists():
+        if not self._context.exists():
             return [self._creation("")]
-        async with self._site.engine() as engine:
-            found = await engine.containers(self._site.owner)
+        async with self._context.engine() as engine:
+            found = await engine.containers(self._context.owner)
             await self._check_owner(engine)
-            await missing_volumes(engine, self._site, self._application, found)
+            await missing_volumes(engine, self._context, self._application, found)
         live = self._live(found)
         try:
             body = self._body(found, generate=False)
         except Unknown as unknown:
             return [self._creation(unknown.details)]
         if live is None:
-            return [self._creation(outline(body))]
+            return [self._creation(summarise_container(body))]
         if live.labels.get(labels.DIGEST) != body["Labels"][labels.DIGEST]:
-            return [Change("update", f"container {self._name}", before=live.image, after=outline(body))]
+            return [Change("update", f"container {self._name}", before=live.image, after=summarise_container(body))]
         return [] if live.running else [Change("start", f"container {self._name}", before=live.state, after="running")]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
@@ -66,10 +66,10 @@ class ContainerStep:
         await self._update(report, "requested")
 
     async def _update(self, report: Report, reason: str) -> None:
-        async with self._site.engine() as engine:
+        async with self._context.engine() as engine:
             await self._check_owner(engine)
-            found = await engine.containers(self._site.owner)
-            missing = await missing_volumes(engine, self._site, self._application, found)
+            found = await engine.containers(self._context.owner)
+            missing = await missing_volumes(engine, self._context, self._application, found)
             live, body = self._live(found), self._body(found, generate=True)
             if live is not None and live.labels.get(labels.DIGEST) != body["Labels"][labels.DIGEST]:
                 reason = "its declaration has changed"
@@ -78,7 +78,7 @@ class ContainerStep:
                 report(f"recreating container {self._name}: {reason}")
                 live = None
             for volume in missing:
-                await engine.create_volume(volume, self._site.owner)
+                await engine.create_volume(volume, self._context.owner)
             identity = live.id if live else await engine.create(self._name, body)
             if self._application.files:
                 await engine.put_files(identity, self._name, archive(self._application.files))
@@ -92,10 +92,10 @@ class ContainerStep:
         )
 
     def _body(self, found: Sequence[Container], *, generate: bool) -> Configuration:
-        values = self._site.values(self._application, generate=generate)
-        where = find_placements(self._site, found)[self._application.name]
+        values = self._context.values(self._application, generate=generate)
+        where = find_placements(self._context, found)[self._application.name]
         return container_configuration(
-            self._site.owner, self._application, values, where, cgroup_parent=self._site.cgroup_parent()
+            self._context.owner, self._application, values, where, cgroup_parent=self._context.cgroup_parent()
         )
 
     def _creation(self, after: str) -> Change:
@@ -103,37 +103,37 @@ class ContainerStep:
 
     async def _check_owner(self, engine: Engine) -> None:
         existing = await engine.find_container(self._name)
-        if existing is not None and not self._site.owns(existing["Config"].get("Labels"), self._application.name):
+        if existing is not None and not self._context.owns(existing["Config"].get("Labels"), self._application.name):
             raise Refusal(
-                f"container {self._name} already exists and was not created by Gondolier for {self._site.host.name}",
+                f"container {self._name} already exists and was not created by Gondolier for {self._context.host.name}",
                 where=engine.where,
                 fix="remove it, or give the application another name",
             )
 
 
-class Removal:
+class ContainerRemoval:
     """Probe and apply of the removal of containers that are no longer declared; foreign containers are not touched."""
 
-    def __init__(self, site: HostSite) -> None:
-        self._site = site
-        self._declared = {application.name: application for application in site.host.applications}
+    def __init__(self, context: DockerHostContext) -> None:
+        self._context = context
+        self._declared = {application.name: application for application in context.host.applications}
 
     async def probe(self) -> Sequence[Change]:
-        if not self._site.exists():
+        if not self._context.exists():
             return []
-        async with self._site.engine() as engine:
+        async with self._context.engine() as engine:
             return [Change("delete", f"container {found.name}") for found in await self._leftovers(engine)]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        async with self._site.engine() as engine:
+        async with self._context.engine() as engine:
             for found in await self._leftovers(engine):
                 await engine.remove(found.id, found.name)
                 report(f"container {found.name} removed, because {self._reason(found)}")
-        kept = [endpoint for endpoint in self._site.recorded() if endpoint.application in self._declared]
-        self._site.record(self._site.host.name, kept)
+        kept = [endpoint for endpoint in self._context.recorded() if endpoint.application in self._declared]
+        self._context.record(self._context.host.name, kept)
 
     async def _leftovers(self, engine: Engine) -> list[Container]:
-        found = await engine.containers(self._site.owner)
+        found = await engine.containers(self._context.owner)
         return [container for container in found if self._reason(container)]
 
     def _reason(self, container: Container) -> str:
@@ -145,28 +145,28 @@ class Removal:
         return "its volume moves to another application" if (container.volumes - own.claims) & written else ""
 
 
-def find_placements(site: HostSite, found: Sequence[Container]) -> dict[str, Placement]:
+def find_placements(context: DockerHostContext, found: Sequence[Container]) -> dict[str, Placement]:
     """The address and ports of each application of the host; those in containers and recorded endpoints are kept.
 
     Raises:
         Refusal: no port of the host is free.
     """
-    recorded = site.recorded()
+    recorded = context.recorded()
     held = {
-        PortKey(site.host.name, endpoint.application, endpoint.container_port, endpoint.protocol): endpoint.port
+        PortKey(context.host.name, endpoint.application, endpoint.container_port, endpoint.protocol): endpoint.port
         for endpoint in recorded
         if endpoint.scope is Scope.CLOUD
     }
-    held |= held_ports(site.host.name, [container.labels for container in found])
+    held |= allocated_ports(context.host.name, [container.labels for container in found])
     addresses = {endpoint.application: endpoint.address for endpoint in recorded if endpoint.scope is Scope.HOST}
     addresses |= {container.labels[labels.APPLICATION]: container.address for container in found if container.address}
     try:
-        return place_applications(site.host, held, addresses, site.ports)
+        return place_applications(context.host, held, addresses, context.ports)
     except NoFreePort as error:
-        raise Refusal(str(error), where=site.host.name) from None
+        raise Refusal(str(error), where=context.host.name) from None
 
 
-def outline(body: Configuration) -> str:
+def summarise_container(body: Configuration) -> str:
     """A summary of a container for plans, without the values of variables."""
     host_config = body["HostConfig"]
     variables = dict(entry.split("=", 1) for entry in body["Env"])

@@ -27,7 +27,7 @@ from core.store.vault import MarkedSecret
 from core.support.errors import Refusal
 from core.support.quantities import memory_bytes, nano_processors
 from core.workloads.docker import labels
-from core.workloads.references import expanded, referred, without_secrets
+from core.workloads.variable_expansion import expand_non_secret, expand_variables, referenced_variables
 from core.workloads.variables import Value
 
 Configuration = dict[str, Any]
@@ -56,7 +56,7 @@ def container_configuration(
     Raises:
         Refusal: an argument refers to a secret, which every user of the machine could read there.
     """
-    values = expanded(values)
+    values = expand_variables(values)
     body: Configuration = {
         "Image": application.image,
         "Hostname": application.name,
@@ -105,7 +105,7 @@ def container_name(application: str) -> str:
 
 def _labels(owner: labels.Owner, application: Application, placed: Placement, mark: str) -> dict[str, str]:
     given = ",".join(f"{number}:{_key(port)}" for port, number in placed.ports.items())
-    return owner.marks | {
+    return owner.labels | {
         labels.APPLICATION: application.name,
         labels.DIGEST: mark,
         labels.ALLOCATED: given,
@@ -197,17 +197,17 @@ def _text(value: Value) -> str:
 
 def _argument(word: str, application: str, values: Mapping[str, Value]) -> str:
     """An argument with `$(VARIABLE)` replaced, as in Kubernetes; references to unknown variables are kept."""
-    for name, value in referred(word, values).items():
+    for name, value in referenced_variables(word, values).items():
         if isinstance(value, MarkedSecret):
             raise Refusal(
                 f"the arguments refer to the secret variable {name}",
                 where=application,
                 fix="read the variable in a shell inside the container instead",
             )
-    return without_secrets(word, values)
+    return expand_non_secret(word, values)
 
 
 def _expanded_probe(probe: Probe | None, values: Mapping[str, Value]) -> Probe | None:
     if not isinstance(probe, CommandProbe):
         return probe
-    return probe.model_copy(update={"command": tuple(without_secrets(word, values) for word in probe.command)})
+    return probe.model_copy(update={"command": tuple(expand_non_secret(word, values) for word in probe.command)})

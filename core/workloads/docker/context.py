@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass
 
 from core.machines.bundle.archive import Bundle
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.model.ports.allocation import ALL_PORTS, AvailablePorts
 from core.model.ports.endpoint import Endpoint, GatewayAddress
 from core.model.schema.container import Application
@@ -18,7 +18,7 @@ from core.workloads.variables import Resolver, Value, ValueSources
 
 
 @dataclass(frozen=True, slots=True)
-class HostSite:
+class DockerHostContext:
     """A declared Docker host.
 
     `exists` is False while the machine does not exist; it must not be connected then. `machine` returns its current

@@ -10,7 +10,7 @@ from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.model.schema.image_names import with_registry, with_tag
 from core.support.errors import Refusal, Transient, Trouble, Unreachable
 from core.workloads.docker import labels
@@ -152,7 +152,7 @@ class Engine:
         """Create a volume with the host's labels."""
         volumes: Any = self.docker.volumes
         with self.translated_errors(f"creating volume {name}"):
-            await volumes.create({"Name": name, "Labels": owner.marks})
+            await volumes.create({"Name": name, "Labels": owner.labels})
 
     async def _inspect(self, request: Awaitable[Mapping[str, Any]], doing: str) -> Mapping[str, Any] | None:
         from aiodocker import DockerError
@@ -189,7 +189,7 @@ class Engine:
             "Name": labels.NETWORK,
             "Driver": "bridge",
             "IPAM": {"Config": [{"Subnet": subnet}]},
-            "Labels": owner.marks,
+            "Labels": owner.labels,
             "Options": {"com.docker.network.driver.mtu": str(mtu)} if mtu else {},
         }
         with self.translated_errors(f"creating network {labels.NETWORK}"):

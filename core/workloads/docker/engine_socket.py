@@ -8,7 +8,7 @@ from contextlib import aclosing
 from pathlib import Path
 from weakref import WeakKeyDictionary
 
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.support.errors import Refusal, Trouble, Unreachable
 
 SOCKET = "/var/run/docker.sock"

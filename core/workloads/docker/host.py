@@ -10,44 +10,44 @@ from core.model.catalogue.applications import with_application
 from core.model.ports.connections import scope_id
 from core.model.ports.endpoint import Endpoint
 from core.model.schema.container import Application
-from core.workloads.applying import apply_steps
 from core.workloads.docker import labels
-from core.workloads.docker.context import HostSite
+from core.workloads.docker.context import DockerHostContext
+from core.workloads.reconciler import apply_steps
 
-ApplicationSteps = Callable[[HostSite, Application], Sequence[Step]]
+ApplicationSteps = Callable[[DockerHostContext, Application], Sequence[Step]]
 
 
 @dataclass(frozen=True, slots=True)
 class StandaloneHost:
     """Implements `DockerContainerHost` for one Docker host; `steps` returns the steps that deploy an application."""
 
-    site: HostSite
+    context: DockerHostContext
     steps: ApplicationSteps
 
     @property
     def name(self) -> str:
-        return self.site.host.name
+        return self.context.host.name
 
     @property
     def scope_id(self) -> str:
-        return scope_id(self.site.host)
+        return scope_id(self.context.host)
 
     async def host(self, application: Application, report: Report) -> Sequence[Endpoint]:
-        changed = with_application(self.site.sources.declaration, self.name, application)
+        changed = with_application(self.context.sources.declaration, self.name, application)
         host = next(host for host in changed.hosts() if host.name == self.name)
-        site = replace(self.site, sources=replace(self.site.sources, declaration=changed), host=host)
-        await apply_steps(self.steps(site, application), report)
+        context = replace(self.context, sources=replace(self.context.sources, declaration=changed), host=host)
+        await apply_steps(self.steps(context, application), report)
         return self.endpoints(application.name)
 
     async def delete(self, application: str, report: Report) -> None:
-        async with self.site.engine() as engine:
-            for found in await engine.containers(self.site.owner):
+        async with self.context.engine() as engine:
+            for found in await engine.containers(self.context.owner):
                 if found.labels.get(labels.APPLICATION) == application:
                     await engine.remove(found.id, found.name)
                     report(f"container {found.name} removed")
-        self.site.record(
-            self.name, [endpoint for endpoint in self.site.recorded() if endpoint.application != application]
+        self.context.record(
+            self.name, [endpoint for endpoint in self.context.recorded() if endpoint.application != application]
         )
 
     def endpoints(self, application: str) -> Sequence[Endpoint]:
-        return [endpoint for endpoint in self.site.recorded() if endpoint.application == application]
+        return [endpoint for endpoint in self.context.recorded() if endpoint.application == application]

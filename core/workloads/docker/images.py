@@ -12,39 +12,41 @@ from core.model.schema.image_names import HUB, full_name, in_mirror, registry_na
 from core.model.schema.secret import Credentials
 from core.store.secrets import read_secret
 from core.support.errors import Trouble
-from core.workloads.docker.context import HostSite
+from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.pull_progress import PullProgress
 
 
 class ImageStep:
     """Probe and apply of one application's image. An image is not pulled again if its tag moves: tags are pins."""
 
-    def __init__(self, site: HostSite, application: Application) -> None:
-        self._site = site
+    def __init__(self, context: DockerHostContext, application: Application) -> None:
+        self._context = context
         self._image = application.image
 
     async def probe(self) -> Sequence[Change]:
-        if self._site.exists():
-            async with self._site.engine() as engine:
+        if self._context.exists():
+            async with self._context.engine() as engine:
                 if await engine.has_image(self._image):
                     return []
         return [
             Change(
-                "create", f"image {self._image}", after="from the bundle" if self._site.bundle else self._mirror_note()
+                "create",
+                f"image {self._image}",
+                after="from the bundle" if self._context.bundle else self._mirror_note(),
             )
         ]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        if self._site.bundle:
-            await self._load(self._site.bundle, report)
+        if self._context.bundle:
+            await self._load(self._context.bundle, report)
         elif not (self._name_in_mirror() and await self._pull_from_mirror(report)):
             await self._pull(report)
 
     async def _pull_from_mirror(self, report: Report) -> bool:
         """Whether the mirror had the image, which then has its own name."""
-        name, login = self._name_in_mirror(), self._site.host.registry.mirror_login
+        name, login = self._name_in_mirror(), self._context.host.registry.mirror_login
         auth = {"username": login.username, "password": read_secret(login.password)} if login else None
-        async with self._site.engine() as engine:
+        async with self._context.engine() as engine:
             try:
                 await _report_progress(self._image, engine.pull(name, auth), report)
             except Trouble as trouble:
@@ -58,20 +60,20 @@ class ImageStep:
 
     def _name_in_mirror(self) -> str:
         """Empty if Docker asks the mirror by itself, or cannot: an image gets no name with a digest afterwards."""
-        registry = self._site.host.registry
+        registry = self._context.host.registry
         by_name = registry.mirror_needs_names and "@" not in self._image
         return in_mirror(self._image, registry.mirror) if registry.mirror and by_name else ""
 
     async def _load(self, bundle: Bundle, report: Report) -> None:
-        async with self._site.engine() as engine:
-            await engine.load(self._image, bundle.pieces(image_member("docker", full_name(self._image))))
+        async with self._context.engine() as engine:
+            await engine.load(self._image, bundle.chunks(image_member("docker", full_name(self._image))))
         report(f"image {self._image} loaded from the bundle")
 
     async def _pull(self, report: Report) -> None:
         if note := self._mirror_note():
             report(f"image {self._image}: {note}")
-        auth = authentication(self._image, self._site.host.registry.credentials)
-        async with self._site.engine() as engine:
+        auth = authentication(self._image, self._context.host.registry.credentials)
+        async with self._context.engine() as engine:
             try:
                 await _report_progress(self._image, engine.pull(self._image, auth), report)
             except Trouble as trouble:
@@ -82,11 +84,11 @@ class ImageStep:
     def _mirror_note(self) -> str:
         """Why the mirror is not used for the image (docs.docker.com/docker-hub/image-library/mirror), else empty."""
         registry = with_registry(self._image).partition("/")[0]
-        if self._site.host.registry.mirror_needs_names:
+        if self._context.host.registry.mirror_needs_names:
             return (
                 "" if self._name_in_mirror() else f"pulled directly from {registry}, because it is named by its digest"
             )
-        if registry == HUB or not self._site.host.registry.mirror:
+        if registry == HUB or not self._context.host.registry.mirror:
             return ""
         return f"pulled directly from {registry}, because Docker uses mirrors only for images from Docker Hub"
 

@@ -21,7 +21,7 @@ ALLOCATED = "gondolier.io/allocated"
 NETWORK = "gondolier"
 """Gondolier's own network on each host: on Docker's default bridge, containers get a new address at every start."""
 
-UNMARKED_RANGE = "172.29.240.0/24"
+LEGACY_SUBNET = "172.29.240.0/24"
 """The subnet of networks that older versions created without labels."""
 
 
@@ -33,7 +33,7 @@ class Owner:
     host: str
 
     @property
-    def marks(self) -> dict[str, str]:
+    def labels(self) -> dict[str, str]:
         """The labels of all objects created for this host."""
         return {ENVIRONMENT: self.environment, HOST: self.host}
 

@@ -15,7 +15,7 @@ from core.kube.logs.outages import Outages, now
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Trouble
 from core.workloads.docker.configuration import container_name
-from core.workloads.docker.context import HostSite
+from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Engine
 
 _QUEUE_SIZE = 1000
@@ -54,7 +54,7 @@ class _Log:
 
 
 async def host_log(
-    site: HostSite,
+    context: DockerHostContext,
     applications: Sequence[str],
     following: bool,
     *,
@@ -69,12 +69,12 @@ async def host_log(
         Refusal: none of the applications has a container. Unreachable: the host does not answer the first request.
     """
     logs = [_Log(name, Cursor(since, tail=tail is not None)) for name in applications]
-    async with site.engine() as engine:
+    async with context.engine() as engine:
         for log in logs:
-            log.run = await _run(engine, site, log.application)
+            log.run = await _run(engine, context, log.application)
         if not any(log.run for log in logs):
             what = f"no container found for {', '.join(applications) or 'any application'}"
-            raise Refusal(what, where=site.host.name, fix="deploy the environment first")
+            raise Refusal(what, where=context.host.name, fix="deploy the environment first")
         ordered = heapq.merge(
             *[await _existing_lines(engine, log, log.run, tail) for log in logs if log.run], key=attrgetter("time")
         )
@@ -83,15 +83,15 @@ async def host_log(
         await asyncio.sleep(0)
         yield more
     if following:
-        async with aclosing(_follow_all(site, logs)) as batches:
+        async with aclosing(_follow_all(context, logs)) as batches:
             async for batch in batches:
                 yield batch
 
 
-async def _follow_all(site: HostSite, logs: Sequence[_Log]) -> AsyncGenerator[Sequence[LogItem], None]:
+async def _follow_all(context: DockerHostContext, logs: Sequence[_Log]) -> AsyncGenerator[Sequence[LogItem], None]:
     queue: asyncio.Queue[LogItem] = asyncio.Queue(_QUEUE_SIZE)
     outages = Outages()
-    tasks = [asyncio.create_task(_Follower(site, log, queue, outages).follow()) for log in logs]
+    tasks = [asyncio.create_task(_Follower(context, log, queue, outages).follow()) for log in logs]
     try:
         while True:
             batch = [await queue.get()]
@@ -108,40 +108,40 @@ async def _follow_all(site: HostSite, logs: Sequence[_Log]) -> AsyncGenerator[Se
 class _Follower:
     """Follows one application's log until cancelled, across all its containers."""
 
-    def __init__(self, site: HostSite, log: _Log, queue: asyncio.Queue[LogItem], outages: Outages) -> None:
-        self._site = site
+    def __init__(self, context: DockerHostContext, log: _Log, queue: asyncio.Queue[LogItem], outages: Outages) -> None:
+        self._context = context
         self._log = log
         self._queue = queue
         self._outages = outages
 
     async def follow(self) -> None:
         """Put every line into the queue once, with notes about restarts and lost connections."""
-        pauses = Backoff()
+        backoff = Backoff()
         while True:
             began = now()
             try:
-                async with self._site.engine() as engine:
+                async with self._context.engine() as engine:
                     await self._follow(engine)
             except Trouble as trouble:
-                await self._put(self._outages.lost(self._place, trouble, began))
-            await pauses.wait()
+                await self._put(self._outages.lost(self._outage_key, trouble, began))
+            await backoff.wait()
 
     @property
-    def _place(self) -> tuple[str, str, str]:
+    def _outage_key(self) -> tuple[str, str, str]:
         return "", self._log.application, ""
 
     async def _follow(self, engine: Engine) -> None:
-        log, pauses = self._log, Backoff()
+        log, backoff = self._log, Backoff()
         while True:
-            run = await _run(engine, self._site, log.application)
-            await self._put(self._outages.back(self._place))
+            run = await _run(engine, self._context, log.application)
+            await self._put(self._outages.back(self._outage_key))
             if run is None or (run == log.run and log.ended):
                 log.run = run or log.run
-                await pauses.wait()
+                await backoff.wait()
                 continue
             if log.run is not None and run != log.run:
                 await self._put([_restart_note(log.application, log.run, run)])
-            pauses, log.run, log.ended = Backoff(), run, False
+            backoff, log.run, log.ended = Backoff(), run, False
             async with aclosing(_lines(engine, log, run, follow=True)) as lines:
                 async for line in lines:
                     await self._queue.put(line)
@@ -176,10 +176,10 @@ async def _lines(
                 yield LogLine(log.application, "", *taken)
 
 
-async def _run(engine: Engine, site: HostSite, application: str) -> _Run | None:
+async def _run(engine: Engine, context: DockerHostContext, application: str) -> _Run | None:
     """The current run of the application's container, None if it has no container or it was never started."""
     found = await engine.find_container(container_name(application))
-    if found is None or not site.owns(found["Config"].get("Labels"), application):
+    if found is None or not context.owns(found["Config"].get("Labels"), application):
         return None
     state = found["State"]
     if str(state.get("StartedAt", "")).startswith(_NEVER_STARTED):

@@ -8,7 +8,7 @@ from typing import Any
 from core.engine.step import Change, Report
 from core.support.errors import Refusal
 from core.workloads.docker import labels
-from core.workloads.docker.context import HostSite
+from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Engine
 
 _BRIDGE = "bridge"
@@ -23,18 +23,18 @@ class NetworkStep:
         Refusal: a foreign network has this name.
     """
 
-    def __init__(self, site: HostSite) -> None:
-        self._site = site
+    def __init__(self, context: DockerHostContext) -> None:
+        self._context = context
 
     async def probe(self) -> Sequence[Change]:
-        if not self._site.exists():
+        if not self._context.exists():
             return self._changes({})
-        async with self._site.engine() as engine:
+        async with self._context.engine() as engine:
             return self._changes(await engine.networks())
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        wanted = self._site.host.container_cidr
-        async with self._site.engine() as engine:
+        desired = self._context.host.container_cidr
+        async with self._context.engine() as engine:
             found = await engine.networks()
             changes = {change.subject: change.action for change in self._changes(found)}
             own, bridge = changes.get(_subject(labels.NETWORK)), _subject(_BRIDGE) in changes
@@ -47,12 +47,12 @@ class NetworkStep:
                 await self._restart_docker(engine, report)
         if own:
             # Docker may have been restarted, so a new connection is needed.
-            async with self._site.engine() as engine:
-                await engine.create_network(self._site.owner, wanted, self._site.mtu())
-            report(f"network {labels.NETWORK} created with subnet {wanted}")
+            async with self._context.engine() as engine:
+                await engine.create_network(self._context.owner, desired, self._context.mtu())
+            report(f"network {labels.NETWORK} created with subnet {desired}")
 
     def _changes(self, found: Networks) -> list[Change]:
-        host, own = self._site.host, found.get(labels.NETWORK)
+        host, own = self._context.host, found.get(labels.NETWORK)
         if own is None:
             changes = [Change("create", _subject(labels.NETWORK), after=host.container_cidr)]
         else:
@@ -64,7 +64,7 @@ class NetworkStep:
 
     async def _refuse_others(self, engine: Engine, network: str, bridge: bool) -> None:
         """Raise `Refusal`, before anything is changed, if foreign containers use a network that must change."""
-        own = {container.id for container in await engine.containers(self._site.owner)}
+        own = {container.id for container in await engine.containers(self._context.owner)}
         found = await engine.running_containers() if bridge else await engine.containers_in(network)
         if others := sorted(name for id, name in found.items() if id not in own):
             what = f"the subnet cannot be changed while foreign containers use it: {', '.join(others)}"
@@ -72,7 +72,7 @@ class NetworkStep:
 
     async def _remove(self, engine: Engine, network: str, report: Report) -> None:
         """Remove the network and the applications' containers, which are recreated with new addresses."""
-        for container in await engine.containers(self._site.owner):
+        for container in await engine.containers(self._context.owner):
             await engine.remove(container.id, container.name)
             report(f"recreating container {container.name}: its network changes")
         await engine.remove_network(network)
@@ -82,24 +82,25 @@ class NetworkStep:
 
         See `initNetworkController` in moby's daemon/daemon_unix.go. The applications' own steps start them again.
         """
-        for container in await engine.containers(self._site.owner):
+        for container in await engine.containers(self._context.owner):
             await engine.stop(container.id, container.name)
-        await (await self._site.connect()).run("systemctl restart docker.service", timeout=120)
-        report(f"Docker's default bridge now has subnet {self._site.host.bridge_cidr}")
+        await (await self._context.connect()).run("systemctl restart docker.service", timeout=120)
+        report(f"Docker's default bridge now has subnet {self._context.host.bridge_cidr}")
 
     def _check_owner(self, found: Mapping[str, Any], *, moving: bool) -> None:
-        if self._site.owner.owns(found.get("Labels")):
+        if self._context.owner.owns(found.get("Labels")):
             return
         if not _is_unlabelled(found):
+            host = self._context.host.name
             raise Refusal(
-                f"network {labels.NETWORK} already exists and was not created by Gondolier for {self._site.host.name}",
-                where=self._site.host.machine,
+                f"network {labels.NETWORK} already exists and was not created by Gondolier for {host}",
+                where=self._context.host.machine,
                 fix=f"remove it (`docker network rm {labels.NETWORK}`), or use another machine",
             )
         if moving:
             raise Refusal(
                 f"network {labels.NETWORK} has no labels, so it cannot be removed automatically",
-                where=self._site.host.machine,
+                where=self._context.host.machine,
                 fix=f"remove the applications' containers and `docker network rm {labels.NETWORK}`, then deploy again",
             )
 
@@ -108,10 +109,10 @@ def _subject(network: str) -> str:
     return f"network {network}"
 
 
-def _subnet_changes(network: Mapping[str, Any], wanted: str) -> list[Change]:
-    """The change of a network, if it has another subnet."""
+def _subnet_changes(network: Mapping[str, Any], desired: str) -> list[Change]:
+    """The change for a network whose subnet differs."""
     before = _subnet(network)
-    return [] if before == wanted else [Change("update", _subject(network["Name"]), before=before, after=wanted)]
+    return [] if before == desired else [Change("update", _subject(network["Name"]), before=before, after=desired)]
 
 
 def _subnet(network: Mapping[str, Any]) -> str:
@@ -120,4 +121,4 @@ def _subnet(network: Mapping[str, Any]) -> str:
 
 def _is_unlabelled(network: Mapping[str, Any]) -> bool:
     """Whether an older version probably created the network, without labels; containers can continue to use it."""
-    return not network.get("Labels") and network.get("Driver") == "bridge" and _subnet(network) == labels.UNMARKED_RANGE
+    return not network.get("Labels") and network.get("Driver") == "bridge" and _subnet(network) == labels.LEGACY_SUBNET

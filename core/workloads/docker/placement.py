@@ -40,7 +40,7 @@ def place_applications(
     }
 
 
-def held_ports(host: str, containers: Iterable[Mapping[str, str]]) -> dict[PortKey, int]:
+def allocated_ports(host: str, containers: Iterable[Mapping[str, str]]) -> dict[PortKey, int]:
     """The ports allocated to the host's containers, read from their labels."""
     found: dict[PortKey, int] = {}
     for marks in containers:

@@ -7,17 +7,17 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from core.engine.step import Change, Report
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.model.schema.container import Application
 from core.store.vault import mask_secrets
 from core.support.errors import Trouble, Unreachable
 from core.workloads.docker import labels
 from core.workloads.docker.configuration import container_name, external_probe
-from core.workloads.docker.context import HostSite
+from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Container, Engine
 
-PAUSE = 0.5
-MOST_RESTARTS = 8
+POLL_INTERVAL = 0.5
+MAX_RESTARTS = 8
 """Docker doubles the pause before each restart, starting at 0.1 s: after this many, the container will not recover."""
 
 _LAST_LINES = 5
@@ -26,69 +26,69 @@ _LAST_LINES = 5
 class ReadyStep:
     """Probe and apply of an application's readiness: its container runs, is healthy, and its probe succeeds.
 
-    `apply` gives up after `patience` seconds, with the container's state and last log lines.
+    `apply` gives up after `timeout` seconds, with the container's state and last log lines.
     """
 
-    def __init__(self, site: HostSite, application: Application, patience: float) -> None:
-        self._site = site
+    def __init__(self, context: DockerHostContext, application: Application, timeout: float) -> None:
+        self._context = context
         self._application = application
-        self._patience = patience
+        self._timeout = timeout
 
     async def probe(self) -> Sequence[Change]:
-        reason = await self._reason() if self._site.exists() else "its machine does not exist yet"
+        reason = await self._reason() if self._context.exists() else "its machine does not exist yet"
         return [Change("wait", f"application {self._application.name}", after=reason)] if reason else []
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         reported = ""
         try:
-            async with asyncio.timeout(self._patience):
+            async with asyncio.timeout(self._timeout):
                 before = await self._restarts()
                 while reason := await self._reason():
                     if reason != reported:
                         report(f"application {self._application.name}: {reason}")
                     reported = reason
-                    if await self._restarts() - before >= MOST_RESTARTS:
-                        raise await self._give_up(f"its container was restarted {MOST_RESTARTS} times")
-                    await asyncio.sleep(PAUSE)
+                    if await self._restarts() - before >= MAX_RESTARTS:
+                        raise await self._give_up(f"its container was restarted {MAX_RESTARTS} times")
+                    await asyncio.sleep(POLL_INTERVAL)
         except TimeoutError:
-            raise await self._give_up(f"{reported} after {self._patience:.0f} s") from None
+            raise await self._give_up(f"{reported} after {self._timeout:.0f} s") from None
         report(f"application {self._application.name} is ready")
 
     async def _restarts(self) -> int:
         return int((await self._inspect()).get("RestartCount", 0))
 
     async def _inspect(self) -> Mapping[str, Any]:
-        async with self._site.engine() as engine:
+        async with self._context.engine() as engine:
             found = await engine.find_container(container_name(self._application.name))
-        owned = found and self._site.owns(found["Config"].get("Labels"), self._application.name)
+        owned = found and self._context.owns(found["Config"].get("Labels"), self._application.name)
         return found if found and owned else {}
 
     async def _reason(self) -> str:
         """Why the application is not ready, empty if it is."""
-        async with self._site.engine() as engine:
-            found = await _container(engine, self._site.owner, self._application.name)
+        async with self._context.engine() as engine:
+            found = await _container(engine, self._context.owner, self._application.name)
         if found is None:
             return "it has no container"
         if not found.running:
             return f"its container is {found.state}"
         if found.health in ("starting", "unhealthy"):
             return f"its health check reports {found.health}"
-        wanted = external_probe(self._application)
-        if wanted is None:
+        desired = external_probe(self._application)
+        if desired is None:
             # An application without a probe is ready once its container has run for a few seconds.
             return "its container has just started" if found.young else ""
-        return await probe_container(await self._site.connect(), found.address, *wanted)
+        return await probe_container(await self._context.connect(), found.address, *desired)
 
     async def _give_up(self, reason: str) -> Trouble:
         name = self._application.name
-        async with self._site.engine() as engine:
-            found = await _container(engine, self._site.owner, name)
+        async with self._context.engine() as engine:
+            found = await _container(engine, self._context.owner, name)
             lines = await engine.last_lines(found.id, _LAST_LINES) if found else []
-        values = self._site.values(self._application, generate=False).values()
+        values = self._context.values(self._application, generate=False).values()
         details = "\n".join(f"{name}: {mask_secrets(line, values)}" for line in lines)
         return Trouble(
             f"application {name} is not ready: {reason}\n{details}".rstrip(),
-            where=self._site.host.machine,
+            where=self._context.host.machine,
             fix="fix the reported problem, then deploy again",
         )
 

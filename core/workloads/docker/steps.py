@@ -9,67 +9,73 @@ from core.engine.step import Change, Report, Step
 from core.model.ports.connections import required_units
 from core.model.ports.endpoint import Endpoint
 from core.model.schema.container import Application
-from core.workloads.docker.applications import ContainerStep, Removal, find_placements
-from core.workloads.docker.context import HostSite
+from core.workloads.docker.applications import ContainerRemoval, ContainerStep, find_placements
+from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.endpoints import application_endpoints
 from core.workloads.docker.host import StandaloneHost
 from core.workloads.docker.images import ImageStep
 from core.workloads.docker.network import NetworkStep
 from core.workloads.docker.readiness import ReadyStep
+from core.workloads.endpoints import endpoint_lines, endpoints_step_id
 from core.workloads.hooks import find_hooks, finish_step, start_step
-from core.workloads.pods.endpoints import endpoint_lines
-from core.workloads.pods.steps import Part, reachable_step
+from core.workloads.reconciler import Reconciler
 
-_PATIENCE = 180.0
+_TIMEOUT = 180.0
 
-_Phase = tuple[str, str, Part, float]
+_Phase = tuple[str, str, Reconciler, float]
 """A step's phase, title, part and deadline in seconds."""
 
 
-def host_steps(site: HostSite, requires: frozenset[str], *, patience: float = _PATIENCE) -> list[Step]:
+def host_steps(context: DockerHostContext, requires: frozenset[str], *, timeout: float = _TIMEOUT) -> list[Step]:
     """All steps for the host's applications; `requires` are the steps that make its engine usable.
 
     Applications that are no longer declared are removed first, so that others can use their ports. An application waits
     only for those to which it connects.
     """
-    first = _step(site, ("removed", "remove applications that are no longer declared", Removal(site), 120.0), requires)
-    network = _step(site, ("network", "the containers' network", NetworkStep(site), 60.0), frozenset({first.id}))
-    needed = required_units(site.sources.declaration)
+    first = _step(
+        context,
+        ("removed", "remove applications that are no longer declared", ContainerRemoval(context), 120.0),
+        requires,
+    )
+    network = _step(context, ("network", "the containers' network", NetworkStep(context), 60.0), frozenset({first.id}))
+    needed = required_units(context.sources.declaration)
     steps = [first, network]
-    for application in site.host.applications:
-        reachable = {reachable_step(unit) for unit in needed.get((site.host.name, application.name), ())}
-        steps += _application_steps(site, application, network.id, frozenset(reachable), patience)
+    for application in context.host.applications:
+        reachable = {endpoints_step_id(unit) for unit in needed.get((context.host.name, application.name), ())}
+        steps += _application_steps(context, application, network.id, frozenset(reachable), timeout)
     return steps
 
 
 def _application_steps(
-    site: HostSite, application: Application, after: str, reachable: frozenset[str], patience: float
+    context: DockerHostContext, application: Application, after: str, reachable: frozenset[str], timeout: float
 ) -> list[Step]:
     name = application.name
     parts: tuple[_Phase, ...] = (
-        ("image", f"image of {name}", ImageStep(site, application), 1800.0),
-        ("container", f"container {name}", ContainerStep(site, application), 180.0),
-        ("ready", f"{name} is ready", ReadyStep(site, application, patience), patience + 30.0),
-        ("endpoints", f"endpoints of {name}", EndpointsStep(site, application), 60.0),
+        ("image", f"image of {name}", ImageStep(context, application), 1800.0),
+        ("container", f"container {name}", ContainerStep(context, application), 180.0),
+        ("ready", f"{name} is ready", ReadyStep(context, application, timeout), timeout + 30.0),
+        ("endpoints", f"endpoints of {name}", EndpointsStep(context, application), 60.0),
     )
-    hooks = find_hooks(site.sources, site.host, application, standalone_host(site, patience=patience), parts[1][2])
+    hooks = find_hooks(
+        context.sources, context.host, application, standalone_host(context, timeout=timeout), parts[1][2]
+    )
     steps: list[Step] = []
     for phase in parts:
         before = {steps[-1].id if steps else after} | (reachable if phase[0] == "container" else set())
         if hooks and phase[0] == "container":
-            steps.append(start_step(hooks, site.host.machine, frozenset(before)))
+            steps.append(start_step(hooks, context.host.machine, frozenset(before)))
             before.add(steps[-1].id)
-        steps.append(_step(site, phase, frozenset(before), name))
-    return [*steps, *([finish_step(hooks, site.host.machine, frozenset({steps[-1].id}))] if hooks else [])]
+        steps.append(_step(context, phase, frozenset(before), name))
+    return [*steps, *([finish_step(hooks, context.host.machine, frozenset({steps[-1].id}))] if hooks else [])]
 
 
-def standalone_host(site: HostSite, *, patience: float = _PATIENCE) -> StandaloneHost:
+def standalone_host(context: DockerHostContext, *, timeout: float = _TIMEOUT) -> StandaloneHost:
     """The Docker host as a host of applications."""
-    return StandaloneHost(site, lambda here, one: _application_steps(here, one, "", frozenset(), patience))
+    return StandaloneHost(context, lambda here, one: _application_steps(here, one, "", frozenset(), timeout))
 
 
-def _step(site: HostSite, phase: _Phase, requires: frozenset[str], application: str = "") -> Step:
-    host = site.host
+def _step(context: DockerHostContext, phase: _Phase, requires: frozenset[str], application: str = "") -> Step:
+    host = context.host
     name, title, part, deadline = phase
     identity = "/".join(word for word in (host.name, application, name) if word)
     return Step(identity, host.name, host.machine, name, title, part.probe, part.apply, requires, deadline=deadline)
@@ -78,29 +84,29 @@ def _step(site: HostSite, phase: _Phase, requires: frozenset[str], application: 
 class EndpointsStep:
     """Probe and apply of one application's recorded endpoints; those of other applications are not changed."""
 
-    def __init__(self, site: HostSite, application: Application) -> None:
-        self._site = site
+    def __init__(self, context: DockerHostContext, application: Application) -> None:
+        self._context = context
         self._application = application
 
     async def probe(self) -> Sequence[Change]:
-        mine = [endpoint for endpoint in self._site.recorded() if endpoint.application == self._application.name]
+        mine = [endpoint for endpoint in self._context.recorded() if endpoint.application == self._application.name]
         subject = f"endpoints of {self._application.name}"
-        if not self._site.exists():
+        if not self._context.exists():
             return [Change("create", subject, after="when its machine exists")]
         before, after = endpoint_lines(mine), endpoint_lines(await self._current())
         return [] if before == after else [Change("update", subject, before=before, after=after)]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         found = await self._current()
-        others = [endpoint for endpoint in self._site.recorded() if endpoint.application != self._application.name]
-        self._site.record(self._site.host.name, [*others, *found])
+        others = [endpoint for endpoint in self._context.recorded() if endpoint.application != self._application.name]
+        self._context.record(self._context.host.name, [*others, *found])
         for endpoint in found:
             report(endpoint.summary)
         for line in application_lines(self._application, found):
             report(line)
 
     async def _current(self) -> list[Endpoint]:
-        async with self._site.engine() as engine:
-            containers = await engine.containers(self._site.owner)
-        where = find_placements(self._site, containers)[self._application.name]
-        return application_endpoints(self._site.host.name, self._application, where, self._site.machine())
+        async with self._context.engine() as engine:
+            containers = await engine.containers(self._context.owner)
+        where = find_placements(self._context, containers)[self._application.name]
+        return application_endpoints(self._context.host.name, self._application, where, self._context.machine())

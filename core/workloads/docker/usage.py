@@ -7,10 +7,10 @@ from typing import Any
 
 from core.api.status import UsageStatus
 
-Figures = Mapping[str, Any]
+Stats = Mapping[str, Any]
 
 
-def parse_usage(component: str, application: str, stats: Figures) -> UsageStatus:
+def parse_usage(component: str, application: str, stats: Stats) -> UsageStatus:
     """The usage in processors and bytes; zeros for a stopped container.
 
     Memory excludes page cache that can be reclaimed immediately (docker/cli, `calculateMemUsageUnixNoCache`).
@@ -29,7 +29,7 @@ def parse_usage(component: str, application: str, stats: Figures) -> UsageStatus
     )
 
 
-def _processors(now: Figures, before: Figures) -> float:
+def _processors(now: Stats, before: Stats) -> float:
     """The container's share of the machine's CPU time between two samples, times the number of processors."""
     used = _total(now) - _total(before)
     passed = int(now.get("system_cpu_usage", 0)) - int(before.get("system_cpu_usage", 0))
@@ -38,14 +38,14 @@ def _processors(now: Figures, before: Figures) -> float:
     return used / passed * int(now.get("online_cpus", 1))
 
 
-def _total(figures: Figures) -> int:
+def _total(figures: Stats) -> int:
     return int(figures.get("cpu_usage", {}).get("total_usage", 0))
 
 
-def _cache(stats: Figures) -> int:
+def _cache(stats: Stats) -> int:
     """The inactive page cache; cgroup v1 has it as a total of the hierarchy, v2 only for the cgroup itself."""
     return int(stats.get("total_inactive_file", stats.get("inactive_file", 0)))
 
 
-def _sum(networks: Iterable[Figures], name: str) -> int:
+def _sum(networks: Iterable[Stats], name: str) -> int:
     return sum(int(network.get(name, 0)) for network in networks)

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 
 from core.model.schema.container import Application, ClaimVolume
 from core.support.errors import Refusal
-from core.workloads.docker.context import HostSite
+from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.engine import Container, Engine
 from core.workloads.docker.labels import APPLICATION, Owner
 
@@ -31,7 +31,7 @@ async def volume_directories(engine: Engine, owner: Owner, declared: Iterable[Ap
 
 
 async def missing_volumes(
-    engine: Engine, site: HostSite, application: Application, containers: Sequence[Container]
+    engine: Engine, context: DockerHostContext, application: Application, containers: Sequence[Container]
 ) -> list[str]:
     """The names of the application's claimed volumes that do not exist yet.
 
@@ -47,11 +47,11 @@ async def missing_volumes(
             missing.append(claim.claim)
         elif (
             claim.size
-            and not site.owner.owns(volume.get("Labels"))
-            and not _belongs_to_host(site, application, claim, containers)
+            and not context.owner.owns(volume.get("Labels"))
+            and not _belongs_to_host(context, application, claim, containers)
         ):
             raise Refusal(
-                f"volume {claim.claim} already exists and was not created by Gondolier for {site.host.name}",
+                f"volume {claim.claim} already exists and was not created by Gondolier for {context.host.name}",
                 where=engine.where,
                 fix="give the claim another name, or remove its `size` to use the existing volume",
             )
@@ -59,7 +59,7 @@ async def missing_volumes(
 
 
 def _belongs_to_host(
-    site: HostSite, application: Application, claim: ClaimVolume, containers: Sequence[Container]
+    context: DockerHostContext, application: Application, claim: ClaimVolume, containers: Sequence[Container]
 ) -> bool:
     """Whether a volume without labels is the host's, because an older version created it.
 
@@ -69,5 +69,5 @@ def _belongs_to_host(
         return True
     names = {container.labels.get(APPLICATION) for container in containers}
     return application.name not in names and any(
-        endpoint.application == application.name for endpoint in site.recorded()
+        endpoint.application == application.name for endpoint in context.recorded()
     )

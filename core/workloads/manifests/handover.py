@@ -10,82 +10,86 @@ from core.model.schema.container import Application
 from core.model.schema.pod import Autoscaled, KubernetesPod
 from core.model.schema.scope import Scope
 from core.workloads.manifests.inventory import read_inventory, write_inventory
-from core.workloads.manifests.objects import Name, name_of
-from core.workloads.place import APPLICATION, BY_HAND, ID, MANIFEST, SCOPE, Marks
-from core.workloads.pods.context import Site
-from core.workloads.pods.manifest import files_name, has_service, secret_name, service_name
+from core.workloads.object_reference import ObjectRef, reference_to
+from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import labels_of
 from core.workloads.pods.policies import AUTOSCALER, BUDGET
 from core.workloads.pods.publishing import INGRESS
+from core.workloads.pods.rendering import files_name, has_service, secret_name, service_name
+from core.workloads.tenant import APPLICATION, BY_HAND, ID, MANIFEST, SCOPE, Labels
 
 CLAIM = "PersistentVolumeClaim"
 
-_PodObject = tuple[str, str, Marks]
+_PodObject = tuple[str, str, Labels]
 """Kind and name of one of a pod's objects, and its labels beside those of the pod."""
 
 
 @dataclass(frozen=True, slots=True)
-class Heir:
+class DeclaredOwner:
     """The component that declares an object, and the labels by which it knows the object as its own."""
 
     component: str
-    labels: Marks
+    labels: Labels
 
     @property
     def is_manifest(self) -> bool:
         return MANIFEST in self.labels
 
 
-class Heirs:
+class DeclaredOwners:
     """Who declares which object of a cluster."""
 
-    def __init__(self, site: Site) -> None:
-        self._place = place = site.place
+    def __init__(self, context: WorkloadContext) -> None:
+        self._tenant = tenant = context.tenant
         self._of_manifests: dict[tuple[str, str, str], dict[str, str]] = {}
-        for component in site.manifests:
-            for name in (name_of(manifest, place) for manifest in component.manifests):
+        for component in context.manifests:
+            for name in (reference_to(manifest, tenant) for manifest in component.manifests):
                 self._of_manifests.setdefault((*name.group_kind, name.name), {})[name.namespace] = component.name
         self._of_pods = {
-            (kind, name): Heir(pod.name, place.labels(pod.name) | dict(labels))
-            for pod in site.pods
-            for kind, name, labels in _objects_of(pod, shared=place.shared)
+            (kind, name): DeclaredOwner(pod.name, tenant.labels(pod.name) | dict(labels))
+            for pod in context.pods
+            for kind, name, labels in _objects_of(pod, shared=tenant.is_shared)
         }
 
-    def of(self, name: Name, live: Object) -> Heir | None:
+    def of(self, name: ObjectRef, live: Object) -> DeclaredOwner | None:
         """The component that declares a live object, None if none does."""
         components = self._of_manifests.get((*name.group_kind, name.name), {})
         # The server ignores the namespace that a manifest gives for a kind that has none.
         namespace = name.namespace if live["metadata"].get("namespace") else next(iter(components), "")
         if component := components.get(namespace):
             return self.manifest(component)
-        heir = self._pod_of(name)
-        return heir if heir and _can_serve(name.kind, live, self._place.replicas(heir.component)) else None
+        new_owner = self._pod_of(name)
+        return (
+            new_owner
+            if new_owner and _can_serve(name.kind, live, self._tenant.replica_labels(new_owner.component))
+            else None
+        )
 
-    def manifest(self, component: str) -> Heir:
+    def manifest(self, component: str) -> DeclaredOwner:
         """A KubernetesManifest as an heir."""
-        return Heir(component, self._place.labels(component) | {MANIFEST: component})
+        return DeclaredOwner(component, self._tenant.labels(component) | {MANIFEST: component})
 
-    def is_free(self, name: Name, live: Object) -> bool:
+    def is_free(self, name: ObjectRef, live: Object) -> bool:
         """Whether a manifest may take over an object: a component of the environment made it, and no pod needs it.
 
         A pod only needs its claim to exist.
         """
         labels = labels_of(live)
-        if not self._place.owns(labels) or ID not in labels or labels.get(MANIFEST) == BY_HAND:
+        if not self._tenant.owns(labels) or ID not in labels or labels.get(MANIFEST) == BY_HAND:
             return False
         return MANIFEST in labels or name.kind == CLAIM or not (self._pod_of(name) or _has_owner(live))
 
-    def _pod_of(self, name: Name) -> Heir | None:
-        in_place = name.namespace == self._place.namespace
+    def _pod_of(self, name: ObjectRef) -> DeclaredOwner | None:
+        in_place = name.namespace == self._tenant.namespace
         return self._of_pods.get((name.built_in, name.name)) if in_place else None
 
-    async def hand_over(self, cluster: Cluster, name: Name, live: Object, heir: Heir) -> None:
+    async def hand_over(self, cluster: Cluster, name: ObjectRef, live: Object, new_owner: DeclaredOwner) -> None:
         """Give an object to its heir: only labels change, and at every moment some inventory or pod knows it."""
-        if heir.is_manifest:
-            listed = await read_inventory(cluster, self._place, heir.component)
+        if new_owner.is_manifest:
+            listed = await read_inventory(cluster, self._tenant, new_owner.component)
             if name.key not in {known.key for known in listed}:
-                await write_inventory(cluster, self._place, heir.component, [*listed, name])
-        labels = dict.fromkeys((MANIFEST, APPLICATION, SCOPE)) | dict(heir.labels)
+                await write_inventory(cluster, self._tenant, new_owner.component, [*listed, name])
+        labels = dict.fromkeys((MANIFEST, APPLICATION, SCOPE)) | dict(new_owner.labels)
         patch = {"metadata": {"uid": live["metadata"]["uid"], "labels": labels}}
         await cluster.patch(await cluster.path_of(name.stub()), patch)
 
@@ -117,7 +121,7 @@ def _application_objects(pod: str, application: Application, *, shared: bool) ->
             yield "Service", service_name(pod, f"{name}-{port.scope}"), labels | {SCOPE: str(port.scope)}
 
 
-def _can_serve(kind: str, live: Object, selector: Marks) -> bool:
+def _can_serve(kind: str, live: Object, selector: Labels) -> bool:
     """Whether the fields of an object that cannot be changed are as a pod needs them; else the pod gets a new one."""
     spec = live.get("spec", {})
     match kind:

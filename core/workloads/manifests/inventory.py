@@ -10,72 +10,72 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.rows import AnyRow
 from core.support.errors import Trouble
-from core.workloads.manifests.objects import Name
-from core.workloads.place import MANIFEST, Place
-from core.workloads.pods.ownership import apply_owned, describe_object, foreign_object, labels_of
+from core.workloads.object_reference import ObjectRef
+from core.workloads.pods.ownership import apply_owned, describe_object, foreign_objects_error, labels_of
+from core.workloads.tenant import MANIFEST, Tenant
 
 _KEY = "objects"
 
 
-def inventory_path(place: Place, component: str) -> str:
+def inventory_path(tenant: Tenant, component: str) -> str:
     """The API path of a component's inventory; the dots in its name rule out conflicts with pods' ConfigMaps."""
-    return paths.item("v1", "configmaps", place.namespace, _config_map(place, component))
+    return paths.item("v1", "configmaps", tenant.namespace, _config_map(tenant, component))
 
 
-async def read_inventory(cluster: Cluster, place: Place, component: str) -> tuple[Name, ...]:
+async def read_inventory(cluster: Cluster, tenant: Tenant, component: str) -> tuple[ObjectRef, ...]:
     """The objects that a component may have, in the order of their creation.
 
     Raises:
         Refusal: a foreign object has the inventory's name.
         Trouble: the inventory was changed by others and is invalid.
     """
-    found = await _inventory(cluster, place, component)
+    found = await _inventory(cluster, tenant, component)
     if found is None:
         return ()
     try:
-        return msgspec.json.decode(found["data"][_KEY], type=tuple[Name, ...])
+        return msgspec.json.decode(found["data"][_KEY], type=tuple[ObjectRef, ...])
     except (KeyError, TypeError, msgspec.MsgspecError) as error:
-        what = f"invalid inventory in ConfigMap {_config_map(place, component)}: {error}"
+        what = f"invalid inventory in ConfigMap {_config_map(tenant, component)}: {error}"
         fix = "if you changed it, delete it and the objects that it listed"
         raise Trouble(what, where=cluster.name, fix=fix) from None
 
 
-async def write_inventory(cluster: Cluster, place: Place, component: str, names: Iterable[Name]) -> None:
+async def write_inventory(cluster: Cluster, tenant: Tenant, component: str, names: Iterable[ObjectRef]) -> None:
     """Store the list of objects that a component may have; an empty inventory is deleted."""
     listed = tuple(names)
     if not listed:
-        if found := await _inventory(cluster, place, component):
+        if found := await _inventory(cluster, tenant, component):
             metadata = found["metadata"]
             # With the version, because an inventory that was updated meanwhile lists objects that must not be lost.
             version = metadata["resourceVersion"]
-            await cluster.delete(inventory_path(place, component), uid=metadata["uid"], version=version)
+            await cluster.delete(inventory_path(tenant, component), uid=metadata["uid"], version=version)
         return
-    labels = place.labels(component) | {MANIFEST: component}
+    labels = tenant.labels(component) | {MANIFEST: component}
     body: Object = {
         "apiVersion": "v1",
         "kind": "ConfigMap",
-        "metadata": {"name": _config_map(place, component), "namespace": place.namespace, "labels": labels},
+        "metadata": {"name": _config_map(tenant, component), "namespace": tenant.namespace, "labels": labels},
         "data": {_KEY: msgspec.json.encode(listed).decode()},
     }
-    await apply_owned(cluster, body, place.owned_by_manifest(component))
+    await apply_owned(cluster, body, tenant.owned_by_manifest(component))
 
 
-async def components_with_inventory(cluster: Cluster, place: Place) -> list[str]:
+async def components_with_inventory(cluster: Cluster, tenant: Tenant) -> list[str]:
     """The components that may have objects in the cluster, whether declared or not."""
-    path = paths.collection("v1", "configmaps", place.namespace)
-    rows = await cluster.list(path, AnyRow, labels=place.manifests)
+    path = paths.collection("v1", "configmaps", tenant.namespace)
+    rows = await cluster.list(path, AnyRow, labels=tenant.manifest_selector)
     names = ((row.metadata.name, row.metadata.labels[MANIFEST]) for row in rows)
-    return [component for name, component in names if name == _config_map(place, component)]
+    return [component for name, component in names if name == _config_map(tenant, component)]
 
 
-async def _inventory(cluster: Cluster, place: Place, component: str) -> Object | None:
-    found = await cluster.get(inventory_path(place, component))
-    if found is not None and not place.owned_by_manifest(component)(labels_of(found)):
-        raise foreign_object(
-            [describe_object("ConfigMap", _config_map(place, component), place.namespace)], cluster.name
+async def _inventory(cluster: Cluster, tenant: Tenant, component: str) -> Object | None:
+    found = await cluster.get(inventory_path(tenant, component))
+    if found is not None and not tenant.owned_by_manifest(component)(labels_of(found)):
+        raise foreign_objects_error(
+            [describe_object("ConfigMap", _config_map(tenant, component), tenant.namespace)], cluster.name
         )
     return found
 
 
-def _config_map(place: Place, component: str) -> str:
-    return ".".join(part for part in ("gondolier.manifest", component, place.environment) if part)
+def _config_map(tenant: Tenant, component: str) -> str:
+    return ".".join(part for part in ("gondolier.manifest", component, tenant.environment) if part)

@@ -10,22 +10,23 @@ from core.kube.client.api import Cluster, Object
 from core.kube.client.waiting import wait_until_deleted
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Transient
-from core.workloads.manifests.objects import Name, Wanted
+from core.workloads.manifests.objects import DesiredObject
+from core.workloads.object_reference import ObjectRef
 
 _GONE_SECONDS = 120.0
 
-IsLeaving = Callable[[Name, Object], bool]
+RemovalCheck = Callable[[ObjectRef, Object], bool]
 """Whether a live object is ours, and the run removes it."""
 
 
-async def find_live(cluster: Cluster, names: Iterable[Name]) -> dict[Name, Object]:
+async def find_live(cluster: Cluster, names: Iterable[ObjectRef]) -> dict[ObjectRef, Object]:
     """The live objects among these names."""
-    wanted = list(names)
-    found = await asyncio.gather(*(_get(cluster, name) for name in wanted))
-    return {name: thing for name, thing in zip(wanted, found, strict=True) if thing is not None}
+    desired = list(names)
+    found = await asyncio.gather(*(_get(cluster, name) for name in desired))
+    return {name: thing for name, thing in zip(desired, found, strict=True) if thing is not None}
 
 
-async def serves(cluster: Cluster, name: Name) -> bool:
+async def is_served(cluster: Cluster, name: ObjectRef) -> bool:
     """Whether the API server serves the object's kind."""
     try:
         await cluster.path_of(name.stub())
@@ -34,22 +35,22 @@ async def serves(cluster: Cluster, name: Name) -> bool:
     return True
 
 
-async def wait_until_served(cluster: Cluster, definition: Wanted) -> None:
+async def wait_until_served(cluster: Cluster, definition: DesiredObject) -> None:
     """Wait until objects of a custom resource definition can be created; it has no time limit, so use a timeout."""
     spec = definition.body["spec"]
     names = [
-        Name(f"{spec['group']}/{version['name']}", spec["names"]["kind"], "default", "any")
+        ObjectRef(f"{spec['group']}/{version['name']}", spec["names"]["kind"], "default", "any")
         for version in spec["versions"]
         if version.get("served")
     ]
-    pauses = Backoff()
+    backoff = Backoff()
     while not all(
-        [_established(await _get(cluster, definition.name)), *[await serves(cluster, name) for name in names]]
+        [_established(await _get(cluster, definition.name)), *[await is_served(cluster, name) for name in names]]
     ):
-        await pauses.wait()
+        await backoff.wait()
 
 
-async def remove(cluster: Cluster, is_leaving: IsLeaving, names: Iterable[Name], report: Report) -> None:
+async def remove(cluster: Cluster, is_leaving: RemovalCheck, names: Iterable[ObjectRef], report: Report) -> None:
     """Remove those objects that are ours in reverse order of creation; foreign objects with the same names are kept.
 
     Raises:
@@ -62,7 +63,7 @@ async def remove(cluster: Cluster, is_leaving: IsLeaving, names: Iterable[Name],
             report(f"{name} removed, because it is no longer declared")
 
 
-async def _delete(cluster: Cluster, name: Name, uid: str) -> None:
+async def _delete(cluster: Cluster, name: ObjectRef, uid: str) -> None:
     path = await cluster.path_of(name.stub())
     await cluster.delete(path, uid=uid)
     try:
@@ -72,9 +73,9 @@ async def _delete(cluster: Cluster, name: Name, uid: str) -> None:
         raise Transient(f"{name} still exists; a finalizer may be blocking its deletion", where=cluster.name) from None
 
 
-async def _get(cluster: Cluster, name: Name) -> Object | None:
+async def _get(cluster: Cluster, name: ObjectRef) -> Object | None:
     """The live object, or None, also if the server does not know its kind."""
-    if not await serves(cluster, name):
+    if not await is_served(cluster, name):
         return None
     return await cluster.get(await cluster.path_of(name.stub()))
 

@@ -9,10 +9,10 @@ from core.engine.step import Loss
 from core.kube.client import paths
 from core.kube.client.api import Object
 from core.kube.operations.dependents import Inventory, owners_of, with_dependents
-from core.workloads.manifests.objects import Name
-from core.workloads.manifests.owners import Owners
+from core.workloads.manifests.owner_references import OwnerResolver
+from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.claims import claim_loss
-from core.workloads.pods.context import Site
+from core.workloads.pods.context import WorkloadContext
 
 _MAY_HOLD_CLAIMS = ("Namespace", "StatefulSet", "")
 """The kinds whose deletion may delete claims; "" is any custom kind, whose operator may have made some."""
@@ -20,16 +20,16 @@ _MAY_HOLD_CLAIMS = ("Namespace", "StatefulSet", "")
 _SNAPSHOT = ("snapshot.storage.k8s.io", "VolumeSnapshot")
 
 
-async def deletion_losses(site: Site, deleted: Mapping[Name, Object]) -> list[Loss]:
+async def deletion_losses(context: WorkloadContext, deleted: Mapping[ObjectRef, Object]) -> list[Loss]:
     """What is lost with these objects: themselves, the claims in them, and what they own."""
-    own = [loss for name, live in deleted.items() for loss in _own_loss(site.name, name, live)]
+    own = [loss for name, live in deleted.items() for loss in _own_loss(context.name, name, live)]
     holders = {name: live for name, live in deleted.items() if name.built_in in _MAY_HOLD_CLAIMS}
-    held = await _held_claims(site, holders) if holders else []
-    owned = await _owned_objects(site, deleted) if deleted else []
+    held = await _held_claims(context, holders) if holders else []
+    owned = await _owned_objects(context, deleted) if deleted else []
     return list({loss.name: loss for loss in (*owned, *held, *own)}.values())
 
 
-def _own_loss(cluster: str, name: Name, live: Object) -> Iterator[Loss]:
+def _own_loss(cluster: str, name: ObjectRef, live: Object) -> Iterator[Loss]:
     if name.built_in == "PersistentVolumeClaim":
         yield claim_loss(cluster, name.namespace, name.name, "it is no longer in the document")
     elif name.built_in == "PersistentVolume" and live["spec"].get("persistentVolumeReclaimPolicy") == "Delete":
@@ -41,12 +41,12 @@ def _own_loss(cluster: str, name: Name, live: Object) -> Iterator[Loss]:
         yield Loss("volume", f"{cluster}/{name.namespace}/volumesnapshot/{name.name}", text)
 
 
-async def _owned_objects(site: Site, deleted: Mapping[Name, Object]) -> list[Loss]:
+async def _owned_objects(context: WorkloadContext, deleted: Mapping[ObjectRef, Object]) -> list[Loss]:
     """What the garbage collector deletes with these objects, and no deployment brings back."""
-    inventory = Inventory(await site.cluster(), ClusterRef(site.declaration.environment, site.cluster_name))
+    inventory = Inventory(await context.cluster(), ClusterRef(context.declaration.environment, context.cluster_name))
     owners = await inventory.declared(name.stub() for name in deleted)
     dependents = [target for target in await with_dependents(inventory, owners) if target not in owners]
-    return [loss for target in dependents for loss in _dependent_loss(site.name, target)]
+    return [loss for target in dependents for loss in _dependent_loss(context.name, target)]
 
 
 def _dependent_loss(cluster: str, dependent: Target) -> Iterator[Loss]:
@@ -61,26 +61,27 @@ def _dependent_loss(cluster: str, dependent: Target) -> Iterator[Loss]:
         yield Loss("volume" if is_snapshot else "object", name, text)
 
 
-async def _held_claims(site: Site, holders: Mapping[Name, Object]) -> list[Loss]:
-    cluster = await site.cluster()
-    owners, by_uid = Owners(cluster), {live["metadata"]["uid"]: name for name, live in holders.items()}
+async def _held_claims(context: WorkloadContext, holders: Mapping[ObjectRef, Object]) -> list[Loss]:
+    cluster = await context.cluster()
+    owners, by_uid = OwnerResolver(cluster), {live["metadata"]["uid"]: name for name, live in holders.items()}
     namespaces = {name.name: name for name in holders if name.kind == "Namespace"}
     losses = []
-    for claim in await _claims_near(site, holders):
+    for claim in await _claims_near(context, holders):
         metadata = claim["metadata"]
         above = (by_uid.get(owner["metadata"]["uid"]) for owner in (await owners.above(claim)).values())
         if holder := namespaces.get(metadata["namespace"]) or next(filter(None, above), None):
-            losses.append(claim_loss(site.name, metadata["namespace"], metadata["name"], f"it goes with {holder}"))
+            losses.append(claim_loss(context.name, metadata["namespace"], metadata["name"], f"it goes with {holder}"))
     return losses
 
 
-async def _claims_near(site: Site, holders: Mapping[Name, Object]) -> list[Object]:
+async def _claims_near(context: WorkloadContext, holders: Mapping[ObjectRef, Object]) -> list[Object]:
     """The claims that these objects may hold, without those that only live as long as a pod."""
-    cluster = await site.cluster()
+    cluster = await context.cluster()
     # In a cluster of others, the user may not be allowed to list the claims of all namespaces.
     near = {name.name if name.kind == "Namespace" else name.namespace for name in holders}
     places = [
-        paths.collection("v1", "persistentvolumeclaims", space) for space in (near if site.place.shared else [None])
+        paths.collection("v1", "persistentvolumeclaims", space)
+        for space in (near if context.tenant.is_shared else [None])
     ]
     claims = [claim for path in sorted(places) for claim in await cluster.list(path, dict)]
     return [
@@ -90,14 +91,14 @@ async def _claims_near(site: Site, holders: Mapping[Name, Object]) -> list[Objec
     ]
 
 
-async def scaling_losses(site: Site, name: Name, before: Object, after: Object) -> list[Loss]:
+async def scaling_losses(context: WorkloadContext, name: ObjectRef, before: Object, after: Object) -> list[Loss]:
     """The claims that a StatefulSet deletes with the replicas that it gives up.
 
     Source: kubernetes.io, "StatefulSets", "PersistentVolumeClaim retention".
     """
     if after["spec"].get("persistentVolumeClaimRetentionPolicy", {}).get("whenScaled") != "Delete":
         return []
-    cluster = await site.cluster()
+    cluster = await context.cluster()
     claims = [
         f"{template['metadata']['name']}-{name.name}-{ordinal}"
         for ordinal in _ordinals(before)
@@ -106,7 +107,7 @@ async def scaling_losses(site: Site, name: Name, before: Object, after: Object) 
     ]
     reason = f"{name} gives up its replica, and has `whenScaled: Delete`"
     return [
-        claim_loss(site.name, name.namespace, claim, reason)
+        claim_loss(context.name, name.namespace, claim, reason)
         for claim in claims
         if await cluster.get(paths.item("v1", "persistentvolumeclaims", name.namespace, claim))
     ]

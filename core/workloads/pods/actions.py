@@ -17,16 +17,16 @@ from core.kube.operations.scale import desired_replicas
 from core.kube.rows import PodRow
 from core.model.schema.pod import KubernetesPod
 from core.support.errors import Refusal, Trouble
-from core.workloads.place import OWN, Place
-from core.workloads.pods.manifest import workload_manifest
+from core.workloads.pods.claim_writers import replace_replicas
 from core.workloads.pods.missing_images import PodCondition, wait_for_pods
 from core.workloads.pods.ownership import apply_owned
 from core.workloads.pods.readiness import diagnose, hide_secrets
+from core.workloads.pods.rendering import workload_manifest
 from core.workloads.pods.rollout import active_pods, unready_reasons
-from core.workloads.pods.writers import replace_replicas
+from core.workloads.tenant import SOLE_TENANT, Tenant
 from core.workloads.variables import Variables
 
-_PATIENCE = 300.0
+_TIMEOUT = 300.0
 _STOP_SECONDS = 10
 
 
@@ -56,8 +56,8 @@ async def recreate_pod(
     variables: Variables,
     report: Report,
     *,
-    place: Place = OWN,
-    patience: float = _PATIENCE,
+    tenant: Tenant = SOLE_TENANT,
+    timeout: float = _TIMEOUT,
 ) -> None:
     """Delete all replicas of the pod and wait until their replacements are ready; a bare pod is created again.
 
@@ -65,12 +65,12 @@ async def recreate_pod(
         Refusal: the pod is not deployed. Trouble: the new replicas are not ready in time, or an image is unavailable;
             the message has the reasons.
     """
-    old = await _replicas(cluster, pod, place)
-    manifest = workload_manifest(pod, variables, place)
+    old = await _replicas(cluster, pod, tenant)
+    manifest = workload_manifest(pod, variables, tenant)
     if manifest is None or (not old and pod.replicas):
         raise _not_running(cluster, pod)
     uids = {replica.metadata.uid for replica in old}
-    await _delete_replicas(cluster, pod, place, old)
+    await _delete_replicas(cluster, pod, tenant, old)
     for replica in old:
         report(f"pod {replica.metadata.name} deleted")
     if pod.replicas == 0:
@@ -79,24 +79,24 @@ async def recreate_pod(
             pod,
             variables,
             PodCondition(lambda rows: not rows, lambda _: False),
-            patience=patience,
-            place=place,
+            timeout=timeout,
+            tenant=tenant,
         )
-        await apply_owned(cluster, manifest, place.owned_by(pod.name))
-    wanted = await _desired_replicas(cluster, pod, place.namespace)
+        await apply_owned(cluster, manifest, tenant.owned_by(pod.name))
+    desired = await _desired_replicas(cluster, pod, tenant.namespace)
     recreated = PodCondition(
-        partial(_all_recreated, uids=uids, wanted=wanted), lambda row: row.metadata.uid not in uids
+        partial(_all_recreated, uids=uids, desired=desired), lambda row: row.metadata.uid not in uids
     )
-    await _wait(cluster, pod, variables, recreated, patience=patience, place=place)
-    report(f"pod {pod.name}: {wanted} of {wanted} ready")
+    await _wait(cluster, pod, variables, recreated, timeout=timeout, tenant=tenant)
+    report(f"pod {pod.name}: {desired} of {desired} ready")
 
 
-async def _delete_replicas(cluster: Cluster, pod: KubernetesPod, place: Place, replicas: Sequence[PodRow]) -> None:
+async def _delete_replicas(cluster: Cluster, pod: KubernetesPod, tenant: Tenant, replicas: Sequence[PodRow]) -> None:
     if pod.writable_claims and pod.effective_workload != "Pod":
-        await replace_replicas(cluster, pod.effective_workload, place, pod.name)
+        await replace_replicas(cluster, pod.effective_workload, tenant, pod.name)
         return
     for replica in replicas:
-        await cluster.delete(paths.pod(place.namespace, replica.metadata.name), uid=replica.metadata.uid)
+        await cluster.delete(paths.pod(tenant.namespace, replica.metadata.name), uid=replica.metadata.uid)
 
 
 async def _desired_replicas(cluster: Cluster, pod: KubernetesPod, namespace: str) -> int:
@@ -113,7 +113,7 @@ async def restart_containers(
     run_on_node: RunOnNode,
     report: Report,
     *,
-    patience: float = _PATIENCE,
+    timeout: float = _TIMEOUT,
 ) -> None:
     """Stop the application containers of every replica on their nodes, and wait until the kubelets have restarted them.
 
@@ -124,13 +124,13 @@ async def restart_containers(
             their image is no longer available.
     """
     # The containers of terminating pods end anyway, perhaps before they can be stopped here.
-    running = [replica for replica in active_pods(await _replicas(cluster, pod, OWN)) if replica.spec.node_name]
+    running = [replica for replica in active_pods(await _replicas(cluster, pod, SOLE_TENANT)) if replica.spec.node_name]
     if not running:
         raise _not_running(cluster, pod)
     before = {replica.metadata.uid: container_ids(replica) for replica in running}
     await asyncio.gather(*(_restart(replica, run_on_node, report) for replica in running))
     restarted = PodCondition(partial(_all_restarted, before=before), lambda row: row.metadata.uid in before)
-    await _wait(cluster, pod, variables, restarted, patience=patience, place=OWN)
+    await _wait(cluster, pod, variables, restarted, timeout=timeout, tenant=SOLE_TENANT)
     report(f"pod {pod.name}: containers of {len(running)} replicas restarted")
 
 
@@ -144,7 +144,7 @@ def stop_command(ids: Sequence[str]) -> str:
     return shlex.join(["crictl", "stop", "--timeout", str(_STOP_SECONDS), *ids])
 
 
-def own_containers(listed: str, pod: PodRow) -> list[str]:
+def parse_container_ids(listed: str, pod: PodRow) -> list[str]:
     """The ids of the pod's application containers in the runtime's output.
 
     Raises:
@@ -171,40 +171,40 @@ def container_ids(pod: PodRow) -> set[str]:
 async def _restart(pod: PodRow, run_on_node: RunOnNode, report: Report) -> None:
     node = pod.spec.node_name
     listed = await run_on_node(node, list_command(pod.metadata.uid))
-    ids = own_containers(listed.stdout, pod)
+    ids = parse_container_ids(listed.stdout, pod)
     if ids:
         await run_on_node(node, stop_command(ids))
     report(f"stopped {len(ids)} containers of pod {pod.metadata.name} on {node}")
 
 
-async def _replicas(cluster: Cluster, pod: KubernetesPod, place: Place) -> Sequence[PodRow]:
-    return await cluster.list(paths.pods(place.namespace), PodRow, labels=place.selector(pod.name))
+async def _replicas(cluster: Cluster, pod: KubernetesPod, tenant: Tenant) -> Sequence[PodRow]:
+    return await cluster.list(paths.pods(tenant.namespace), PodRow, labels=tenant.selector(pod.name))
 
 
 async def _wait(
-    cluster: Cluster, pod: KubernetesPod, variables: Variables, awaited: PodCondition, *, patience: float, place: Place
+    cluster: Cluster, pod: KubernetesPod, variables: Variables, awaited: PodCondition, *, timeout: float, tenant: Tenant
 ) -> None:
     try:
-        async with asyncio.timeout(patience):
-            path, labels = paths.pods(place.namespace), place.selector(pod.name)
+        async with asyncio.timeout(timeout):
+            path, labels = paths.pods(tenant.namespace), tenant.selector(pod.name)
             missing = await wait_for_pods(cluster, path, awaited, labels=labels)
     except TimeoutError:
-        replicas = await _replicas(cluster, pod, place)
-        details = "\n".join(await diagnose(cluster, place.namespace, pod.name, replicas, variables))
-        text = f"pod {pod.name} is not ready again after {patience:.0f} s\n{details}"
+        replicas = await _replicas(cluster, pod, tenant)
+        details = "\n".join(await diagnose(cluster, tenant.namespace, pod.name, replicas, variables))
+        text = f"pod {pod.name} is not ready again after {timeout:.0f} s\n{details}"
         raise Trouble(text, where=cluster.name, fix="fix the reported problems") from None
     if missing:
         text = "\n".join([f"pod {pod.name}: image not available", *hide_secrets(missing, variables)])
         raise Trouble(text, where=cluster.name, fix="correct the image's name or push the image, then deploy again")
 
 
-def _all_recreated(rows: Mapping[str, PodRow], *, uids: set[str], wanted: int) -> bool:
-    return not uids & rows.keys() and _all_ready(rows, wanted)
+def _all_recreated(rows: Mapping[str, PodRow], *, uids: set[str], desired: int) -> bool:
+    return not uids & rows.keys() and _all_ready(rows, desired)
 
 
-def _all_ready(rows: Mapping[str, PodRow], wanted: int) -> bool:
+def _all_ready(rows: Mapping[str, PodRow], desired: int) -> bool:
     pods = active_pods(rows.values())
-    return len(pods) == wanted and not unready_reasons(pods)
+    return len(pods) == desired and not unready_reasons(pods)
 
 
 def _all_restarted(rows: Mapping[str, PodRow], *, before: Mapping[str, set[str]]) -> bool:

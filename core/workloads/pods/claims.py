@@ -14,12 +14,12 @@ from core.kube.rows import AnyRow, NodeRow
 from core.model.schema.container import ClaimVolume
 from core.model.schema.pod import KubernetesPod
 from core.support.errors import Refusal, Transient
-from core.workloads.place import MANIFEST, OWN, Place
-from core.workloads.pods.context import Site
-from core.workloads.pods.manifest import Manifest
-from core.workloads.pods.ownership import apply_owned, check_names_free, describe_object, foreign_object
+from core.workloads.pods.context import WorkloadContext
+from core.workloads.pods.ownership import apply_owned, check_names_free, describe_object, foreign_objects_error
+from core.workloads.pods.rendering import Manifest
+from core.workloads.tenant import MANIFEST, SOLE_TENANT, Tenant
 
-LOCAL = "/var/lib/gondolier-data"
+LOCAL_DATA_DIRECTORY = "/var/lib/gondolier-data"
 """Directory of the claims' data on a worker, in clusters without a default storage class."""
 
 _DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
@@ -32,23 +32,23 @@ class Claims:
         Refusal: a claim names a storage class that does not exist in the cluster.
     """
 
-    def __init__(self, site: Site, pod: KubernetesPod) -> None:
-        self._site = site
-        self._wanted = list(claim_manifests(pod, site.place))
+    def __init__(self, context: WorkloadContext, pod: KubernetesPod) -> None:
+        self._context = context
+        self._desired = list(claim_manifests(pod, context.tenant))
 
     async def check_names(self) -> None:
         """Raise `Refusal` if a claim of the pod's exists and was not created by Gondolier."""
-        wanted = {claim["metadata"]["name"] for claim in self._wanted}
-        place = self._site.place
-        others = [row.metadata.name for row in await self._existing() if not place.owns(row.metadata.labels)]
-        if taken := sorted(wanted.intersection(others)):
-            things = [describe_object("PersistentVolumeClaim", name, place.namespace) for name in taken]
-            raise foreign_object(
-                things, self._site.name, "remove its `size` to use the existing claim, or name another claim"
+        desired = {claim["metadata"]["name"] for claim in self._desired}
+        tenant = self._context.tenant
+        others = [row.metadata.name for row in await self._existing() if not tenant.owns(row.metadata.labels)]
+        if taken := sorted(desired.intersection(others)):
+            things = [describe_object("PersistentVolumeClaim", name, tenant.namespace) for name in taken]
+            raise foreign_objects_error(
+                things, self._context.name, "remove its `size` to use the existing claim, or name another claim"
             )
-        if not place.shared and self._site.exists() and (missing := await self._missing()):
+        if not tenant.is_shared and self._context.exists() and (missing := await self._missing()):
             await check_names_free(
-                await self._site.cluster(), [local_volume(claim, "") for claim in missing], place.owns
+                await self._context.cluster(), [local_volume(claim, "") for claim in missing], tenant.owns
             )
 
     async def probe(self) -> Sequence[Change]:
@@ -59,8 +59,8 @@ class Claims:
 
     async def advice(self) -> Sequence[str]:
         """Name the data of renamed or removed pods: the catalogue makes a claim's name from that of its pod."""
-        used = {claim for pod in self._site.pods for claim in pod.claims}
-        made = (row.metadata for row in await self._existing() if self._site.place.owns(row.metadata.labels))
+        used = {claim for pod in self._context.pods for claim in pod.claims}
+        made = (row.metadata for row in await self._existing() if self._context.tenant.owns(row.metadata.labels))
         unused = ", ".join(claim.name for claim in made if claim.name not in used and MANIFEST not in claim.labels)
         return [
             f"claim {claim['metadata']['name']} is new and starts empty; the data in {unused} is kept, and no pod uses "
@@ -69,46 +69,49 @@ class Claims:
         ]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        cluster = await self._site.cluster()
+        cluster = await self._context.cluster()
         for warning in await self.advice():
             report(warning, "warning")
         for manifest in await self._missing():
-            await _create_claim(cluster, manifest, self._site.place, report)
+            await _create_claim(cluster, manifest, self._context.tenant, report)
 
     async def _missing(self) -> list[Manifest]:
         existing = {row.metadata.name for row in await self._existing()}
-        return [claim for claim in self._wanted if claim["metadata"]["name"] not in existing]
+        return [claim for claim in self._desired if claim["metadata"]["name"] not in existing]
 
     async def _existing(self) -> Sequence[AnyRow]:
-        if not self._wanted or not self._site.exists():
+        if not self._desired or not self._context.exists():
             return ()
-        return await self._site.lists.rows(self._site.path("v1", "persistentvolumeclaims"), AnyRow)
+        return await self._context.lists.rows(self._context.path("v1", "persistentvolumeclaims"), AnyRow)
 
 
 class ClaimRemoval:
     """Probe and apply of the removal of an environment's claims with their data, when the environment is destroyed."""
 
-    def __init__(self, site: Site) -> None:
-        self._site = site
+    def __init__(self, context: WorkloadContext) -> None:
+        self._context = context
 
     async def probe(self) -> Sequence[Change]:
         return [Change("delete", f"claim {row.metadata.name} with its data") for row in await self._claims()]
 
     async def losses(self) -> Sequence[Loss]:
-        site, reason = self._site, "its environment is destroyed"
-        return [claim_loss(site.name, site.place.namespace, row.metadata.name, reason) for row in await self._claims()]
+        context, reason = self._context, "its environment is destroyed"
+        return [
+            claim_loss(context.name, context.tenant.namespace, row.metadata.name, reason)
+            for row in await self._claims()
+        ]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        cluster = await self._site.cluster()
+        cluster = await self._context.cluster()
         for metadata in [row.metadata for row in await self._claims()]:
-            path = self._site.path("v1", "persistentvolumeclaims")
+            path = self._context.path("v1", "persistentvolumeclaims")
             await cluster.delete(f"{path}/{metadata.name}", uid=metadata.uid)
             await wait_until_deleted(cluster, path, metadata.name, metadata.uid)
             report(f"claim {metadata.name} deleted with its data")
 
     async def _claims(self) -> Sequence[AnyRow]:
-        cluster, labels = await self._site.cluster(), self._site.place.ours
-        return await cluster.list(self._site.path("v1", "persistentvolumeclaims"), AnyRow, labels=labels)
+        cluster, labels = await self._context.cluster(), self._context.tenant.pod_selector
+        return await cluster.list(self._context.path("v1", "persistentvolumeclaims"), AnyRow, labels=labels)
 
 
 def claim_loss(cluster: str, namespace: str, claim: str, reason: str) -> Loss:
@@ -118,22 +121,22 @@ def claim_loss(cluster: str, namespace: str, claim: str, reason: str) -> Loss:
     )
 
 
-def claim_manifests(pod: KubernetesPod, place: Place = OWN) -> Iterator[Manifest]:
+def claim_manifests(pod: KubernetesPod, tenant: Tenant = SOLE_TENANT) -> Iterator[Manifest]:
     """The claims that are created with a pod's applications."""
     for application in pod.applications:
         for volume in application.volumes.values():
             if isinstance(volume, ClaimVolume) and volume.size:
-                yield _claim(pod.name, volume, place)
+                yield _claim(pod.name, volume, tenant)
 
 
-def _claim(pod: str, volume: ClaimVolume, place: Place) -> Manifest:
+def _claim(pod: str, volume: ClaimVolume, tenant: Tenant) -> Manifest:
     spec: Manifest = {
         "accessModes": ["ReadOnlyMany" if volume.read_only else "ReadWriteOnce"],
         "resources": {"requests": {"storage": volume.size}},
     }
     if volume.storage_class:
         spec["storageClassName"] = volume.storage_class
-    metadata = {"name": volume.claim, "namespace": place.namespace, "labels": place.labels(pod)}
+    metadata = {"name": volume.claim, "namespace": tenant.namespace, "labels": tenant.labels(pod)}
     return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}
 
 
@@ -141,7 +144,7 @@ def _size(manifest: Manifest) -> str:
     return str(manifest["spec"]["resources"]["requests"]["storage"])
 
 
-async def _create_claim(cluster: Cluster, manifest: Manifest, place: Place, report: Report) -> None:
+async def _create_claim(cluster: Cluster, manifest: Manifest, tenant: Tenant, report: Report) -> None:
     """Create a claim and, in a cluster of ours without a storage class for it, a volume on one worker's disk."""
     name, storage_class = manifest["metadata"]["name"], manifest["spec"].get("storageClassName")
     classes = await _storage_classes(cluster, manifest)
@@ -150,19 +153,19 @@ async def _create_claim(cluster: Cluster, manifest: Manifest, place: Place, repo
         what = f"claim {name}: the cluster has no storage class {storage_class} (available: {known})"
         raise Refusal(what, where=cluster.name, fix="name an available storage class, or none")
     if not storage_class and classes is not None and not any(classes.values()):
-        if place.shared:
+        if tenant.is_shared:
             report(f"claim {name} waits for a volume: the cluster has no default storage class", "warning")
         else:
-            manifest = await _with_local_volume(cluster, manifest, place, report)
-    await apply_owned(cluster, manifest, place.owns)
+            manifest = await _with_local_volume(cluster, manifest, tenant, report)
+    await apply_owned(cluster, manifest, tenant.owns)
     report(f"claim {name}: created with {_size(manifest)} of storage; it is kept when its pod is removed")
 
 
-async def _with_local_volume(cluster: Cluster, manifest: Manifest, place: Place, report: Report) -> Manifest:
+async def _with_local_volume(cluster: Cluster, manifest: Manifest, tenant: Tenant, report: Report) -> Manifest:
     """The claim with a new volume on one worker's disk; without one, the pod would stay pending."""
     name, node = manifest["metadata"]["name"], await _find_least_used_worker(cluster)
-    await apply_owned(cluster, local_volume(manifest, node), place.owns)
-    report(f"claim {name}: its data is stored only on the disk of {node}, in {LOCAL}", "warning")
+    await apply_owned(cluster, local_volume(manifest, node), tenant.owns)
+    report(f"claim {name}: its data is stored only on the disk of {node}, in {LOCAL_DATA_DIRECTORY}", "warning")
     return manifest | {"spec": manifest["spec"] | {"storageClassName": "", "volumeName": local_volume_name(name)}}
 
 
@@ -180,7 +183,7 @@ def local_volume(claim: Manifest, node: str) -> Manifest:
             "persistentVolumeReclaimPolicy": "Retain",
             "storageClassName": "",
             "claimRef": {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "namespace": namespace, "name": name},
-            "hostPath": {"path": f"{LOCAL}/{name}", "type": "DirectoryOrCreate"},
+            "hostPath": {"path": f"{LOCAL_DATA_DIRECTORY}/{name}", "type": "DirectoryOrCreate"},
             "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [on_node]}]}},
         },
     }
@@ -217,7 +220,9 @@ async def _find_least_used_worker(cluster: Cluster) -> str:
     free = [row.metadata.name for row in nodes if not row.spec.taints and not row.spec.unschedulable]
     if not free:
         raise Transient("no worker accepts pods at the moment, so the volume cannot be created", where=cluster.name)
-    volumes: Sequence[Object] = await cluster.list(paths.collection("v1", "persistentvolumes"), dict, labels=OWN.ours)
+    volumes: Sequence[Object] = await cluster.list(
+        paths.collection("v1", "persistentvolumes"), dict, labels=SOLE_TENANT.pod_selector
+    )
     held = Counter(map(_node_of, volumes))
     return min(free, key=lambda name: (held[name], name))
 

@@ -14,14 +14,14 @@ from core.model.schema.declaration import Declaration
 from core.model.schema.manifest import KubernetesManifest
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.providers.kubeconfig import PublicService
-from core.workloads.manifests.objects import name_of
-from core.workloads.place import OWN, Marks, Place
-from core.workloads.pods.lists import Lists
+from core.workloads.object_reference import reference_to
+from core.workloads.pods.shared_lists import SharedLists
+from core.workloads.tenant import SOLE_TENANT, Labels, Tenant
 from core.workloads.variables import Resolver, ValueSources, Variables
 
 
 @dataclass(frozen=True, slots=True)
-class AddressPatience:
+class AddressTimeouts:
     """How long an address may take, in seconds since the object was created.
 
     Whatever assigns addresses reports its work in events: after `silent` seconds without one, there is nothing that
@@ -33,13 +33,13 @@ class AddressPatience:
 
 
 @dataclass(slots=True)
-class Site:
+class WorkloadContext:
     """A declared cluster on which pods run.
 
     `sources` has the declaration and the sources of its variables' values; its endpoints are those last passed to
     `record`, which stores none for components that are no longer declared. `exists` is False while the cluster is not
     deployed; `cluster` must not be called then. `gateways` returns the gateways' current addresses, and `ports` are the
-    ports that they offer. `place` is where the environment's objects are, and `publish` how ports become public where
+    ports that they offer. `tenant` is where the environment's objects are, and `publish` how ports become public where
     there are no gateways. `lists` shares requests between the steps of all pods. `raw_objects` are kind and name of
     the objects that manifests declare in the pods' namespace.
     """
@@ -51,22 +51,24 @@ class Site:
     gateways: Callable[[], Sequence[GatewayAddress]]
     record: Callable[[str, Sequence[Endpoint]], None]
     ports: AvailablePorts = ALL_PORTS
-    place: Place = OWN
+    tenant: Tenant = SOLE_TENANT
     publish: PublicService = "LoadBalancer"
-    address_patience: AddressPatience = AddressPatience()
-    lists: Lists = field(init=False)
+    address_timeouts: AddressTimeouts = AddressTimeouts()
+    lists: SharedLists = field(init=False)
     raw_objects: frozenset[tuple[str, str]] = field(init=False)
 
     def __post_init__(self) -> None:
-        self.lists = Lists(self.cluster)
-        names = (name_of(manifest, self.place) for component in self.manifests for manifest in component.manifests)
-        here = (name for name in names if name.namespace == self.place.namespace)
+        self.lists = SharedLists(self.cluster)
+        names = (
+            reference_to(manifest, self.tenant) for component in self.manifests for manifest in component.manifests
+        )
+        here = (name for name in names if name.namespace == self.tenant.namespace)
         self.raw_objects = frozenset((name.built_in, name.name) for name in here)
 
     @property
     def cluster_name(self) -> str:
         """The cluster's name in the document, which only names clusters that it declares."""
-        return "" if self.place.shared else self.name
+        return "" if self.tenant.is_shared else self.name
 
     @property
     def pods(self) -> Sequence[KubernetesPod]:
@@ -88,9 +90,9 @@ class Site:
         """The last recorded endpoints of a component."""
         return self.sources.recorded
 
-    def leaves_manifest(self, kind: str, name: str, marks: Marks) -> bool:
+    def leaves_manifest(self, kind: str, name: str, marks: Labels) -> bool:
         """Whether a manifest gives up this object, so that it is a pod's, or gone, before the pods' steps begin."""
-        return self.place.owns_by_manifest(marks) and (kind, name) not in self.raw_objects
+        return self.tenant.owns_by_manifest(marks) and (kind, name) not in self.raw_objects
 
     def variables(self, pod: KubernetesPod, *, generate: bool) -> Variables:
         """The values of the variables of a pod's applications; raises the same errors as `Resolver`."""
@@ -101,9 +103,9 @@ class Site:
         if not self.exists():
             return ()
         everywhere = paths.collection("v1", "services")
-        return await self.lists.rows(self.path("v1", "services") if self.place.shared else everywhere, ServiceRow)
+        return await self.lists.rows(self.path("v1", "services") if self.tenant.is_shared else everywhere, ServiceRow)
 
     def path(self, api_version: str, resource: str, name: str = "") -> str:
         """The API path of a collection in the environment's namespace, or of an object in it."""
-        where = api_version, resource, self.place.namespace
+        where = api_version, resource, self.tenant.namespace
         return paths.item(*where, name) if name else paths.collection(*where)

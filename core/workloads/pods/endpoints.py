@@ -10,16 +10,18 @@ from core.model.ports.endpoint import Endpoint, GatewayAddress, PublishedPort, e
 from core.model.schema.container import Application, ApplicationPort
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
-from core.workloads.place import OWN, Place
-from core.workloads.pods.ports import held_ports, is_ours, owner_of
+from core.workloads.pods.ports import allocated_ports, is_application_service, owner_of
+from core.workloads.tenant import SOLE_TENANT, Tenant
 
 
 def pod_endpoints(
-    pod: KubernetesPod, live: Iterable[ServiceRow], gateways: Sequence[GatewayAddress], place: Place = OWN
+    pod: KubernetesPod, live: Iterable[ServiceRow], gateways: Sequence[GatewayAddress], tenant: Tenant = SOLE_TENANT
 ) -> list[Endpoint]:
     """The endpoints of all applications of a pod; a port without a service yet has none."""
-    mine = {owner_of(row)[1]: row for row in live if is_ours(row, place) and owner_of(row)[0] == pod.name}
-    held = held_ports(mine.values(), place)
+    mine = {
+        owner_of(row)[1]: row for row in live if is_application_service(row, tenant) and owner_of(row)[0] == pod.name
+    }
+    held = allocated_ports(mine.values(), tenant)
     found: list[Endpoint] = []
     for application in pod.applications:
         row = mine.get(application.name)
@@ -35,13 +37,3 @@ def _published_port(
         return PublishedPort(port)
     allocated = held.get(PortKey(pod.name, application.name, port.port, port.protocol))
     return None if allocated is None else PublishedPort(port, allocated)
-
-
-def endpoint_lines(found: Iterable[Endpoint]) -> str:
-    """Endpoints as lines for a diff, sorted."""
-    return "\n".join(sorted(map(_line, found)))
-
-
-def _line(endpoint: Endpoint) -> str:
-    place = f"{endpoint.application} {endpoint.address}:{endpoint.port}/{endpoint.protocol} {endpoint.scope}"
-    return f"{place} (port {endpoint.container_port}, asked for {endpoint.port_scope})"

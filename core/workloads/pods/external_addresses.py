@@ -16,9 +16,9 @@ from core.model.ports.endpoint import Endpoint, GatewayAddress
 from core.model.schema.container import ApplicationPort
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
-from core.workloads.place import APPLICATION, SCOPE
-from core.workloads.pods.context import Site
-from core.workloads.pods.publishing import INGRESS, Key, OuterRow, live_outside
+from core.workloads.pods.context import WorkloadContext
+from core.workloads.pods.publishing import INGRESS, Key, PublishingRow, live_publishing_objects
+from core.workloads.tenant import APPLICATION, SCOPE
 
 _PAUSE = 1.0
 _HTTP = 80
@@ -30,10 +30,10 @@ _MOST_NODES = 3
 class Addresses:
     """Probe and apply of a step that waits for the addresses of a pod's load balancers and Ingresses."""
 
-    def __init__(self, site: Site, pod: KubernetesPod) -> None:
-        self._site = site
+    def __init__(self, context: WorkloadContext, pod: KubernetesPod) -> None:
+        self._context = context
         self._pod = pod
-        self._patience = site.address_patience
+        self._timeout = context.address_timeouts
 
     async def probe(self) -> Sequence[Change]:
         return [Change("wait", f"address of {' '.join(key)}", after=why) for key, why in await self._pending()]
@@ -46,20 +46,20 @@ class Addresses:
                     report(f"{' '.join(key)}: {why}")
                     told.add(why)
             await asyncio.sleep(_PAUSE)
-        for (kind, name), row in (await live_outside(self._site, self._pod.name)).items():
+        for (kind, name), row in (await live_publishing_objects(self._context, self._pod.name)).items():
             if _lacks_address(row):
                 report(f"{kind} {name}: {await self._reason(kind, name)}", "warning")
 
     async def _pending(self) -> list[tuple[Key, str]]:
         """The objects that may still get an address, with what is known about it."""
-        live = await live_outside(self._site, self._pod.name)
+        live = await live_publishing_objects(self._context, self._pod.name)
         found = []
         for key, row in live.items():
             created = row.metadata.creation_timestamp
             age = time.time() - created.timestamp() if created else 0.0
-            if _lacks_address(row) and age < self._patience.working:
+            if _lacks_address(row) and age < self._timeout.working:
                 events = await self._events(*key)
-                if events or age < self._patience.silent:
+                if events or age < self._timeout.silent:
                     found.append((key, events[-1].message if events else "waiting for an address"))
         return found
 
@@ -67,27 +67,27 @@ class Addresses:
         events = await self._events(kind, name)
         said = f" ({events[-1].message})" if events else ""
         if kind == "Ingress":
-            hint = "" if self._site.place.shared else "; it needs the gateways' ports 80 and 443"
+            hint = "" if self._context.tenant.is_shared else "; it needs the gateways' ports 80 and 443"
             return f"no ingress controller has assigned an address{said}{hint}"
         return f"the cluster has assigned no address{said}: the ports are reached on its nodes"
 
     async def _events(self, kind: str, name: str) -> Sequence[EventRow]:
         fields = f"involvedObject.kind={kind},involvedObject.name={name}"
-        return await (await self._site.cluster()).list(
-            paths.events(self._site.place.namespace), EventRow, fields=fields
+        return await (await self._context.cluster()).list(
+            paths.events(self._context.tenant.namespace), EventRow, fields=fields
         )
 
 
-def _lacks_address(row: OuterRow) -> bool:
+def _lacks_address(row: PublishingRow) -> bool:
     waits = isinstance(row, IngressRow) or row.spec.type == "LoadBalancer"
     return waits and not row.status.load_balancer.ingress
 
 
-async def outer_endpoints(site: Site, pod: KubernetesPod) -> list[Endpoint]:
+async def external_endpoints(context: WorkloadContext, pod: KubernetesPod) -> list[Endpoint]:
     """The endpoints of a pod's published ports, as far as they have an address."""
-    live = await live_outside(site, pod.name)
+    live = await live_publishing_objects(context, pod.name)
     needs_nodes = any(isinstance(row, ServiceRow) and not row.status.load_balancer.ingress for row in live.values())
-    nodes = await _nodes(site, pod) if needs_nodes else []
+    nodes = await _nodes(context, pod) if needs_nodes else []
     return [
         Endpoint(pod.name, application, address, number, scope, port.scope, port.port, port.protocol)
         for row in live.values()
@@ -96,7 +96,7 @@ async def outer_endpoints(site: Site, pod: KubernetesPod) -> list[Endpoint]:
     ]
 
 
-def _published_ports(pod: KubernetesPod, row: OuterRow) -> Iterator[tuple[str, ApplicationPort]]:
+def _published_ports(pod: KubernetesPod, row: PublishingRow) -> Iterator[tuple[str, ApplicationPort]]:
     """The ports that an object publishes, with the names of their applications."""
     labels = row.metadata.labels
     for application in pod.applications:
@@ -106,7 +106,9 @@ def _published_ports(pod: KubernetesPod, row: OuterRow) -> Iterator[tuple[str, A
                     yield application.name, port
 
 
-def _places(row: OuterRow, port: ApplicationPort, nodes: Sequence[GatewayAddress]) -> Iterator[tuple[Scope, str, int]]:
+def _places(
+    row: PublishingRow, port: ApplicationPort, nodes: Sequence[GatewayAddress]
+) -> Iterator[tuple[Scope, str, int]]:
     assigned = [one.ip or one.hostname for one in row.status.load_balancer.ingress]
     if isinstance(row, IngressRow):
         if assigned and port.host:
@@ -121,21 +123,21 @@ def _places(row: OuterRow, port: ApplicationPort, nodes: Sequence[GatewayAddress
             yield (port.scope, (node.floating if public else None) or node.fixed, number)
 
 
-async def _nodes(site: Site, pod: KubernetesPod) -> list[GatewayAddress]:
+async def _nodes(context: WorkloadContext, pod: KubernetesPod) -> list[GatewayAddress]:
     """The addresses of some nodes: those that were recorded before, as long as they exist.
 
     A user who may not read nodes still sees on which ones the pod's replicas run.
     """
-    cluster = await site.cluster()
+    cluster = await context.cluster()
     try:
         # A large cluster has thousands of nodes; the first ones by name are enough.
         listed = await cluster.get(paths.collection("v1", "nodes"), [("limit", str(_NODES_READ))])
         known = [_node_address(row) for row in msgspec.convert((listed or {}).get("items", ()), list[NodeRow])]
     except Forbidden:
-        replicas = await cluster.list(site.path("v1", "pods"), PodRow, labels=site.place.selector(pod.name))
+        replicas = await cluster.list(context.path("v1", "pods"), PodRow, labels=context.tenant.selector(pod.name))
         known = [GatewayAddress(address) for address in {row.status.host_ip for row in replicas}]
     known = sorted((node for node in known if node.fixed), key=lambda node: node.fixed)
-    recorded = {endpoint.address for endpoint in site.recorded(pod.name)}
+    recorded = {endpoint.address for endpoint in context.recorded(pod.name)}
     kept = [node for node in known if recorded & {node.fixed, node.floating}]
     return (kept or known)[:_MOST_NODES]
 

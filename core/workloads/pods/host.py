@@ -11,17 +11,17 @@ from core.model.ports.connections import scope_id
 from core.model.ports.endpoint import Endpoint
 from core.model.schema.container import Application
 from core.model.schema.pod import KubernetesPod
-from core.workloads.applying import apply_steps
-from core.workloads.pods.context import Site
+from core.workloads.pods.context import WorkloadContext
+from core.workloads.reconciler import apply_steps
 
-PodSteps = Callable[[Site, KubernetesPod], Sequence[Step]]
+PodSteps = Callable[[WorkloadContext, KubernetesPod], Sequence[Step]]
 
 
 @dataclass(frozen=True, slots=True)
 class PodHost:
     """Implements `DockerContainerHost` for one pod of a cluster; `steps` returns the steps that deploy a pod."""
 
-    site: Site
+    context: WorkloadContext
     pod: KubernetesPod
     steps: PodSteps
 
@@ -34,17 +34,17 @@ class PodHost:
         return scope_id(self.pod)
 
     async def host(self, application: Application, report: Report) -> Sequence[Endpoint]:
-        changed = with_application(self.site.declaration, self.pod.name, application)
-        await self._deploy(replace(self.site, sources=replace(self.site.sources, declaration=changed)), report)
+        changed = with_application(self.context.declaration, self.pod.name, application)
+        await self._deploy(replace(self.context, sources=replace(self.context.sources, declaration=changed)), report)
         return self.endpoints(application.name)
 
     async def delete(self, application: str, report: Report) -> None:
-        changed = without_application(self.site.declaration, self.pod.name, application)
-        await self._deploy(replace(self.site, sources=replace(self.site.sources, declaration=changed)), report)
+        changed = without_application(self.context.declaration, self.pod.name, application)
+        await self._deploy(replace(self.context, sources=replace(self.context.sources, declaration=changed)), report)
 
     def endpoints(self, application: str) -> Sequence[Endpoint]:
-        return [endpoint for endpoint in self.site.recorded(self.pod.name) if endpoint.application == application]
+        return [endpoint for endpoint in self.context.recorded(self.pod.name) if endpoint.application == application]
 
-    async def _deploy(self, site: Site, report: Report) -> None:
-        pod = next(pod for pod in site.declaration.pods() if pod.name == self.pod.name)
-        await apply_steps(self.steps(site, pod), report)
+    async def _deploy(self, context: WorkloadContext, report: Report) -> None:
+        pod = next(pod for pod in context.declaration.pods() if pod.name == self.pod.name)
+        await apply_steps(self.steps(context, pod), report)

@@ -11,13 +11,13 @@ from core.kube.client.errors import Conflict
 from core.kube.rows import AnyRow
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Transient
-from core.workloads.place import ENVIRONMENT, Marks, OwnershipCheck
+from core.workloads.tenant import ENVIRONMENT, Labels, OwnershipCheck
 
 _TRIES = 20
 _RENAME = "delete it, or give the component another name"
 
 
-class Owner(Protocol):
+class NameChecker(Protocol):
     """A part of a component that creates objects."""
 
     async def check_names(self) -> None:
@@ -25,9 +25,9 @@ class Owner(Protocol):
         ...
 
 
-def labels_of(live: Object) -> Marks:
+def labels_of(live: Object) -> Labels:
     """The labels of an object."""
-    labels: Marks = live["metadata"].get("labels") or {}
+    labels: Labels = live["metadata"].get("labels") or {}
     return labels
 
 
@@ -38,45 +38,45 @@ async def apply_owned(cluster: Cluster, manifest: Object, is_ours: OwnershipChec
         Refusal: an object of this name exists and is not ours; it is not changed.
         Transient: the object was changed by others during every attempt.
     """
-    pauses, path = Backoff(), await cluster.path_of(manifest)
+    backoff, path = Backoff(), await cluster.path_of(manifest)
     for _ in range(_TRIES):
         live = await cluster.get(path)
         if live is not None and not is_ours(labels_of(live)):
-            raise refuse_object(_describe_manifest(manifest), labels_of(live), cluster.name)
+            raise ownership_error(_describe_manifest(manifest), labels_of(live), cluster.name)
         try:
             return await cluster.apply(manifest, over=live["metadata"]["resourceVersion"] if live else "")
         except Conflict:
-            await pauses.wait()
+            await backoff.wait()
     raise Transient(f"{_describe_manifest(manifest)} is being changed continuously", where=cluster.name)
 
 
 async def check_names_free(cluster: Cluster, manifests: Iterable[Object], is_ours: OwnershipCheck) -> None:
     """Raise `Refusal` if an object that is not ours has the kind and name of one of these manifests."""
-    wanted = list(manifests)
-    found = await asyncio.gather(*(_live_labels(cluster, manifest) for manifest in wanted))
+    desired = list(manifests)
+    found = await asyncio.gather(*(_live_labels(cluster, manifest) for manifest in desired))
     others = [
-        manifest for manifest, labels in zip(wanted, found, strict=True) if labels is not None and not is_ours(labels)
+        manifest for manifest, labels in zip(desired, found, strict=True) if labels is not None and not is_ours(labels)
     ]
     if others:
-        raise foreign_object(map(_describe_manifest, others), cluster.name)
+        raise foreign_objects_error(map(_describe_manifest, others), cluster.name)
 
 
-async def _live_labels(cluster: Cluster, manifest: Object) -> Marks | None:
+async def _live_labels(cluster: Cluster, manifest: Object) -> Labels | None:
     row = await cluster.read(await cluster.path_of(manifest), AnyRow)
     return None if row is None else row.metadata.labels
 
 
-def foreign_object(things: Iterable[str], where: str, fix: str = _RENAME) -> Refusal:
+def foreign_objects_error(things: Iterable[str], where: str, fix: str = _RENAME) -> Refusal:
     """The refusal to change objects that Gondolier did not create."""
     return Refusal(f"not created by Gondolier: {', '.join(things)}", where=where, fix=fix)
 
 
-def refuse_object(thing: str, marks: Marks, where: str) -> Refusal:
+def ownership_error(thing: str, marks: Labels, where: str) -> Refusal:
     """The refusal to change one object that is not ours, with the environment that it belongs to, if any."""
     environment = marks.get(ENVIRONMENT, "").rpartition(".")[0]
     if environment:
         return Refusal(f"{thing} belongs to environment {environment}", where=where, fix=_RENAME)
-    return foreign_object([thing], where)
+    return foreign_objects_error([thing], where)
 
 
 def describe_object(kind: str, name: str, namespace: str | None) -> str:

@@ -12,10 +12,10 @@ from core.kube.client.selectors import parse_selector, selector_of, selects
 from core.kube.rows import DIGEST, Selector
 from core.model.schema.container import ClaimVolume
 from core.model.schema.pod import Autoscaled, KubernetesPod
-from core.workloads.place import MANIFEST
-from core.workloads.pods.context import Site
-from core.workloads.pods.manifest import Manifest, digest_of, with_digest
+from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import apply_owned, labels_of
+from core.workloads.pods.rendering import Manifest, digest_of, with_digest
+from core.workloads.tenant import MANIFEST
 
 AUTOSCALER, BUDGET = "HorizontalPodAutoscaler", "PodDisruptionBudget"
 RESOURCES = {AUTOSCALER: ("autoscaling/v2", "horizontalpodautoscalers"), BUDGET: ("policy/v1", "poddisruptionbudgets")}
@@ -24,21 +24,21 @@ RESOURCES = {AUTOSCALER: ("autoscaling/v2", "horizontalpodautoscalers"), BUDGET:
 class Policies:
     """Probe and apply of a pod's autoscaler and disruption budget, which both have the pod's name."""
 
-    def __init__(self, site: Site, pod: KubernetesPod) -> None:
-        self._site = site
+    def __init__(self, context: WorkloadContext, pod: KubernetesPod) -> None:
+        self._context = context
         self._pod = pod
 
     async def probe(self) -> Sequence[Change]:
         return [change for change, _ in await self._differences()]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        cluster = await self._site.cluster()
+        cluster = await self._context.cluster()
         for change, thing in await self._differences():
             if change.action == "delete":
-                path = self._site.path(*RESOURCES[thing["kind"]], self._pod.name)
+                path = self._context.path(*RESOURCES[thing["kind"]], self._pod.name)
                 await cluster.delete(path, uid=thing["metadata"]["uid"])
             else:
-                await apply_owned(cluster, thing, self._site.place.owned_by(self._pod.name))
+                await apply_owned(cluster, thing, self._context.tenant.owned_by(self._pod.name))
             report(f"{change.subject}: {change.after or 'removed'}")
 
     async def _differences(self) -> list[tuple[Change, Manifest]]:
@@ -48,21 +48,23 @@ class Policies:
         )
 
     async def _live(self, kind: str) -> Sequence[Manifest]:
-        return await self._site.lists.rows(self._site.path(*RESOURCES[kind]), dict) if self._site.exists() else ()
+        return (
+            await self._context.lists.rows(self._context.path(*RESOURCES[kind]), dict) if self._context.exists() else ()
+        )
 
     def _difference(self, kind: str, spec: Manifest | None, live: Sequence[Manifest]) -> list[tuple[Change, Manifest]]:
-        name, place = self._pod.name, self._site.place
+        name, tenant = self._pod.name, self._context.tenant
         present = next(filter(self._is_ours, live), None)
         if spec is None or not self._pod.applications:
             return [(Change("delete", f"{kind} {name}"), present | {"kind": kind})] if present else []
-        metadata = {"name": name, "namespace": place.namespace, "labels": place.labels(name), "annotations": {}}
-        wanted = with_digest({"apiVersion": RESOURCES[kind][0], "kind": kind, "metadata": metadata, "spec": spec})
-        if present and present["metadata"].get("annotations", {}).get(DIGEST) == digest_of(wanted):
+        metadata = {"name": name, "namespace": tenant.namespace, "labels": tenant.labels(name), "annotations": {}}
+        desired = with_digest({"apiVersion": RESOURCES[kind][0], "kind": kind, "metadata": metadata, "spec": spec})
+        if present and present["metadata"].get("annotations", {}).get(DIGEST) == digest_of(desired):
             return []
-        return [(Change("update" if present else "create", f"{kind} {name}", after=_describe(spec)), wanted)]
+        return [(Change("update" if present else "create", f"{kind} {name}", after=_describe(spec)), desired)]
 
     def _is_ours(self, thing: Manifest) -> bool:
-        return thing["metadata"]["name"] == self._pod.name and self._site.place.owned_by(self._pod.name)(
+        return thing["metadata"]["name"] == self._pod.name and self._context.tenant.owned_by(self._pod.name)(
             labels_of(thing)
         )
 
@@ -85,12 +87,12 @@ class Policies:
             return None
         if any(self._is_rival(budget) for budget in live if not self._is_ours(budget)):
             return None
-        selector = {"matchLabels": self._site.place.replicas(pod.name)}
+        selector = {"matchLabels": self._context.tenant.replica_labels(pod.name)}
         return {"selector": selector, "maxUnavailable": "25%", "unhealthyPodEvictionPolicy": "AlwaysAllow"}
 
     def _can_move(self) -> bool:
         """Whether replicas have another node to go to; without one, a budget would stop every drain."""
-        clusters = [one for one in self._site.declaration.clusters() if one.name == self._pod.cluster]
+        clusters = [one for one in self._context.declaration.clusters() if one.name == self._pod.cluster]
         workers = sum(one.workers.count + sum(pool.count for pool in one.pools if not pool.taints) for one in clusters)
         volumes = (volume for application in self._pod.applications for volume in application.volumes.values())
         return workers > 1 and not any(isinstance(volume, ClaimVolume) for volume in volumes)
@@ -101,7 +103,10 @@ class Policies:
         if DIGEST in budget["metadata"].get("annotations", {}) and MANIFEST not in labels_of(budget):
             # That of another pod: there may be thousands.
             return False
-        selector, labels = budget["spec"].get("selector"), self._pod.labels | self._site.place.labels(self._pod.name)
+        selector, labels = (
+            budget["spec"].get("selector"),
+            self._pod.labels | self._context.tenant.labels(self._pod.name),
+        )
         return selector is not None and selects(
             parse_selector(selector_of(msgspec.convert(selector, Selector))), labels
         )

@@ -13,14 +13,14 @@ from core.model.schema.declaration import Declaration
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Protocol, Scope
 from core.support.errors import Refusal
-from core.workloads.place import APPLICATION, ID, MANIFEST, OWN, SCOPE, Place
-from core.workloads.pods.manifest import NOT_PUBLISHED, Manifest, has_service, service_manifest, service_name
+from core.workloads.pods.rendering import NOT_PUBLISHED, Manifest, has_service, service_manifest, service_name
+from core.workloads.tenant import APPLICATION, ID, MANIFEST, SCOPE, SOLE_TENANT, Tenant
 
 _PROTOCOLS = {str(protocol): protocol for protocol in Protocol}
 
 
 @dataclass(frozen=True, slots=True)
-class WantedService:
+class DesiredService:
     """The desired Service of an application, and the existing one."""
 
     application: str
@@ -28,16 +28,16 @@ class WantedService:
     live: ServiceRow | None
 
 
-def is_ours(row: ServiceRow, place: Place = OWN) -> bool:
+def is_application_service(row: ServiceRow, tenant: Tenant = SOLE_TENANT) -> bool:
     """Whether a service belongs to a declared application; these services are all in one namespace."""
     labels = row.metadata.labels
-    ours = place.owns(labels) and {ID, APPLICATION} <= labels.keys() and not {MANIFEST, SCOPE} & labels.keys()
-    return ours and row.metadata.namespace == place.namespace
+    ours = tenant.owns(labels) and {ID, APPLICATION} <= labels.keys() and not {MANIFEST, SCOPE} & labels.keys()
+    return ours and row.metadata.namespace == tenant.namespace
 
 
-def in_namespace(live: Iterable[ServiceRow], place: Place) -> list[ServiceRow]:
+def in_namespace(live: Iterable[ServiceRow], tenant: Tenant) -> list[ServiceRow]:
     """The services in the environment's namespace."""
-    return [row for row in live if row.metadata.namespace == place.namespace]
+    return [row for row in live if row.metadata.namespace == tenant.namespace]
 
 
 def owner_of(row: ServiceRow) -> tuple[str, str]:
@@ -45,15 +45,15 @@ def owner_of(row: ServiceRow) -> tuple[str, str]:
     return row.metadata.labels[ID], row.metadata.labels[APPLICATION]
 
 
-def wanted_services(
+def desired_services(
     declaration: Declaration,
     cluster: str,
     pod: KubernetesPod,
     live: Sequence[ServiceRow],
     room: AvailablePorts = ALL_PORTS,
     *,
-    place: Place = OWN,
-) -> list[WantedService]:
+    tenant: Tenant = SOLE_TENANT,
+) -> list[DesiredService]:
     """The desired services of a pod; existing services keep their names and allocated ports.
 
     `live` are all services of the cluster, in all namespaces, because the gateway ports that they publish are taken.
@@ -64,49 +64,49 @@ def wanted_services(
         Refusal: no port of the gateways is free.
     """
     wanted_ports = published_ports(declaration, cluster)
-    if place.shared:
+    if tenant.is_shared:
         ports = {key: key.container_port for key in wanted_ports}
     else:
         ports = _allocate_ports(wanted_ports, cluster, live, room, ingress_ports(declaration, cluster))
-    there = {owner_of(row): row for row in live if is_ours(row, place)}
-    names = _names(declaration, cluster, live, place)
+    there = {owner_of(row): row for row in live if is_application_service(row, tenant)}
+    names = _names(declaration, cluster, live, tenant)
     found = []
     for application in pod.applications:
         if has_service(application):
             key = (pod.name, application.name)
             mine = _ports_of(pod.name, application, ports)
-            manifest = service_manifest(pod, application, names[key], mine, place)
-            found.append(WantedService(application.name, manifest, there.get(key)))
+            manifest = service_manifest(pod, application, names[key], mine, tenant)
+            found.append(DesiredService(application.name, manifest, there.get(key)))
     return found
 
 
-def obsolete_services(pod: KubernetesPod, live: Iterable[ServiceRow], place: Place = OWN) -> list[ServiceRow]:
+def obsolete_services(pod: KubernetesPod, live: Iterable[ServiceRow], tenant: Tenant = SOLE_TENANT) -> list[ServiceRow]:
     """Services of the pod that no application needs any more."""
-    wanted = {application.name for application in pod.applications if has_service(application)}
-    mine = (row for row in live if is_ours(row, place) and owner_of(row)[0] == pod.name)
-    return [row for row in mine if owner_of(row)[1] not in wanted]
+    desired = {application.name for application in pod.applications if has_service(application)}
+    mine = (row for row in live if is_application_service(row, tenant) and owner_of(row)[0] == pod.name)
+    return [row for row in mine if owner_of(row)[1] not in desired]
 
 
-def held_ports(live: Iterable[ServiceRow], place: Place = OWN) -> dict[PortKey, int]:
+def allocated_ports(live: Iterable[ServiceRow], tenant: Tenant = SOLE_TENANT) -> dict[PortKey, int]:
     """The current ports of the applications' services."""
     return {
         PortKey(*owner_of(row), int(port.target_port), _PROTOCOLS[port.protocol]): port.port
         for row in live
-        if is_ours(row, place)
+        if is_application_service(row, tenant)
         for port in row.spec.ports
         if port.protocol in _PROTOCOLS and str(port.target_port).isdecimal()
     }
 
 
 def _allocate_ports(
-    wanted: Sequence[PortKey], cluster: str, live: Sequence[ServiceRow], room: AvailablePorts, ingress: Sequence[int]
+    desired: Sequence[PortKey], cluster: str, live: Sequence[ServiceRow], room: AvailablePorts, ingress: Sequence[int]
 ) -> dict[PortKey, int]:
     others = _foreign_ports(live) | {
         PortKey("", "kube-system/gondolier-ingress", port, Protocol.TCP): port for port in ingress
     }
     try:
         # Foreign ports come last, so that our services keep the ports that they have.
-        return allocate((*wanted, *others), others | held_ports(live), room)
+        return allocate((*desired, *others), others | allocated_ports(live), room)
     except NoFreePort as error:
         raise Refusal(str(error), where=cluster) from None
 
@@ -115,7 +115,7 @@ def _foreign_ports(live: Iterable[ServiceRow]) -> dict[PortKey, int]:
     """The ports that the gateways publish for services that are not ours."""
     found: dict[PortKey, int] = {}
     for row in live:
-        if not is_ours(row):
+        if not is_application_service(row):
             name = f"{row.metadata.namespace}/{row.metadata.name}"
             for number, protocol in _published_ports(row):
                 found[PortKey("", name, number, protocol)] = number
@@ -148,11 +148,11 @@ def _ports_of(pod: str, application: Application, ports: Mapping[PortKey, int]) 
 
 
 def _names(
-    declaration: Declaration, cluster: str, live: Iterable[ServiceRow], place: Place
+    declaration: Declaration, cluster: str, live: Iterable[ServiceRow], tenant: Tenant
 ) -> dict[tuple[str, str], str]:
     """A service name for each application: its existing one, else a unique one."""
-    names = {owner_of(row): row.metadata.name for row in live if is_ours(row, place)}
-    taken = {row.metadata.name for row in in_namespace(live, place)}
+    names = {owner_of(row): row.metadata.name for row in live if is_application_service(row, tenant)}
+    taken = {row.metadata.name for row in in_namespace(live, tenant)}
     for pod in declaration.pods(cluster):
         for application in pod.applications:
             key = (pod.name, application.name)

@@ -12,12 +12,12 @@ from core.model.schema.container import Application, ApplicationPort
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.providers.kubeconfig import PublicService
 from core.model.schema.scope import Scope
-from core.workloads.place import APPLICATION, ID, SCOPE, Marks, Place
-from core.workloads.pods.context import Site
-from core.workloads.pods.manifest import Manifest, digest_of, service_name, with_digest
+from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import apply_owned
+from core.workloads.pods.rendering import Manifest, digest_of, service_name, with_digest
+from core.workloads.tenant import APPLICATION, ID, SCOPE, Labels, Tenant
 
-OuterRow = ServiceRow | IngressRow
+PublishingRow = ServiceRow | IngressRow
 Key = tuple[str, str]
 """Kind and name of an object."""
 
@@ -27,64 +27,67 @@ INGRESS = "ingress"
 RESOURCES = {"Service": ("v1", "services"), "Ingress": ("networking.k8s.io/v1", "ingresses")}
 
 
-class Outside:
+class Publishing:
     """Probe and apply of the objects that publish a pod's ports; each port is published by one of them."""
 
-    def __init__(self, site: Site, pod: KubernetesPod) -> None:
-        self._site = site
+    def __init__(self, context: WorkloadContext, pod: KubernetesPod) -> None:
+        self._context = context
         self._pod = pod
 
     async def probe(self) -> Sequence[Change]:
-        live, wanted = await live_outside(self._site, self._pod.name), await self._wanted()
+        live, desired = await live_publishing_objects(self._context, self._pod.name), await self._desired()
         changes = [
-            _change(key, manifest, live) for key, manifest in wanted.items() if _differs(manifest, live.get(key))
+            _change(key, manifest, live) for key, manifest in desired.items() if _differs(manifest, live.get(key))
         ]
-        return [*changes, *(Change("delete", " ".join(key)) for key in live.keys() - wanted.keys())]
+        return [*changes, *(Change("delete", " ".join(key)) for key in live.keys() - desired.keys())]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        cluster = await self._site.cluster()
-        live, wanted = await live_outside(self._site, self._pod.name), await self._wanted()
-        for key, manifest in wanted.items():
+        cluster = await self._context.cluster()
+        live, desired = await live_publishing_objects(self._context, self._pod.name), await self._desired()
+        for key, manifest in desired.items():
             if _differs(manifest, live.get(key)):
                 await apply_owned(cluster, manifest, lambda marks: self._owns(marks, manifest))  # noqa: B023
                 report(f"{' '.join(key)}: {', '.join(_lines(manifest))}")
-        for kind, name in live.keys() - wanted.keys():
-            await cluster.delete(self._site.path(*RESOURCES[kind], name), uid=live[kind, name].metadata.uid)
+        for kind, name in live.keys() - desired.keys():
+            await cluster.delete(self._context.path(*RESOURCES[kind], name), uid=live[kind, name].metadata.uid)
             report(f"{kind} {name} removed")
 
-    def _owns(self, marks: Marks, manifest: Manifest) -> bool:
+    def _owns(self, marks: Labels, manifest: Manifest) -> bool:
         scope = manifest["metadata"]["labels"][SCOPE]
-        return self._site.place.owned_by(self._pod.name)(marks) and marks.get(SCOPE) == scope
+        return self._context.tenant.owned_by(self._pod.name)(marks) and marks.get(SCOPE) == scope
 
-    async def _wanted(self) -> dict[Key, Manifest]:
-        if not (self._site.place.shared or self._pod.has_hosts):
+    async def _desired(self) -> dict[Key, Manifest]:
+        if not (self._context.tenant.is_shared or self._pod.has_hosts):
             return {}
         inner = {
             row.metadata.labels.get(APPLICATION, ""): row
-            for row in await self._site.services()
-            if self._site.place.owned_by(self._pod.name)(row.metadata.labels) and SCOPE not in row.metadata.labels
+            for row in await self._context.services()
+            if self._context.tenant.owned_by(self._pod.name)(row.metadata.labels) and SCOPE not in row.metadata.labels
         }
-        made = outside_manifests(self._pod, self._site.publish, self._site.place, inner)
+        made = publishing_manifests(self._pod, self._context.publish, self._context.tenant, inner)
         return {(manifest["kind"], manifest["metadata"]["name"]): manifest for manifest in made}
 
 
-async def live_outside(site: Site, pod: str = "") -> dict[Key, OuterRow]:
+async def live_publishing_objects(context: WorkloadContext, pod: str = "") -> dict[Key, PublishingRow]:
     """The objects that publish the ports of a pod, or of all pods of the environment."""
-    if not site.exists():
+    if not context.exists():
         return {}
     services, ingresses = await asyncio.gather(
-        site.services(), site.lists.rows(site.path(*RESOURCES["Ingress"]), IngressRow, site.place.ours)
+        context.services(),
+        context.lists.rows(context.path(*RESOURCES["Ingress"]), IngressRow, context.tenant.pod_selector),
     )
-    rows: list[tuple[str, OuterRow]] = [("Service", row) for row in services] + [("Ingress", row) for row in ingresses]
+    rows: list[tuple[str, PublishingRow]] = [("Service", row) for row in services] + [
+        ("Ingress", row) for row in ingresses
+    ]
     return {
         (kind, row.metadata.name): row
         for kind, row in rows
-        if SCOPE in (labels := row.metadata.labels) and site.place.owns(labels) and pod in ("", labels.get(ID))
+        if SCOPE in (labels := row.metadata.labels) and context.tenant.owns(labels) and pod in ("", labels.get(ID))
     }
 
 
-def outside_manifests(
-    pod: KubernetesPod, publish: PublicService, place: Place, inner: Mapping[str, ServiceRow]
+def publishing_manifests(
+    pod: KubernetesPod, publish: PublicService, tenant: Tenant, inner: Mapping[str, ServiceRow]
 ) -> Iterator[Manifest]:
     """The objects that publish a pod's ports; `inner` has its applications' own Services.
 
@@ -94,14 +97,14 @@ def outside_manifests(
         hosted = [port for port in application.ports if port.host]
         for scope, kind in ((Scope.CLOUD, "NodePort"), (Scope.PUBLIC, publish)):
             ports = [port for port in application.ports if port.scope is scope and port not in hosted]
-            if ports and place.shared:
-                yield _service(pod, application, kind, ports, place)
+            if ports and tenant.is_shared:
+                yield _service(pod, application, kind, ports, tenant)
         if hosted:
-            yield _ingress(pod, application, inner.get(application.name), hosted, place)
+            yield _ingress(pod, application, inner.get(application.name), hosted, tenant)
 
 
 def _service(
-    pod: KubernetesPod, application: Application, kind: str, ports: Sequence[ApplicationPort], place: Place
+    pod: KubernetesPod, application: Application, kind: str, ports: Sequence[ApplicationPort], tenant: Tenant
 ) -> Manifest:
     scope = str(ports[0].scope)
     name = service_name(pod.name, f"{application.name}-{scope}")
@@ -109,8 +112,8 @@ def _service(
         {"name": f"{port.port}-{port.protocol}".lower(), "port": port.port, "protocol": str(port.protocol)}
         for port in ports
     ]
-    spec = {"type": kind, "selector": place.replicas(pod.name), "ports": listed}
-    return _manifest("Service", name, _labels(pod, application, scope, place), spec, place)
+    spec = {"type": kind, "selector": tenant.replica_labels(pod.name), "ports": listed}
+    return _manifest("Service", name, _labels(pod, application, scope, tenant), spec, tenant)
 
 
 def _ingress(
@@ -118,15 +121,15 @@ def _ingress(
     application: Application,
     inner: ServiceRow | None,
     ports: Sequence[ApplicationPort],
-    place: Place,
+    tenant: Tenant,
 ) -> Manifest:
     name = service_name(pod.name, application.name)
     numbers = {one.target_port: one.port for one in inner.spec.ports if one.protocol == "TCP"} if inner else {}
     service = inner.metadata.name if inner else name
     spec = {"rules": [_rule(str(port.host), service, numbers.get(port.port, port.port)) for port in ports]}
-    if not place.shared:
+    if not tenant.is_shared:
         spec["tls"] = [{"hosts": [port.host], "secretName": port.host} for port in ports]
-    return _manifest("Ingress", name, _labels(pod, application, INGRESS, place), spec, place)
+    return _manifest("Ingress", name, _labels(pod, application, INGRESS, tenant), spec, tenant)
 
 
 def _rule(host: str, service: str, port: int) -> Manifest:
@@ -134,21 +137,21 @@ def _rule(host: str, service: str, port: int) -> Manifest:
     return {"host": host, "http": {"paths": [{"path": "/", "pathType": "Prefix", "backend": backend}]}}
 
 
-def _labels(pod: KubernetesPod, application: Application, scope: str, place: Place) -> dict[str, str]:
-    return place.labels(pod.name) | {APPLICATION: application.name, SCOPE: scope}
+def _labels(pod: KubernetesPod, application: Application, scope: str, tenant: Tenant) -> dict[str, str]:
+    return tenant.labels(pod.name) | {APPLICATION: application.name, SCOPE: scope}
 
 
-def _manifest(kind: str, name: str, labels: dict[str, str], spec: dict[str, Any], place: Place) -> Manifest:
-    metadata = {"name": name, "namespace": place.namespace, "labels": labels, "annotations": {}}
+def _manifest(kind: str, name: str, labels: dict[str, str], spec: dict[str, Any], tenant: Tenant) -> Manifest:
+    metadata = {"name": name, "namespace": tenant.namespace, "labels": labels, "annotations": {}}
     return with_digest({"apiVersion": RESOURCES[kind][0], "kind": kind, "metadata": metadata, "spec": spec})
 
 
-def _differs(wanted: Manifest, live: OuterRow | None) -> bool:
-    return live is None or live.metadata.annotations.digest != digest_of(wanted)
+def _differs(desired: Manifest, live: PublishingRow | None) -> bool:
+    return live is None or live.metadata.annotations.digest != digest_of(desired)
 
 
-def _change(key: Key, wanted: Manifest, live: Mapping[Key, OuterRow]) -> Change:
-    return Change("update" if key in live else "create", " ".join(key), after="\n".join(_lines(wanted)))
+def _change(key: Key, desired: Manifest, live: Mapping[Key, PublishingRow]) -> Change:
+    return Change("update" if key in live else "create", " ".join(key), after="\n".join(_lines(desired)))
 
 
 def _lines(manifest: Manifest) -> Iterator[str]:

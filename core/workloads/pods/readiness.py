@@ -17,19 +17,19 @@ from core.machines.steps import Unknown
 from core.model.schema.pod import KubernetesPod
 from core.store.vault import mask_secrets
 from core.support.errors import Trouble
-from core.workloads.pods.context import Site
-from core.workloads.pods.manifest import digest_of, workload_manifest
+from core.workloads.pods.claim_writers import replace_replicas
+from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.missing_images import MissingImages
+from core.workloads.pods.rendering import digest_of, workload_manifest
 from core.workloads.pods.rollout import (
     RolloutStatus,
     active_pods,
     deployment_rollout,
     is_outdated,
     pods_rollout,
-    refusal,
+    replica_failure,
     unready_reasons,
 )
-from core.workloads.pods.writers import replace_replicas
 from core.workloads.variables import Variables
 
 _LAST_EVENTS = 5
@@ -40,51 +40,53 @@ _PODS_SHOWN = 3
 class Readiness:
     """Probe and apply of a pod's replicas: all are ready, and none is from an older declaration.
 
-    `apply` gives up after `patience` seconds, with a Trouble that lists the pods' status, events and log lines. It
+    `apply` gives up after `timeout` seconds, with a Trouble that lists the pods' status, events and log lines. It
     gives up earlier if an image stays unavailable.
     """
 
-    def __init__(self, site: Site, pod: KubernetesPod, patience: float) -> None:
-        self._site = site
+    def __init__(self, context: WorkloadContext, pod: KubernetesPod, timeout: float) -> None:
+        self._context = context
         self._pod = pod
-        self._patience = patience
+        self._timeout = timeout
         self._images = MissingImages()
         self._digest = ""
         self._refused = ""
         self._kind = pod.effective_workload if pod.applications else ""
-        self._wanted = max(1, pod.min_replicas)
+        self._desired = max(1, pod.min_replicas)
 
     async def probe(self) -> Sequence[Change]:
         if not self._kind:
             return []
         found = await self._rollout()
-        self._wanted = max(1, self._pod.clamp_replicas(found.wanted))
+        self._desired = max(1, self._pod.clamp_replicas(found.desired))
         if found.complete:
             return []
-        return [Change("wait", f"pod {self._pod.name}", before=str(found), after=f"{self._wanted} ready")]
+        return [Change("wait", f"pod {self._pod.name}", before=str(found), after=f"{self._desired} ready")]
 
     async def _rollout(self) -> RolloutStatus:
         try:
             self._digest = self._declared_digest()
         except Unknown:
             return RolloutStatus(0, 0, False)
-        return await self._live_rollout() if self._site.exists() else RolloutStatus(0, 0, False)
+        return await self._live_rollout() if self._context.exists() else RolloutStatus(0, 0, False)
 
     def _declared_digest(self) -> str:
-        manifest = workload_manifest(self._pod, self._site.variables(self._pod, generate=False), self._site.place)
+        manifest = workload_manifest(
+            self._pod, self._context.variables(self._pod, generate=False), self._context.tenant
+        )
         return digest_of(manifest) if manifest else ""
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        cluster = await self._site.cluster()
+        cluster = await self._context.cluster()
         self._digest = self._declared_digest()
         try:
-            async with asyncio.timeout(self._patience):
+            async with asyncio.timeout(self._timeout):
                 missing = await self._wait(cluster, report)
         except TimeoutError:
             raise await self._give_up(cluster) from None
         if missing:
             raise self._image_unavailable(missing)
-        report(f"pod {self._pod.name}: {self._wanted} of {self._wanted} ready")
+        report(f"pod {self._pod.name}: {self._desired} of {self._desired} ready")
 
     async def _wait(self, cluster: Cluster, report: Report) -> Sequence[str]:
         """Wait until the pod is ready, or return why images are unavailable."""
@@ -105,7 +107,7 @@ class Readiness:
     async def _report_reasons(self, cluster: Cluster, report: Report) -> None:
         """Report each new reason why a replica is not ready, and note the state of its images."""
         reported: dict[str, str] = {}
-        path, labels = self._site.path("v1", "pods"), self._site.place.selector(self._pod.name)
+        path, labels = self._context.path("v1", "pods"), self._context.tenant.selector(self._pod.name)
         async for delta in watch(cluster, path, PodRow, labels=labels):
             if isinstance(delta, Lost):
                 report(f"waiting for the cluster's API: {delta.reason}", "warning")
@@ -126,10 +128,10 @@ class Readiness:
         )
 
     def _image_unavailable(self, reasons: Sequence[str]) -> Trouble:
-        details = "\n".join(hide_secrets(reasons, self._site.variables(self._pod, generate=False)))
+        details = "\n".join(hide_secrets(reasons, self._context.variables(self._pod, generate=False)))
         return Trouble(
             f"pod {self._pod.name}: image not available\n{details}",
-            where=self._site.name,
+            where=self._context.name,
             fix="correct the image's name, push the image, or set the registry's credentials, then deploy again",
         )
 
@@ -137,61 +139,61 @@ class Readiness:
         """Wait for a Deployment, and report why its pods are refused: there is no pod that could say so."""
 
         def check(rows: Mapping[str, DeploymentRow]) -> bool:
-            refused = next((text for row in rows.values() if (text := refusal(row))), "")
+            refused = next((text for row in rows.values() if (text := replica_failure(row))), "")
             if refused and refused != self._refused:
                 report(f"pod {self._pod.name}: {refused}", "warning")
             self._refused = refused
             return _is_complete(rows.values())
 
-        path = self._site.path("apps/v1", "deployments")
+        path = self._context.path("apps/v1", "deployments")
         await wait_until(cluster, path, DeploymentRow, check, fields=f"metadata.name={self._pod.name}")
 
     async def _replace_old_pods(self, cluster: Cluster, report: Report) -> None:
         """Replace a ReplicationController's outdated pods one after another, each time waiting for the new pod."""
         outdated = [pod for pod in await self._pods(cluster) if is_outdated(pod, self._digest)]
         if outdated and self._pod.writable_claims and self._kind == "ReplicationController":
-            await replace_replicas(cluster, self._kind, self._site.place, self._pod.name)
+            await replace_replicas(cluster, self._kind, self._context.tenant, self._pod.name)
             report(f"pod {self._pod.name}: its replicas have ended, because its declaration has changed")
             outdated = []
         for stale in outdated:
             name = stale.metadata.name
-            await cluster.delete(self._site.path("v1", "pods", name), uid=stale.metadata.uid)
-            await wait_until_deleted(cluster, self._site.path("v1", "pods"), name, stale.metadata.uid)
+            await cluster.delete(self._context.path("v1", "pods", name), uid=stale.metadata.uid)
+            await wait_until_deleted(cluster, self._context.path("v1", "pods"), name, stale.metadata.uid)
             report(f"pod {name} replaced, because its declaration has changed")
             await self._wait_for_pods(cluster, self._new_pods_ready)
         await self._wait_for_pods(cluster, self._all_current)
 
     async def _wait_for_pods(self, cluster: Cluster, done: Callable[[Iterable[PodRow]], bool]) -> None:
-        path, labels = self._site.path("v1", "pods"), self._site.place.selector(self._pod.name)
+        path, labels = self._context.path("v1", "pods"), self._context.tenant.selector(self._pod.name)
         await wait_until(cluster, path, PodRow, lambda rows: done(rows.values()), labels=labels)
 
     def _new_pods_ready(self, rows: Iterable[PodRow]) -> bool:
         """Whether there are enough pods and all new ones are ready; outdated ones may be broken."""
         pods = active_pods(rows)
-        return len(pods) >= self._wanted and all(pod_ready(pod) for pod in pods if not is_outdated(pod, self._digest))
+        return len(pods) >= self._desired and all(pod_ready(pod) for pod in pods if not is_outdated(pod, self._digest))
 
     def _all_current(self, rows: Iterable[PodRow]) -> bool:
-        return pods_rollout(self._wanted, self._digest, rows).complete
+        return pods_rollout(self._desired, self._digest, rows).complete
 
     async def _live_rollout(self) -> RolloutStatus:
         if self._kind == "Deployment":
-            rows = await self._site.lists.rows(self._site.path("apps/v1", "deployments"), DeploymentRow)
+            rows = await self._context.lists.rows(self._context.path("apps/v1", "deployments"), DeploymentRow)
             return deployment_rollout(next((row for row in rows if row.metadata.name == self._pod.name), None))
-        return pods_rollout(self._wanted, self._digest, await self._pods(await self._site.cluster()))
+        return pods_rollout(self._desired, self._digest, await self._pods(await self._context.cluster()))
 
     async def _pods(self, cluster: Cluster) -> Sequence[PodRow]:
-        labels = self._site.place.selector(self._pod.name)
-        return await cluster.list(self._site.path("v1", "pods"), PodRow, labels=labels)
+        labels = self._context.tenant.selector(self._pod.name)
+        return await cluster.list(self._context.path("v1", "pods"), PodRow, labels=labels)
 
     async def _give_up(self, cluster: Cluster) -> Trouble:
         found = await self._live_rollout()
-        variables = self._site.variables(self._pod, generate=False)
-        namespace = self._site.place.namespace
+        variables = self._context.variables(self._pod, generate=False)
+        namespace = self._context.tenant.namespace
         lines = await diagnose(cluster, namespace, self._pod.name, await self._pods(cluster), variables)
         details = "\n".join([*([self._refused] if self._refused else []), *lines])
         return Trouble(
-            f"pod {self._pod.name}: {found} after {self._patience:.0f} s\n{details}".rstrip(),
-            where=self._site.name,
+            f"pod {self._pod.name}: {found} after {self._timeout:.0f} s\n{details}".rstrip(),
+            where=self._context.name,
             fix="fix the reported problems, then deploy again",
         )
 
@@ -223,6 +225,6 @@ def _is_complete(rows: Iterable[DeploymentRow]) -> bool:
     return any(deployment_rollout(row).complete for row in rows)
 
 
-def deadline_for(patience: float) -> float:
-    """The deadline of a step that waits for `patience` seconds, with time to collect the reasons for a failure."""
-    return patience + 30.0
+def deadline_for(timeout: float) -> float:
+    """The deadline of a step that waits for `timeout` seconds, with time to collect the reasons for a failure."""
+    return timeout + 30.0

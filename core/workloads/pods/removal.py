@@ -13,16 +13,16 @@ from core.engine.step import Change, Report
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.rows import AnyRow, Metadata, ServiceRow
-from core.workloads.place import ID
-from core.workloads.pods.context import Site
-from core.workloads.pods.manifest import API_VERSIONS
-from core.workloads.pods.manifest import RESOURCES as WORKLOADS
+from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.policies import RESOURCES as POLICIES
-from core.workloads.pods.ports import is_ours
+from core.workloads.pods.ports import is_application_service
 from core.workloads.pods.publishing import RESOURCES as OUTSIDE
-from core.workloads.pods.publishing import live_outside
-from core.workloads.pods.settings import RESOURCES
+from core.workloads.pods.publishing import live_publishing_objects
+from core.workloads.pods.rendering import API_VERSIONS
+from core.workloads.pods.rendering import RESOURCES as WORKLOADS
+from core.workloads.pods.secrets_and_files import RESOURCES
 from core.workloads.pods.workload import remove_workload
+from core.workloads.tenant import ID
 
 _PLAIN = OUTSIDE | POLICIES | {kind: ("v1", resource) for kind, resource in RESOURCES.items()}
 """Objects that are deleted without waiting, because nothing depends on them."""
@@ -40,22 +40,22 @@ class _Leftover:
         return self.metadata.labels[ID]
 
 
-class Removal:
+class PodRemoval:
     """Probe and apply of the removal of pods that are no longer declared."""
 
-    def __init__(self, site: Site) -> None:
-        self._site = site
-        self._declared = {pod.name for pod in site.pods}
+    def __init__(self, context: WorkloadContext) -> None:
+        self._context = context
+        self._declared = {pod.name for pod in context.pods}
 
     async def probe(self) -> Sequence[Change]:
-        found = await self._leftovers() if self._site.exists() else []
+        found = await self._leftovers() if self._context.exists() else []
         return [Change("delete", f"{leftover.kind} {leftover.metadata.name}") for leftover in found]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         found = await self._leftovers()
         # Before the objects are deleted, so that an interrupted run finds them again.
         for pod in {leftover.pod for leftover in found}:
-            self._site.record(pod, [])
+            self._context.record(pod, [])
         # In parallel: containers that ignore SIGTERM take half a minute to end.
         removals = (self._remove(leftover, report) for leftover in found)
         results = await asyncio.gather(*removals, return_exceptions=True)
@@ -63,21 +63,25 @@ class Removal:
             raise failed
 
     async def _remove(self, leftover: _Leftover, report: Report) -> None:
-        await _remove(await self._site.cluster(), leftover)
+        await _remove(await self._context.cluster(), leftover)
         report(f"{leftover.kind} {leftover.metadata.name} removed, because it is no longer declared")
 
     async def _leftovers(self) -> list[_Leftover]:
         lists = await asyncio.gather(*(self._of_kind(kind) for kind in API_VERSIONS))
-        cluster, ours = await self._site.cluster(), self._site.place.ours
-        services = await cluster.list(self._site.path("v1", "services"), ServiceRow, labels=ours)
+        cluster, ours = await self._context.cluster(), self._context.tenant.pod_selector
+        services = await cluster.list(self._context.path("v1", "services"), ServiceRow, labels=ours)
         settings = await asyncio.gather(*(self._plain(kind) for kind in (*RESOURCES, *POLICIES)))
         found = [leftover for group in (*lists, *settings) for leftover in group]
-        found += [_Leftover("Service", row.metadata) for row in services if is_ours(row, self._site.place)]
-        found += [_Leftover(kind, row.metadata) for (kind, _), row in (await live_outside(self._site)).items()]
+        found += [
+            _Leftover("Service", row.metadata) for row in services if is_application_service(row, self._context.tenant)
+        ]
+        found += [
+            _Leftover(kind, row.metadata) for (kind, _), row in (await live_publishing_objects(self._context)).items()
+        ]
         return [leftover for leftover in found if not self._is_declared(leftover)]
 
     def _is_declared(self, leftover: _Leftover) -> bool:
-        return leftover.pod in self._declared or (leftover.kind, leftover.metadata.name) in self._site.raw_objects
+        return leftover.pod in self._declared or (leftover.kind, leftover.metadata.name) in self._context.raw_objects
 
     async def _plain(self, kind: str) -> list[_Leftover]:
         rows = await self._list(*_PLAIN[kind])
@@ -89,8 +93,10 @@ class Removal:
         return [_Leftover(kind, row.metadata) for row in rows if not row.metadata.owner_references]
 
     async def _list(self, version: str, resource: str) -> Sequence[AnyRow]:
-        cluster = await self._site.cluster()
-        return await cluster.list(self._site.path(version, resource), AnyRow, labels=self._site.place.ours)
+        cluster = await self._context.cluster()
+        return await cluster.list(
+            self._context.path(version, resource), AnyRow, labels=self._context.tenant.pod_selector
+        )
 
 
 async def _remove(cluster: Cluster, leftover: _Leftover) -> None:

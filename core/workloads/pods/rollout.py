@@ -12,28 +12,28 @@ from core.kube.rows.status_text import pod_finished, pod_ready, pod_summary
 
 @dataclass(frozen=True, slots=True)
 class RolloutStatus:
-    """The number of replicas that are `ready` and up to date, of those `wanted`; `complete` if the rollout is done."""
+    """The number of replicas that are `ready` and up to date, of those `desired`; `complete` if the rollout is done."""
 
-    wanted: int
+    desired: int
     ready: int
     complete: bool
 
     def __str__(self) -> str:
-        return f"{self.ready} of {self.wanted} ready"
+        return f"{self.ready} of {self.desired} ready"
 
 
 def deployment_rollout(row: DeploymentRow | None) -> RolloutStatus:
     """A Deployment's rollout: complete if it is observed, and all replicas are updated and available."""
     if row is None:
         return RolloutStatus(0, 0, False)
-    wanted, status = row.spec.replicas, row.status
+    desired, status = row.spec.replicas, row.status
     observed = status.observed_generation >= row.metadata.generation
-    updated = status.updated_replicas == wanted and status.replicas == wanted
+    updated = status.updated_replicas == desired and status.replicas == desired
     ready = min(status.updated_replicas, status.available_replicas) if observed else 0
-    return RolloutStatus(wanted, ready, observed and updated and status.available_replicas == wanted)
+    return RolloutStatus(desired, ready, observed and updated and status.available_replicas == desired)
 
 
-def refusal(row: DeploymentRow) -> str:
+def replica_failure(row: DeploymentRow) -> str:
     """Why the API server admits none of its new pods, such as Pod Security or a quota; "" if it admits them.
 
     A Deployment repeats what its ReplicaSet reports (kubernetes, pkg/controller/deployment/sync.go, `ReplicaFailure`).
@@ -42,7 +42,7 @@ def refusal(row: DeploymentRow) -> str:
     return next((one.message for one in failing), "")
 
 
-def pods_rollout(wanted: int, digest: str, pods: Iterable[PodRow]) -> RolloutStatus:
+def pods_rollout(desired: int, digest: str, pods: Iterable[PodRow]) -> RolloutStatus:
     """The rollout of a ReplicationController or a bare pod, derived from its pods.
 
     A ReplicationController does not replace outdated pods, so every pod must have the current declaration's digest.
@@ -50,7 +50,7 @@ def pods_rollout(wanted: int, digest: str, pods: Iterable[PodRow]) -> RolloutSta
     active = active_pods(pods)
     current = [pod for pod in active if not is_outdated(pod, digest)]
     ready = sum(pod_ready(pod) for pod in current)
-    return RolloutStatus(wanted, ready, len(current) == len(active) == wanted == ready)
+    return RolloutStatus(desired, ready, len(current) == len(active) == desired == ready)
 
 
 def active_pods(pods: Iterable[PodRow]) -> list[PodRow]:

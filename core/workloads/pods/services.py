@@ -8,63 +8,73 @@ from typing import Any
 from core.engine.step import Change, Report
 from core.kube.rows import PUBLISH, ServiceRow
 from core.model.schema.pod import KubernetesPod
-from core.workloads.pods.context import Site
-from core.workloads.pods.manifest import digest_of
-from core.workloads.pods.outline import outline
-from core.workloads.pods.ownership import apply_owned, describe_object, foreign_object
-from core.workloads.pods.ports import WantedService, in_namespace, is_ours, obsolete_services, wanted_services
+from core.workloads.pods.context import WorkloadContext
+from core.workloads.pods.ownership import apply_owned, describe_object, foreign_objects_error
+from core.workloads.pods.plan_summary import summarise_object
+from core.workloads.pods.ports import (
+    DesiredService,
+    desired_services,
+    in_namespace,
+    is_application_service,
+    obsolete_services,
+)
+from core.workloads.pods.rendering import digest_of
 
 
 class Services:
     """Probe and apply of a pod's services; ports are allocated from the live services each time."""
 
-    def __init__(self, site: Site, pod: KubernetesPod) -> None:
-        self._site = site
+    def __init__(self, context: WorkloadContext, pod: KubernetesPod) -> None:
+        self._context = context
         self._pod = pod
 
     async def probe(self) -> Sequence[Change]:
-        live = await self._site.services()
-        changes = [_change(wanted) for wanted in self._differing(live)]
+        live = await self._context.services()
+        changes = [_change(desired) for desired in self._differing(live)]
         deletions = [
             Change("delete", f"service {row.metadata.name}")
-            for row in obsolete_services(self._pod, live, self._site.place)
+            for row in obsolete_services(self._pod, live, self._context.tenant)
         ]
         return [*changes, *deletions]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        cluster = await self._site.cluster()
-        live = await self._site.services()
-        for wanted in self._differing(live):
-            await apply_owned(cluster, wanted.manifest, self._site.place.owned_by(self._pod.name))
-            report(f"service {wanted.manifest['metadata']['name']}: {_ports(wanted.manifest)}")
-        for row in obsolete_services(self._pod, live, self._site.place):
-            await cluster.delete(self._site.path("v1", "services", row.metadata.name), uid=row.metadata.uid)
+        cluster = await self._context.cluster()
+        live = await self._context.services()
+        for desired in self._differing(live):
+            await apply_owned(cluster, desired.manifest, self._context.tenant.owned_by(self._pod.name))
+            report(f"service {desired.manifest['metadata']['name']}: {_ports(desired.manifest)}")
+        for row in obsolete_services(self._pod, live, self._context.tenant):
+            await cluster.delete(self._context.path("v1", "services", row.metadata.name), uid=row.metadata.uid)
             report(f"service {row.metadata.name} removed")
 
-    def _differing(self, live: Sequence[ServiceRow]) -> list[WantedService]:
+    def _differing(self, live: Sequence[ServiceRow]) -> list[DesiredService]:
         """The services to create or update; raises `Refusal` if a foreign service has one of their names."""
-        site, place = self._site, self._site.place
-        wanted = wanted_services(site.declaration, site.cluster_name, self._pod, live, site.ports, place=place)
-        differing = [service for service in wanted if not _is_current(service)]
+        context, tenant = self._context, self._context.tenant
+        desired = desired_services(
+            context.declaration, context.cluster_name, self._pod, live, context.ports, tenant=tenant
+        )
+        differing = [service for service in desired if not _is_current(service)]
         names = {service.manifest["metadata"]["name"] for service in differing}
-        foreign = (row.metadata for row in in_namespace(live, place) if not is_ours(row, place))
-        others = {other.name for other in foreign if not site.leaves_manifest("Service", other.name, other.labels)}
+        foreign = (row.metadata for row in in_namespace(live, tenant) if not is_application_service(row, tenant))
+        others = {other.name for other in foreign if not context.leaves_manifest("Service", other.name, other.labels)}
         if taken := sorted(names & others):
-            raise foreign_object([describe_object("Service", name, place.namespace) for name in taken], site.name)
+            raise foreign_objects_error(
+                [describe_object("Service", name, tenant.namespace) for name in taken], context.name
+            )
         return differing
 
 
-def _is_current(wanted: WantedService) -> bool:
-    live = wanted.live
-    return live is not None and live.metadata.annotations.digest == digest_of(wanted.manifest)
+def _is_current(desired: DesiredService) -> bool:
+    live = desired.live
+    return live is not None and live.metadata.annotations.digest == digest_of(desired.manifest)
 
 
-def _change(wanted: WantedService) -> Change:
-    subject = f"service {wanted.manifest['metadata']['name']}"
-    after = outline(wanted.manifest)
-    if wanted.live is None:
+def _change(desired: DesiredService) -> Change:
+    subject = f"service {desired.manifest['metadata']['name']}"
+    after = summarise_object(desired.manifest)
+    if desired.live is None:
         return Change("create", subject, after=after)
-    return Change("update", subject, before=outline(_as_object(wanted.live)), after=after)
+    return Change("update", subject, before=summarise_object(_as_object(desired.live)), after=after)
 
 
 def _as_object(row: ServiceRow) -> dict[str, Any]:

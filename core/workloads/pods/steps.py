@@ -6,80 +6,88 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import Protocol
 
 from core.catalogue.reports import application_lines
 from core.engine.step import Change, Report, Step
-from core.model.ports.connections import Unit, required_units
+from core.model.ports.connections import required_units
 from core.model.ports.endpoint import Endpoint
 from core.model.schema.pod import KubernetesPod
+from core.workloads.endpoints import endpoint_lines, endpoints_step_id
 from core.workloads.hooks import Hooks, find_hooks, finish_step, start_step
 from core.workloads.pods.claims import Claims
-from core.workloads.pods.context import Site
-from core.workloads.pods.endpoints import endpoint_lines, pod_endpoints
-from core.workloads.pods.external_addresses import Addresses, outer_endpoints
+from core.workloads.pods.context import WorkloadContext
+from core.workloads.pods.endpoints import pod_endpoints
+from core.workloads.pods.external_addresses import Addresses, external_endpoints
 from core.workloads.pods.host import PodHost
-from core.workloads.pods.ownership import Owner
+from core.workloads.pods.ownership import NameChecker
 from core.workloads.pods.policies import Policies
-from core.workloads.pods.publishing import Outside
+from core.workloads.pods.publishing import Publishing
 from core.workloads.pods.readiness import Readiness, deadline_for
-from core.workloads.pods.removal import Removal
+from core.workloads.pods.removal import PodRemoval
+from core.workloads.pods.secrets_and_files import SecretsAndFiles
 from core.workloads.pods.services import Services
-from core.workloads.pods.settings import Settings
 from core.workloads.pods.workload import Workload
+from core.workloads.reconciler import Reconciler
 
-_PATIENCE = 300.0
+_TIMEOUT = 300.0
 
 
-def pod_steps(site: Site, requires: frozenset[str] = frozenset(), *, patience: float = _PATIENCE) -> list[Step]:
+def pod_steps(
+    context: WorkloadContext, requires: frozenset[str] = frozenset(), *, timeout: float = _TIMEOUT
+) -> list[Step]:
     """All steps for the pods of the site's cluster; `requires` are the steps that make the cluster usable.
 
-    `patience` is the time limit for a pod to become ready, in seconds. Pods that are no longer declared are removed
+    `timeout` is the time limit for a pod to become ready, in seconds. Pods that are no longer declared are removed
     first, so that other pods can use their ports.
     """
-    removal = Removal(site)
+    removal = PodRemoval(context)
     first = Step(
-        id=f"{site.name}/pods/removed",
-        component=site.name,
-        target=site.name,
+        id=f"{context.name}/pods/removed",
+        component=context.name,
+        target=context.name,
         phase="remove",
         title="remove pods that are no longer declared",
         probe=removal.probe,
         apply=removal.apply,
         requires=requires,
     )
-    needed = required_units(site.declaration)
+    needed = required_units(context.declaration)
     steps = [first]
-    for pod in site.pods:
-        reachable = frozenset(reachable_step(unit) for unit in needed.get((pod.name, ""), ()))
-        steps += _steps(site, pod, first.id, reachable, patience)
+    for pod in context.pods:
+        reachable = frozenset(endpoints_step_id(unit) for unit in needed.get((pod.name, ""), ()))
+        steps += _steps(context, pod, first.id, reachable, timeout)
     return steps
 
 
-def reachable_step(unit: Unit) -> str:
-    """The id of the step that determines a unit's endpoints."""
-    return "/".join((*(part for part in unit if part), "endpoints"))
-
-
-def _steps(site: Site, pod: KubernetesPod, after: str, reachable: frozenset[str], patience: float) -> list[Step]:
+def _steps(
+    context: WorkloadContext, pod: KubernetesPod, after: str, reachable: frozenset[str], timeout: float
+) -> list[Step]:
     """The steps of one pod, in order; its variables are known after the steps in `reachable`."""
-    services, claims, settings, work = Services(site, pod), Claims(site, pod), Settings(site, pod), Workload(site, pod)
+    services, claims, settings, work = (
+        Services(context, pod),
+        Claims(context, pod),
+        SecretsAndFiles(context, pod),
+        Workload(context, pod),
+    )
     first = NameCheck(services, (claims, settings, work))
     parts: tuple[_Phase, ...] = (
         ("services", f"services of {pod.name}", first, 60.0),
-        ("publish", f"published ports of {pod.name}", Outside(site, pod), 60.0),
+        ("publish", f"published ports of {pod.name}", Publishing(context, pod), 60.0),
         ("claims", f"volume claims of {pod.name}", claims, 60.0),
         ("settings", f"secrets and files of {pod.name}", settings, 60.0),
-        ("policies", f"autoscaler and disruption budget of {pod.name}", Policies(site, pod), 60.0),
+        ("policies", f"autoscaler and disruption budget of {pod.name}", Policies(context, pod), 60.0),
         ("workload", f"{pod.effective_workload} {pod.name}", work, 180.0),
-        ("ready", f"{pod.name} is ready", Readiness(site, pod, patience), deadline_for(patience)),
-        ("endpoints", f"endpoints of {pod.name}", Endpoints(site, pod), 60.0),
+        ("ready", f"{pod.name} is ready", Readiness(context, pod, timeout), deadline_for(timeout)),
+        ("endpoints", f"endpoints of {pod.name}", Endpoints(context, pod), 60.0),
     )
-    if site.place.shared or pod.has_hosts:
+    if context.tenant.is_shared or pod.has_hosts:
         # In a cluster of ours, "published" is the step that waits for the gateways.
-        name, deadline = "published" if site.place.shared else "addresses", deadline_for(site.address_patience.working)
-        parts = (*parts[:-1], (name, f"addresses of {pod.name}", Addresses(site, pod), deadline), parts[-1])
-    hooks = _hooks(site, pod, work, patience)
+        name, deadline = (
+            "published" if context.tenant.is_shared else "addresses",
+            deadline_for(context.address_timeouts.working),
+        )
+        parts = (*parts[:-1], (name, f"addresses of {pod.name}", Addresses(context, pod), deadline), parts[-1])
+    hooks = _hooks(context, pod, work, timeout)
     advice = {"claims": claims.advice, "workload": work.advice}
     steps: list[Step] = []
     for phase in parts:
@@ -98,32 +106,24 @@ def _step(pod: KubernetesPod, phase: _Phase, requires: frozenset[str]) -> Step:
     return Step(identity, pod.name, pod.name, name, title, part.probe, part.apply, requires, deadline=deadline)
 
 
-def pod_host(site: Site, pod: KubernetesPod, *, patience: float = _PATIENCE) -> PodHost:
+def pod_host(context: WorkloadContext, pod: KubernetesPod, *, timeout: float = _TIMEOUT) -> PodHost:
     """The pod as a host of applications."""
-    return PodHost(site, pod, lambda here, wanted: _steps(here, wanted, "", frozenset(), patience))
+    return PodHost(context, pod, lambda here, desired: _steps(here, desired, "", frozenset(), timeout))
 
 
-def _hooks(site: Site, pod: KubernetesPod, workload: Part, patience: float) -> list[Hooks]:
+def _hooks(context: WorkloadContext, pod: KubernetesPod, workload: Reconciler, timeout: float) -> list[Hooks]:
     """The hooks of those applications of the pod that are defined by classes."""
-    host = pod_host(site, pod, patience=patience)
-    found = (find_hooks(site.sources, pod, application, host, workload) for application in pod.applications)
+    host = pod_host(context, pod, timeout=timeout)
+    found = (find_hooks(context.sources, pod, application, host, workload) for application in pod.applications)
     return [hooks for hooks in found if hooks is not None]
-
-
-class Part(Protocol):
-    """Probe and apply of one step of a pod."""
-
-    async def probe(self) -> Sequence[Change]: ...
-
-    async def apply(self, changes: Sequence[Change], report: Report, /) -> None: ...
 
 
 @dataclass(frozen=True, slots=True)
 class NameCheck:
     """The first part of a pod, which checks the names of all parts, so that no part is created if one would fail."""
 
-    part: Part
-    owners: Sequence[Owner]
+    part: Reconciler
+    owners: Sequence[NameChecker]
 
     async def probe(self) -> Sequence[Change]:
         results = await asyncio.gather(*(owner.check_names() for owner in self.owners), return_exceptions=True)
@@ -135,28 +135,28 @@ class NameCheck:
         await self.part.apply(changes, report)
 
 
-_Phase = tuple[str, str, Part, float]
+_Phase = tuple[str, str, Reconciler, float]
 """A step's phase, title, part and deadline in seconds."""
 
 
 class Endpoints:
     """Probe and apply of a pod's recorded endpoints, which are updated when services or gateways change."""
 
-    def __init__(self, site: Site, pod: KubernetesPod) -> None:
-        self._site = site
+    def __init__(self, context: WorkloadContext, pod: KubernetesPod) -> None:
+        self._context = context
         self._pod = pod
 
     async def probe(self) -> Sequence[Change]:
         found = await self._current()
-        before = endpoint_lines(self._site.recorded(self._pod.name))
+        before = endpoint_lines(self._context.recorded(self._pod.name))
         after = endpoint_lines(found)
-        if before == after and self._site.exists():
+        if before == after and self._context.exists():
             return []
         return [Change("update", f"endpoints of {self._pod.name}", before=before, after=after)]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         found = await self._current()
-        self._site.record(self._pod.name, found)
+        self._context.record(self._pod.name, found)
         for endpoint in found:
             report(endpoint.summary)
         for application in self._pod.applications:
@@ -164,7 +164,7 @@ class Endpoints:
                 report(line)
 
     async def _current(self) -> list[Endpoint]:
-        services = await self._site.services()
-        found = pod_endpoints(self._pod, services, self._site.gateways(), self._site.place)
-        outer = self._site.place.shared or self._pod.has_hosts
-        return [*found, *(await outer_endpoints(self._site, self._pod))] if outer else found
+        services = await self._context.services()
+        found = pod_endpoints(self._pod, services, self._context.gateways(), self._context.tenant)
+        outer = self._context.tenant.is_shared or self._pod.has_hosts
+        return [*found, *(await external_endpoints(self._context, self._pod))] if outer else found

@@ -16,12 +16,18 @@ from core.kube.rows import DIGEST, AnyRow
 from core.machines.steps import Unknown
 from core.model.schema.pod import KubernetesPod
 from core.support.errors import Transient
-from core.workloads.place import ID, MANAGED_BY, MANAGER
-from core.workloads.pods.context import Site
-from core.workloads.pods.manifest import API_VERSIONS, RECREATE, RESOURCES, Manifest, digest_of, workload_manifest
-from core.workloads.pods.outline import changed_values, outline
-from core.workloads.pods.ownership import apply_owned, describe_object, foreign_object, labels_of, refuse_object
-from core.workloads.pods.writers import wait_for_former_writers
+from core.workloads.pods.claim_writers import wait_for_previous_writers
+from core.workloads.pods.context import WorkloadContext
+from core.workloads.pods.ownership import (
+    apply_owned,
+    describe_object,
+    foreign_objects_error,
+    labels_of,
+    ownership_error,
+)
+from core.workloads.pods.plan_summary import changed_values, summarise_object
+from core.workloads.pods.rendering import API_VERSIONS, RECREATE, RESOURCES, Manifest, digest_of, workload_manifest
+from core.workloads.tenant import ID, MANAGED_BY, MANAGER
 
 _GONE_SECONDS = 90.0
 
@@ -45,20 +51,20 @@ class Workload:
         Refusal: an object of this name exists that is not ours.
     """
 
-    def __init__(self, site: Site, pod: KubernetesPod) -> None:
-        self._site = site
+    def __init__(self, context: WorkloadContext, pod: KubernetesPod) -> None:
+        self._context = context
         self._pod = pod
 
     async def check_names(self) -> None:
         """Raise `Refusal` if a foreign workload has the pod's name, or would be adopted by the pod's controller."""
-        if not self._site.exists():
+        if not self._context.exists():
             return
         await self._live()
         if self._pod.effective_workload in _ADOPTABLE:
             kind, version, resource = _ADOPTABLE[self._pod.effective_workload]
-            path = self._site.path(version, resource)
-            rows = await self._site.lists.rows(path, AnyRow, f"{ID},{MANAGED_BY}!={MANAGER}")
-            selected = self._site.place.replicas(self._pod.name).items()
+            path = self._context.path(version, resource)
+            rows = await self._context.lists.rows(path, AnyRow, f"{ID},{MANAGED_BY}!={MANAGER}")
+            selected = self._context.tenant.replica_labels(self._pod.name).items()
             unowned = [row.metadata for row in rows if not row.metadata.owner_references]
             if found := [
                 describe_object(kind, metadata.name, metadata.namespace)
@@ -66,17 +72,17 @@ class Workload:
                 if selected <= metadata.labels.items()
             ]:
                 fix = f"remove its label {ID}, or give the component another name"
-                raise foreign_object(found, self._site.name, fix)
+                raise foreign_objects_error(found, self._context.name, fix)
 
     async def probe(self) -> Sequence[Change]:
-        live = await self._live() if self._site.exists() else {}
+        live = await self._live() if self._context.exists() else {}
         try:
-            wanted = self._wanted(live, generate=False)
+            desired = self._desired(live, generate=False)
         except Unknown as unknown:
             kind = self._pod.effective_workload
             action: Action = "update" if kind in live else "create"
             return [Change(action, f"{kind} {self._pod.name}", after=unknown.details)]
-        return _changes(self._pod.name, wanted, live)
+        return _changes(self._pod.name, desired, live)
 
     async def advice(self) -> Sequence[str]:
         return component_warnings(self._pod)
@@ -84,38 +90,40 @@ class Workload:
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         for warning in await self.advice():
             report(warning, "warning")
-        cluster = await self._site.cluster()
+        cluster = await self._context.cluster()
         live = await self._live()
-        wanted = self._wanted(live, generate=True)
-        for kind in [found for found in live if not wanted or found != wanted["kind"]]:
+        desired = self._desired(live, generate=True)
+        for kind in [found for found in live if not desired or found != desired["kind"]]:
             await _remove(cluster, kind, live[kind], report)
-        if wanted is not None:
-            await self._update(cluster, wanted, live.get(wanted["kind"]), report)
+        if desired is not None:
+            await self._update(cluster, desired, live.get(desired["kind"]), report)
 
-    def _wanted(self, live: Mapping[str, Object], *, generate: bool) -> Manifest | None:
+    def _desired(self, live: Mapping[str, Object], *, generate: bool) -> Manifest | None:
         """The declared workload, with as many replicas as its autoscaler has chosen."""
         present = live.get("Deployment", {}).get("spec", {}).get("replicas", 0)
         return workload_manifest(
-            self._pod, self._site.variables(self._pod, generate=generate), self._site.place, present
+            self._pod, self._context.variables(self._pod, generate=generate), self._context.tenant, present
         )
 
-    async def _update(self, cluster: Cluster, wanted: Manifest, live: Object | None, report: Report) -> None:
-        if live is not None and _still_rolls(wanted, live):
+    async def _update(self, cluster: Cluster, desired: Manifest, live: Object | None, report: Report) -> None:
+        if live is not None and _still_rolls(desired, live):
             live = await _stop_rolling(cluster, live, report)
-        if live is not None and not _differs(wanted, live):
+        if live is not None and not _differs(desired, live):
             return
-        await wait_for_former_writers(cluster, self._site.place, self._pod)
-        if live is not None and wanted["kind"] != "Pod" and _digest(live) == digest_of(wanted):
-            replicas = wanted["spec"]["replicas"]
+        await wait_for_previous_writers(cluster, self._context.tenant, self._pod)
+        if live is not None and desired["kind"] != "Pod" and _digest(live) == digest_of(desired):
+            replicas = desired["spec"]["replicas"]
             uid = live["metadata"]["uid"]
-            before = await scale(cluster, wanted["kind"], self._site.place.namespace, self._pod.name, replicas, uid=uid)
-            report(f"{wanted['kind']} {self._pod.name} scaled from {before} to {replicas}")
+            before = await scale(
+                cluster, desired["kind"], self._context.tenant.namespace, self._pod.name, replicas, uid=uid
+            )
+            report(f"{desired['kind']} {self._pod.name} scaled from {before} to {replicas}")
             return
-        if live is not None and wanted["kind"] == "Pod":
+        if live is not None and desired["kind"] == "Pod":
             # Most fields of a pod are immutable, so it is replaced.
             await _remove(cluster, "Pod", live, report)
-        await apply_owned(cluster, wanted, self._site.place.owned_by(self._pod.name))
-        report(f"{wanted['kind']} {self._pod.name} {'created' if live is None else 'updated'}")
+        await apply_owned(cluster, desired, self._context.tenant.owned_by(self._pod.name))
+        report(f"{desired['kind']} {self._pod.name} {'created' if live is None else 'updated'}")
 
     async def _live(self) -> dict[str, Object]:
         """The objects with the pod's name, by kind."""
@@ -129,50 +137,61 @@ class Workload:
     async def _of_kind(self, kind: str) -> Object | None:
         name = self._pod.name
         if kind == self._pod.effective_workload == "Pod":
-            return await (await self._site.cluster()).get(workload_path(kind, self._site.place.namespace, name))
+            return await (await self._context.cluster()).get(workload_path(kind, self._context.tenant.namespace, name))
         # Only Gondolier's bare pods matter, which are few; there may be thousands of others.
-        labels = f"{self._site.place.ours},!pod-template-hash" if kind == "Pod" else ""
-        found = await self._site.lists.rows(self._site.path(API_VERSIONS[kind], RESOURCES[kind]), dict, labels)
+        labels = f"{self._context.tenant.pod_selector},!pod-template-hash" if kind == "Pod" else ""
+        found = await self._context.lists.rows(self._context.path(API_VERSIONS[kind], RESOURCES[kind]), dict, labels)
         return next((thing for thing in found if thing["metadata"]["name"] == name), None)
 
     def _check_owner(self, kind: str, thing: Object) -> None:
-        place = self._site.place
+        tenant = self._context.tenant
         labels = labels_of(thing)
-        if not place.owned_by(self._pod.name)(labels) and not self._site.leaves_manifest(kind, self._pod.name, labels):
-            name = describe_object(kind, self._pod.name, place.namespace)
-            raise refuse_object(name, labels, self._site.name)
+        if not tenant.owned_by(self._pod.name)(labels) and not self._context.leaves_manifest(
+            kind, self._pod.name, labels
+        ):
+            name = describe_object(kind, self._pod.name, tenant.namespace)
+            raise ownership_error(name, labels, self._context.name)
 
 
-def _changes(name: str, wanted: Manifest | None, live: Mapping[str, Object]) -> list[Change]:
-    kind = wanted["kind"] if wanted else ""
-    changes = [Change("delete", f"{other} {name}", before=outline(live[other])) for other in live if other != kind]
-    if wanted is None:
+def _changes(name: str, desired: Manifest | None, live: Mapping[str, Object]) -> list[Change]:
+    kind = desired["kind"] if desired else ""
+    changes = [
+        Change("delete", f"{other} {name}", before=summarise_object(live[other])) for other in live if other != kind
+    ]
+    if desired is None:
         return changes
     current = live.get(kind)
     if current is None:
-        return [*changes, Change("create", f"{kind} {name}", after=outline(wanted))]
-    return [*changes, *_update_change(name, wanted, current)]
+        return [*changes, Change("create", f"{kind} {name}", after=summarise_object(desired))]
+    return [*changes, *_update_change(name, desired, current)]
 
 
-def _update_change(name: str, wanted: Manifest, live: Object) -> list[Change]:
-    if not _differs(wanted, live):
+def _update_change(name: str, desired: Manifest, live: Object) -> list[Change]:
+    if not _differs(desired, live):
         return []
-    values = "".join(f"\nnew value of variable {each}" for each in changed_values(live, wanted))
-    return [Change("update", f"{wanted['kind']} {name}", before=outline(live), after=outline(wanted, live) + values)]
+    values = "".join(f"\nnew value of variable {each}" for each in changed_values(live, desired))
+    return [
+        Change(
+            "update",
+            f"{desired['kind']} {name}",
+            before=summarise_object(live),
+            after=summarise_object(desired, live) + values,
+        )
+    ]
 
 
-def _differs(wanted: Manifest, live: Object) -> bool:
-    if _digest(live) != digest_of(wanted) or _still_rolls(wanted, live):
+def _differs(desired: Manifest, live: Object) -> bool:
+    if _digest(live) != digest_of(desired) or _still_rolls(desired, live):
         return True
-    if wanted["kind"] == "Pod":
+    if desired["kind"] == "Pod":
         # A bare pod that has ended, for example because it was evicted, is not restarted by Kubernetes.
         return live.get("status", {}).get("phase") in ("Succeeded", "Failed")
-    return bool(live["spec"].get("replicas", 1) != wanted["spec"]["replicas"])
+    return bool(live["spec"].get("replicas", 1) != desired["spec"]["replicas"])
 
 
-def _still_rolls(wanted: Manifest, live: Object) -> bool:
+def _still_rolls(desired: Manifest, live: Object) -> bool:
     """Whether a Deployment with a writable claim would start a new pod before the old one has ended."""
-    wanted_type, live_type = (thing["spec"].get("strategy", {}).get("type") for thing in (wanted, live))
+    wanted_type, live_type = (thing["spec"].get("strategy", {}).get("type") for thing in (desired, live))
     return bool(wanted_type == RECREATE and live_type != RECREATE)
 
 

@@ -15,8 +15,8 @@ import time
 from collections import defaultdict
 from pathlib import Path
 
-from core.machines.access import Access
-from core.machines.connections import Connections
+from core.machines.ssh.access import Access
+from core.machines.ssh.connections import Connections
 from tests.benchmarks.same_state import wanted
 from tests.machines.nspawn_box import Box
 

@@ -9,10 +9,10 @@ from pathlib import Path
 
 from core.engine.run import Order, Run
 from core.engine.step import Graph, Report
-from core.machines.access import Access
 from core.machines.artifacts import Artifacts
 from core.machines.artifacts.table import Source, VersionTable
-from core.machines.connections import Connections
+from core.machines.ssh.access import Access
+from core.machines.ssh.connections import Connections
 from core.machines.state import Binary, DesiredState, Directory, File, Unit
 from core.machines.steps import machine_step
 from core.store import Store

@@ -10,7 +10,7 @@ from core.model.document import DocumentError
 from core.model.schema.container import Application
 from core.simulator.client import Client
 from core.support.errors import NotFound, Refusal
-from core.workloads.docker.context import HostSite
+from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.readiness import ReadyStep
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, Part, application, document, host, pod, port, to
@@ -56,7 +56,7 @@ async def test_an_unready_application_reports_its_log_without_secrets(
     await lab.deployed_as(document(host(ONE)))
 
 
-def _impatient(site: HostSite, declared: Application, _: float) -> ReadyStep:
+def _impatient(site: DockerHostContext, declared: Application, _: float) -> ReadyStep:
     return ReadyStep(site, declared, 1.0)
 
 

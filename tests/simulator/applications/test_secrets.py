@@ -15,7 +15,7 @@ import pytest
 from core.api.objects import ClusterRef, Kind, Target
 from core.api.operations import JournalQuery
 from core.kube.client import paths
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.simulator.client import Client
 from core.store.store import Store
 from core.support.programs import Completed

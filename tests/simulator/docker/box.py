@@ -9,15 +9,15 @@ from typing import Any
 import pytest
 
 from core.engine.step import Graph, Level
-from core.machines.connection import Connection
-from core.machines.connections import Connections
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.connections import Connections
 from core.model.ports.endpoint import Endpoint, GatewayAddress
 from core.model.schema.declaration import Declaration
 from core.simulator.docker.engine import Engine
 from core.simulator.machine.machine import Machine
 from core.simulator.programs.docker import engine_of
 from core.store.vault import Vault
-from core.workloads.docker.context import HostSite
+from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.steps import host_steps
 from core.workloads.variables import ValueSources
 
@@ -33,12 +33,12 @@ class Box:
         self._connect = connect
         self._secrets = secrets
 
-    def site(self, *applications: dict[str, Any], **fields: Any) -> HostSite:
+    def site(self, *applications: dict[str, Any], **fields: Any) -> DockerHostContext:
         """The host with these applications declared."""
         host = {"kind": "DockerStandaloneHost", "name": "box", "applications": list(applications)} | fields
         document = {"environment": "lab", "provider": {"kind": "simulated"}, "components": [host]}
         declaration = Declaration.model_validate(document)
-        return HostSite(
+        return DockerHostContext(
             sources=ValueSources(declaration, lambda name: self.book.get(name, ()), Vault(self._secrets)),
             host=declaration.hosts()[0],
             connect=self._connect,
@@ -47,10 +47,10 @@ class Box:
             record=self.book.__setitem__,
         )
 
-    async def deploy(self, site: HostSite) -> list[str]:
+    async def deploy(self, site: DockerHostContext) -> list[str]:
         """Apply all steps with changes, check that none are left, and return their ids."""
         done = []
-        for step in Graph.of(host_steps(site, frozenset(), patience=20)).steps:
+        for step in Graph.of(host_steps(site, frozenset(), timeout=20)).steps:
             if changes := await step.probe():
                 await step.apply(changes, self.report)
                 done.append(step.id)

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from aiodocker import Docker
 
-from core.machines.connections import Connections
+from core.machines.ssh.connections import Connections
 from core.simulator.machine.machine import Machine
 from tests.simulator.conftest import Maker
 

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from aiodocker import Docker, DockerError
 
-from core.machines.connections import Connections
+from core.machines.ssh.connections import Connections
 from core.simulator.machine.machine import Machine
 from core.simulator.programs.docker import engine_of
 from core.simulator.world import World

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import dataclasses
 
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.simulator.machine.machine import Machine
 from tests.simulator.docker.box import Box, box
 from tests.simulator.keys import Keys

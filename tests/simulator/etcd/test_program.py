@@ -6,7 +6,7 @@ import asyncio
 from pathlib import Path
 
 from core.cluster.daemons.etcd import DATA, etcdctl, find_member, leader_endpoint, list_members
-from core.machines.connections import Connections
+from core.machines.ssh.connections import Connections
 from core.simulator.etcd.clusters import cluster_at
 from core.simulator.etcd.ensemble import CONTACT, SYNC
 from core.simulator.etcd.keys import Range

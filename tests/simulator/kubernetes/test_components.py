@@ -14,7 +14,7 @@ from core.kube.logs.reading import last_lines
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_ready
 from core.kube.streams.exec import execute
-from core.machines.connections import Connections
+from core.machines.ssh.connections import Connections
 from core.simulator.etcd.clusters import cluster_at
 from core.simulator.kubernetes.shape import Object
 from core.simulator.machine.machine import Machine

@@ -15,8 +15,8 @@ from core.kube.client.api import Cluster
 from core.kube.objects.discovery import Kinds
 from core.kube.rights.reviews import Reviews
 from core.kube.tables.kinds import DEPLOYMENT, POD
-from core.machines.access import Access
-from core.machines.connection import Connection
+from core.machines.ssh.access import Access
+from core.machines.ssh.connection import Connection
 from core.operations.connections import ClusterClient
 from core.operations.service import Live
 from core.simulator.kubernetes.hooks import Streams

@@ -10,11 +10,11 @@ import pytest
 from core.engine.step import Level
 from core.machines.apply_state import apply_state
 from core.machines.artifacts import Artifacts
-from core.machines.connection import Connection
-from core.machines.connections import Connections
 from core.machines.difference import diff
 from core.machines.facts import gather
 from core.machines.packages import install
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.connections import Connections
 from core.machines.state import DesiredState, Directory, File, Unit
 from core.machines.steps import machine_step
 from core.simulator.machine.machine import Machine
@@ -131,7 +131,7 @@ async def test_apt_waits_for_its_locks(link: Connection, machine: Machine) -> No
 async def test_a_timeout_for_locks_is_a_transient_error(
     link: Connection, machine: Machine, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("core.machines.packages.LOCK_PATIENCE", 0)
+    monkeypatch.setattr("core.machines.packages.LOCK_TIMEOUT", 0)
     machine.packages.held_by = "unattended-upgr"
     with pytest.raises(Transient, match="dpkg frontend lock"):
         await install(link, ["socat"], quiet)

@@ -8,9 +8,9 @@ import json
 import time
 
 from core.machines.artifacts import Artifacts
-from core.machines.connection import Connection
 from core.machines.difference import diff
 from core.machines.facts import gather, gather_host
+from core.machines.ssh.connection import Connection
 from core.machines.state import Binary, DesiredState, Directory, File, Unit
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
@@ -72,8 +72,8 @@ async def test_settings_modules_and_packages_are_reported(link: Connection, mach
         "net.ipv4.ip_forward": "0",
         "net.ipv4.ip_local_port_range": "32768 60999",
     }
-    assert facts.kept_sysctls == {"net.ipv4.ip_forward": "1"}
-    assert facts.kept_modules == {"overlay"}
+    assert facts.boot_sysctls == {"net.ipv4.ip_forward": "1"}
+    assert facts.boot_modules == {"overlay"}
 
 
 async def test_units_are_reported_in_systemds_format(link: Connection) -> None:

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from core.machines.connection import Connection
-from core.machines.file_operations import absent_pieces, copy_pieces, directory_pieces, file_pieces, missing_copies
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.file_operations import encode_copy, encode_directory, encode_file, encode_removal, missing_copies
 from core.machines.state import Directory, File
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
@@ -30,19 +30,19 @@ async def test_files_arrive_with_content_mode_and_parents(link: Connection, mach
 
 
 async def test_a_file_with_a_wrong_checksum_is_not_written(link: Connection, machine: Machine) -> None:
-    header, content = file_pieces(File("/unit", b"[Unit]\n"))
+    header, content = encode_file(File("/unit", b"[Unit]\n"))
     with pytest.raises(Trouble, match=r"m1: cannot change /unit: checksum differs"):
-        await link.place([header, content.swapcase()])
+        await link.run_file_operations([header, content.swapcase()])
     with pytest.raises(Trouble, match="checksum differs"):
-        await link.place([header, content[:3]])
+        await link.run_file_operations([header, content[:3]])
     assert not machine.files.exists("/unit")
 
 
 async def test_operations_stop_at_the_first_failure(link: Connection, machine: Machine) -> None:
-    header, content = file_pieces(File("/two", b"two"))
-    pieces = [*file_pieces(File("/one", b"one")), header, content.upper(), *file_pieces(File("/three", b"three"))]
+    header, content = encode_file(File("/two", b"two"))
+    pieces = [*encode_file(File("/one", b"one")), header, content.upper(), *encode_file(File("/three", b"three"))]
     with pytest.raises(Trouble, match="/two"):
-        await link.place(pieces)
+        await link.run_file_operations(pieces)
     assert [machine.files.exists(path) for path in ("/one", "/two", "/three")] == [True, False, False]
 
 
@@ -60,11 +60,11 @@ async def test_a_large_upload_is_stored_as_a_checksum(link: Connection, machine:
 
 async def test_a_file_is_copied_only_if_its_checksum_matches(link: Connection, machine: Machine) -> None:
     machine.files.write("/var/cache/gondolier/cached", b"program")
-    good = next(iter(file_pieces(File("/x/y", b"program")))).split()[1].decode()
+    good = next(iter(encode_file(File("/x/y", b"program")))).split()[1].decode()
     wishes = {"same": ("/var/cache/gondolier/cached", good), "other": ("/var/cache/gondolier/cached", "0" * 64)}
     wishes["none"] = ("/no", good)
-    pieces = [piece for name, wish in wishes.items() for piece in copy_pieces(f"/opt/{name}", *wish)]
-    assert missing_copies(await link.place(pieces)) == {"/opt/other", "/opt/none"}
+    pieces = [piece for name, wish in wishes.items() for piece in encode_copy(f"/opt/{name}", *wish)]
+    assert missing_copies(await link.run_file_operations(pieces)) == {"/opt/other", "/opt/none"}
     assert machine.files.read("/opt/same") == b"program"
     assert not machine.files.exists("/opt/other")
 
@@ -73,14 +73,16 @@ async def test_directories_get_their_permissions_and_are_removed_with_their_cont
     link: Connection, machine: Machine
 ) -> None:
     machine.files.write("/var/data/member/file", b"x")
-    await link.place([*directory_pieces(Directory("/var/data", 0o700, "etcd")), *absent_pieces("/var/data/member")])
+    await link.run_file_operations(
+        [*encode_directory(Directory("/var/data", 0o700, "etcd")), *encode_removal("/var/data/member")]
+    )
     assert [path for path, _ in machine.files.tree("/var/data")] == ["/var/data"]
     entry = machine.files.entry("/var/data")
     assert entry is not None
     assert (entry.mode, entry.owner) == (0o700, "etcd")
     machine.files.write("/var/file", b"x")
     with pytest.raises(Trouble, match=r"cannot change /var/file/under: .*Not a directory"):
-        await link.place(directory_pieces(Directory("/var/file/under")))
+        await link.run_file_operations(encode_directory(Directory("/var/file/under")))
 
 
 async def test_a_full_disk_is_reported_with_its_usage_and_existing_files_are_kept(

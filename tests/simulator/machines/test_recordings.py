@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.simulator.world import World
 from tests.simulator import app  # noqa: F401 - registers the program that the scenes start
 from tests.simulator.recordings.record import RECORDED, played

@@ -13,9 +13,15 @@ from pathlib import Path
 
 import pytest
 
-from core.machines.connection import Connection
-from core.machines.file_operations import PLACE, absent_pieces, copy_pieces, directory_pieces, file_pieces
 from core.machines.scripts import script
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.file_operations import (
+    FILE_OPERATIONS_SCRIPT,
+    encode_copy,
+    encode_directory,
+    encode_file,
+    encode_removal,
+)
 from core.machines.state import Directory, File
 from core.simulator.machine.machine import Machine
 from core.support.programs import Completed
@@ -86,31 +92,31 @@ def _comparable(answer: str) -> list[str]:
 
 def operations(root: Path) -> dict[str, list[bytes]]:
     """Inputs of the script that writes files."""
-    header, content = file_pieces(File(f"{root}/broken", b"content"))
+    header, content = encode_file(File(f"{root}/broken", b"content"))
     digest = hashlib.sha256(b"one\n").hexdigest()
     owner = pwd.getpwuid(Path().stat().st_uid).pw_name
     return {
-        "file": [*file_pieces(File(f"{root}/new/deep/a b", b"x\0y", 0o640, owner=owner))],
-        "empty file": [*file_pieces(File(f"{root}/empty", b"", owner=owner))],
-        "replaced": [*file_pieces(File(f"{root}/conf", b"two\n", 0o600, owner=owner))],
+        "file": [*encode_file(File(f"{root}/new/deep/a b", b"x\0y", 0o640, owner=owner))],
+        "empty file": [*encode_file(File(f"{root}/empty", b"", owner=owner))],
+        "replaced": [*encode_file(File(f"{root}/conf", b"two\n", 0o600, owner=owner))],
         "broken": [header, content.swapcase()],
         "cut short": [header, content[:3]],
-        "directory": [*directory_pieces(Directory(f"{root}/made/here", 0o750, owner))],
-        "directory changed": [*directory_pieces(Directory(f"{root}/pki", 0o755, owner))],
-        "under a file": [*directory_pieces(Directory(f"{root}/conf/under", 0o755, owner))],
-        "over a file": [*directory_pieces(Directory(f"{root}/conf", 0o755, owner))],
-        "file under a file": [*file_pieces(File(f"{root}/conf/under", b"x", owner=owner))],
-        "file deep under a file": [*file_pieces(File(f"{root}/conf/under/that", b"x", owner=owner))],
-        "file over a directory": [*file_pieces(File(f"{root}/pki", b"x", owner=owner))],
-        "file over a link": [*file_pieces(File(f"{root}/link", b"x", owner=owner))],
-        "absent": [*absent_pieces(f"{root}/pki"), *absent_pieces(f"{root}/absent")],
-        "copy": [*_own(copy_pieces(f"{root}/copied", f"{root}/conf", digest), owner)],
-        "copy of another": [*_own(copy_pieces(f"{root}/copied", f"{root}/conf", "0" * 64), owner)],
-        "copy of nothing": [*_own(copy_pieces(f"{root}/copied", f"{root}/absent", digest), owner)],
-        "header cut short": [b"", *absent_pieces(f"{root}/pki/key")],
-        "empty line": [b"\n", *absent_pieces(f"{root}/pki")],
+        "directory": [*encode_directory(Directory(f"{root}/made/here", 0o750, owner))],
+        "directory changed": [*encode_directory(Directory(f"{root}/pki", 0o755, owner))],
+        "under a file": [*encode_directory(Directory(f"{root}/conf/under", 0o755, owner))],
+        "over a file": [*encode_directory(Directory(f"{root}/conf", 0o755, owner))],
+        "file under a file": [*encode_file(File(f"{root}/conf/under", b"x", owner=owner))],
+        "file deep under a file": [*encode_file(File(f"{root}/conf/under/that", b"x", owner=owner))],
+        "file over a directory": [*encode_file(File(f"{root}/pki", b"x", owner=owner))],
+        "file over a link": [*encode_file(File(f"{root}/link", b"x", owner=owner))],
+        "absent": [*encode_removal(f"{root}/pki"), *encode_removal(f"{root}/absent")],
+        "copy": [*_own(encode_copy(f"{root}/copied", f"{root}/conf", digest), owner)],
+        "copy of another": [*_own(encode_copy(f"{root}/copied", f"{root}/conf", "0" * 64), owner)],
+        "copy of nothing": [*_own(encode_copy(f"{root}/copied", f"{root}/absent", digest), owner)],
+        "header cut short": [b"", *encode_removal(f"{root}/pki/key")],
+        "empty line": [b"\n", *encode_removal(f"{root}/pki")],
         "unknown": [b"frobnicate - - - - /x\n"],
-        "after a failure": [header, content.swapcase(), *file_pieces(File(f"{root}/later", b"x", owner=owner))],
+        "after a failure": [header, content.swapcase(), *encode_file(File(f"{root}/later", b"x", owner=owner))],
     }  # fmt: skip
 
 
@@ -125,7 +131,7 @@ async def test_files_are_written_with_the_same_result_and_output(
     mirrored(machine, folder)
     given = b"".join(operations(folder)[name])
     given = given[:-5] if name == "header cut short" else given
-    there, here = await link.run(PLACE, stdin=given, check=False), real(PLACE, given)
+    there, here = await link.run(FILE_OPERATIONS_SCRIPT, stdin=given, check=False), real(FILE_OPERATIONS_SCRIPT, given)
     assert (there.status, there.stdout) == (here.status, here.stdout)
     assert _marked(there.stderr) == _marked(here.stderr)
     found = {path: (entry.kind, entry.mode, entry.sha256) for path, entry in machine.files.tree(str(folder))}

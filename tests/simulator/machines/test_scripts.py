@@ -17,8 +17,8 @@ from core.cluster.nodes.cleanup import _SCRIPT as RETIRE
 from core.cluster.plan import steps
 from core.environment.docker_hosts import engine as docker_host
 from core.machines import kernel
-from core.machines.connection import _STREAM, Connection
 from core.machines.scripts import script
+from core.machines.ssh.connection import _STREAM, Connection
 from core.simulator.machine.machine import Machine
 from core.simulator.machine.packages import LISTS
 from core.simulator.programs.docker import engine_of

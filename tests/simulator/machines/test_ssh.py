@@ -9,9 +9,9 @@ from pathlib import Path
 import asyncssh
 import pytest
 
-from core.machines.connection import Connection
-from core.machines.connections import Connections
-from core.machines.outcome import LoginRefused, WrongHostKey
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.connections import Connections
+from core.machines.ssh.errors import LoginRefused, WrongHostKey
 from core.simulator.machine.machine import Machine
 from core.simulator.machine.ports import Reader, Writer
 from core.simulator.world import World

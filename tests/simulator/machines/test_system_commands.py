@@ -8,7 +8,7 @@ from collections.abc import Sequence
 
 import pytest
 
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.simulator.machine.machine import Machine
 from core.simulator.machine.runtime import Container
 from core.simulator.programs.base import program_name

@@ -12,9 +12,9 @@ from typing import cast
 
 import pytest
 
-from core.machines import trees
-from core.machines.connection import Connection
-from core.machines.login_shell import Pieces, after_script
+from core.machines import directory_trees
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.login_shell import Chunks, prepend_script
 from core.support.errors import Trouble
 from core.support.programs import Completed
 
@@ -32,8 +32,8 @@ class LocalShell:
         out, errors = await process.communicate(given)
         return await process.wait(), out, errors
 
-    async def feed(self, command: str, pieces: Pieces, *, timeout: float) -> Completed:
-        status, out, errors = await self._run(command, b"".join([piece async for piece in after_script(b"", pieces)]))
+    async def feed(self, command: str, pieces: Chunks, *, timeout: float) -> Completed:
+        status, out, errors = await self._run(command, b"".join([piece async for piece in prepend_script(b"", pieces)]))
         return Completed(status, out.decode(), errors.decode())
 
     async def receive(self, command: str) -> AsyncGenerator[bytes, None]:
@@ -67,11 +67,13 @@ async def test_a_copy_keeps_owners_links_and_holes(source: Path, tmp_path: Path)
     with socket.socket(socket.AF_UNIX) as listener, contextlib.chdir(source):
         listener.bind("server.sock")
     target = tmp_path / "volumes/copy"
-    assert await trees.copy_tree(HERE, str(source), HERE, str(target), "7 uid") == ""
+    assert await directory_trees.copy_tree(HERE, str(source), HERE, str(target), "7 uid") == ""
     assert (target.stat().st_uid, target.stat().st_gid, target.parent.stat().st_mode & 0o777) == (70, 71, 0o700)
     assert (target / "base").samefile(target / "second name")
     assert (target / "holes").stat().st_blocks == 0
-    assert await trees.find_trees(HERE, [str(target), f"{target}2"]) == {str(target): trees.Tree(False, 0o700, "7 uid")}
+    assert await directory_trees.find_trees(HERE, [str(target), f"{target}2"]) == {
+        str(target): directory_trees.Tree(False, 0o700, "7 uid")
+    }
 
 
 async def test_a_copy_keeps_extended_attributes(source: Path, tmp_path: Path) -> None:
@@ -79,30 +81,32 @@ async def test_a_copy_keeps_extended_attributes(source: Path, tmp_path: Path) ->
         os.setxattr(source / "base", "user.kind", b"table")
     except OSError:
         pytest.skip("this file system has no extended attributes")
-    await trees.copy_tree(HERE, str(source), HERE, str(tmp_path / "copy"), "")
+    await directory_trees.copy_tree(HERE, str(source), HERE, str(tmp_path / "copy"), "")
     assert os.getxattr(tmp_path / "copy/base", "user.kind") == b"table"
 
 
 async def test_the_simulator_agrees_with_the_real_script(source: Path, link: Connection, tmp_path: Path) -> None:
-    await trees.copy_tree(HERE, str(source), link, "/var/lib/volumes/data", "1")
-    await trees.copy_tree(link, "/var/lib/volumes/data", HERE, str(tmp_path / "back"), "2")
-    assert await trees.tree_digest(HERE, str(tmp_path / "back")) == await trees.tree_digest(HERE, str(source))
+    await directory_trees.copy_tree(HERE, str(source), link, "/var/lib/volumes/data", "1")
+    await directory_trees.copy_tree(link, "/var/lib/volumes/data", HERE, str(tmp_path / "back"), "2")
+    assert await directory_trees.tree_digest(HERE, str(tmp_path / "back")) == await directory_trees.tree_digest(
+        HERE, str(source)
+    )
 
 
 @pytest.mark.parametrize("simulated", [False, True])
 async def test_a_directory_is_never_overwritten(source: Path, link: Connection, simulated: bool) -> None:
     machine, target = link if simulated else HERE, f"{source.parent}/volumes/data"
-    await trees.create_tree(machine, target, "0")
-    assert await trees.copy_tree(HERE, str(source), machine, target, "1") == ""
-    digest = await trees.tree_digest(HERE, str(source))
-    archive = b"".join([piece async for piece in trees.read_tree(HERE, str(source))])
+    await directory_trees.create_tree(machine, target, "0")
+    assert await directory_trees.copy_tree(HERE, str(source), machine, target, "1") == ""
+    digest = await directory_trees.tree_digest(HERE, str(source))
+    archive = b"".join([piece async for piece in directory_trees.read_tree(HERE, str(source))])
     for broken in (archive[:10240], archive.replace(b"rowsrows", b"rowsRows", 1)):
         with pytest.raises(Trouble, match=r"differs|unpack of"):
-            await trees.write_tree(machine, target, [broken], digest, "2")
-    assert await trees.find_trees(machine, [target]) == {target: trees.Tree(False, 0o700, "1")}
-    aside = await trees.write_tree(machine, target, [archive], digest, "2")
-    assert await trees.tree_digest(machine, aside) == digest
-    assert await trees.used_bytes(machine, target) > 1_000_000
-    assert await trees.free_bytes(machine, f"{target}/not/there") > 0
-    await trees.remove_tree(machine, target)
-    assert await trees.find_trees(machine, [target]) == {}
+            await directory_trees.write_tree(machine, target, [broken], digest, "2")
+    assert await directory_trees.find_trees(machine, [target]) == {target: directory_trees.Tree(False, 0o700, "1")}
+    aside = await directory_trees.write_tree(machine, target, [archive], digest, "2")
+    assert await directory_trees.tree_digest(machine, aside) == digest
+    assert await directory_trees.used_bytes(machine, target) > 1_000_000
+    assert await directory_trees.free_bytes(machine, f"{target}/not/there") > 0
+    await directory_trees.remove_tree(machine, target)
+    assert await directory_trees.find_trees(machine, [target]) == {}

@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from core.machines.connection import Connection
 from core.machines.scripts import script
+from core.machines.ssh.connection import Connection
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
 from tests.simulator import app

@@ -10,10 +10,10 @@ import pytest
 
 from core.machines.apply_state import apply_state
 from core.machines.artifacts import Artifacts
-from core.machines.connection import Connection
-from core.machines.connections import Connections
 from core.machines.difference import diff
 from core.machines.facts import gather, gather_host
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.connections import Connections
 from core.simulator.errors import SimulatorError
 from core.simulator.world import World
 from tests.simulator import app

@@ -15,9 +15,9 @@ from core.cluster.etcd.access_control import _missing_commands
 from core.cluster.nodes.calico import CONTROLLERS
 from core.machines.apply_state import apply_state
 from core.machines.artifacts import Artifacts
-from core.machines.connection import Connection
-from core.machines.connections import Connections
 from core.machines.facts import gather
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.connections import Connections
 from core.simulator.machine.machine import Machine
 from core.simulator.network.calico import delete_node, register
 from core.simulator.network.store import Access, AddressesExhausted, Store

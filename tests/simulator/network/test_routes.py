@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from core.cluster.daemons.dns import query_dns
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.simulator.etcd.ensemble import Ensemble
 from core.simulator.etcd.member import Member
 from core.simulator.gateway.datagrams import Datagrams

@@ -11,8 +11,8 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from core.machines.access import Access
-from core.machines.connection import Connection
+from core.machines.ssh.access import Access
+from core.machines.ssh.connection import Connection
 from tests.machines.nspawn_box import Box
 from tests.simulator.recordings.scenes import exchanges, lasting
 

@@ -12,8 +12,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from core.cluster.daemons.etcd import DATA
-from core.machines.file_operations import PLACE, absent_pieces, directory_pieces, file_pieces
 from core.machines.scripts import script
+from core.machines.ssh.file_operations import FILE_OPERATIONS_SCRIPT, encode_directory, encode_file, encode_removal
 from core.machines.state import Directory, File
 
 FACTS, UNITS, PACKAGES = script("facts.sh"), script("units.sh"), script("packages.sh")
@@ -48,11 +48,11 @@ def installed(name: str, does: str, type: str = "notify", *, after: str = "", **
         File(f"/opt/{name}/app", does.encode(), 0o755),
         File(f"/etc/systemd/system/{name}.service", unit(name, type, after=after, **settings)),
     )
-    return b"".join(piece for file in files for piece in file_pieces(file))
+    return b"".join(piece for file in files for piece in encode_file(file))
 
 
 def place(name: str, given: bytes) -> Exchange:
-    return Exchange(name, PLACE, given)
+    return Exchange(name, FILE_OPERATIONS_SCRIPT, given)
 
 
 def orders(name: str, *lines: str, pause: float = 0.0) -> Exchange:
@@ -84,7 +84,7 @@ def scenes() -> Mapping[str, list[Exchange]]:
 
 def _life() -> list[Exchange]:
     changed = unit("life", Environment="COLOUR=red")
-    again = b"".join(file_pieces(File("/etc/systemd/system/life.service", changed)))
+    again = b"".join(encode_file(File("/etc/systemd/system/life.service", changed)))
     return [
         facts("before", "unit life.service", "unit life"),
         place("installed", installed("life", RUNS)),
@@ -100,7 +100,7 @@ def _life() -> list[Exchange]:
         told("is it", "systemctl is-active life.service none.service; systemctl is-enabled life.service"),
         orders("off", "stop life.service", "disable life.service", "show life.service"),
         told("is it now", "systemctl is-active life.service; echo $?"),
-        place("gone", b"".join(absent_pieces("/etc/systemd/system/life.service"))),
+        place("gone", b"".join(encode_removal("/etc/systemd/system/life.service"))),
         orders("forgotten", "daemon-reload", "show life.service"),
     ]
 
@@ -180,16 +180,16 @@ def _files() -> list[Exchange]:
     ]  # fmt: skip
     given = b"".join(
         (
-            *directory_pieces(Directory("/etc/rec", 0o700)),
-            *file_pieces(File("/etc/rec/conf", b"one\n", 0o640)),
-            *file_pieces(File("/etc/rec/deep/empty", b"", 0o400)),
+            *encode_directory(Directory("/etc/rec", 0o700)),
+            *encode_file(File("/etc/rec/conf", b"one\n", 0o640)),
+            *encode_file(File("/etc/rec/deep/empty", b"", 0o400)),
         )
     )
     return [
         place("made", given),
         told("linked", "ln -s conf /etc/rec/link"),
         facts("looked", *asked),
-        place("removed", b"".join(absent_pieces("/etc/rec"))),
+        place("removed", b"".join(encode_removal("/etc/rec"))),
         facts("nothing", "path /etc/rec", "tree /etc/rec"),
     ]
 

@@ -13,7 +13,7 @@ from core.cluster.spec.blueprint import Blueprint
 from core.cluster.spec.layout import Layout, Node
 from core.cluster.spec.pki import Pki
 from core.machines.artifacts import Artifacts
-from core.machines.connections import Connections
+from core.machines.ssh.connections import Connections
 from core.model.schema.cluster import KubernetesCluster
 from core.providers.base import CloudMachine
 from core.providers.ownership import Ownership

@@ -10,7 +10,7 @@ import pytest
 from core.cluster.daemons.kubelet import kubelet_configuration
 from core.cluster.health.node_status import node_status, pressure_warnings
 from core.cluster.spec.blueprint import quirks_of
-from core.machines.facts_text import parse_host_facts
+from core.machines.facts_parser import parse_host_facts
 from tests.unit.cluster.blueprints import blueprint
 from tests.unit.cluster.conftest import head
 

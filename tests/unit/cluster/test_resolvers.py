@@ -9,7 +9,7 @@ import pytest
 from core.cluster.daemons.kubelet import kubelet_configuration
 from core.cluster.daemons.system_objects import dns_objects
 from core.cluster.spec.blueprint import Quirks, quirks_of
-from core.machines.facts_text import parse_host_facts
+from core.machines.facts_parser import parse_host_facts
 from tests.unit.cluster.blueprints import blueprint
 from tests.unit.cluster.conftest import head
 

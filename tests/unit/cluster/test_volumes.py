@@ -13,7 +13,7 @@ from core.cluster.volumes.local import HOSTNAME, LOST, ROOTS, LocalVolume
 from core.cluster.volumes.placement import Placement
 from core.cluster.volumes.scheduling import Pod
 from core.kube.client.api import Object
-from core.machines.trees import Tree
+from core.machines.directory_trees import Tree
 
 
 def volume(claim: str, node: str, directory: str = "") -> LocalVolume:

@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from core.support.backoff import FIRST, MOST, Backoff
+from core.support.backoff import INITIAL_DELAY, MAX_DELAY, Backoff
 
 
 async def test_pauses_grow_to_the_longest_and_stay_there(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -19,6 +19,6 @@ async def test_pauses_grow_to_the_longest_and_stay_there(monkeypatch: pytest.Mon
     pauses = Backoff()
     for _ in range(10):
         await pauses.wait()
-    assert slept[0] == FIRST
+    assert slept[0] == INITIAL_DELAY
     assert slept == sorted(slept)
-    assert slept[-2:] == [MOST, MOST]
+    assert slept[-2:] == [MAX_DELAY, MAX_DELAY]

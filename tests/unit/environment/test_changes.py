@@ -15,13 +15,13 @@ from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus,
 from core.environment.context import EnvironmentContext
 from core.environment.status.watcher import MAX_INTERVAL, RETRY_INTERVAL, StatusWatcher, next_wait
 from core.kube.client.watch import Lost
-from core.workloads.place import OWN
+from core.workloads.tenant import SOLE_TENANT
 
 READY = EnvironmentStatus("lab", "ready", "simulated", True)
 
 
 async def test_what_is_known_without_a_look_is_told_before_a_slow_one_is_over() -> None:
-    changes = StatusWatcher(cast(EnvironmentContext, SimpleNamespace(clusters={}, existing=None, place=OWN)))
+    changes = StatusWatcher(cast(EnvironmentContext, SimpleNamespace(clusters={}, existing=None, tenant=SOLE_TENANT)))
     looks, goes_on = [READY, replace(READY, status="deploying", taken=7)], asyncio.Event()
 
     async def look() -> EnvironmentStatus:
@@ -64,7 +64,7 @@ async def test_an_api_that_is_lost_is_looked_at_at_once(monkeypatch: pytest.Monk
         return object()
 
     monkeypatch.setattr("core.environment.status.watcher.watch", lost)
-    context = SimpleNamespace(clusters={"alpha": None}, existing=None, place=OWN, api=lambda cluster: api)
+    context = SimpleNamespace(clusters={"alpha": None}, existing=None, tenant=SOLE_TENANT, api=lambda cluster: api)
     changes = StatusWatcher(cast(EnvironmentContext, context))
     looks = [READY, replace(READY, trouble="away")]
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from core.environment.access.addresses import MachineAccess
-from core.machines.routes import BASTION, Route, route
+from core.machines.ssh.routes import BASTION, Route, route
 from core.model.environment import Environment
 from core.model.schema.machine_names import MachineName, machines
 from core.model.schema.node_groups import Pool, Workers

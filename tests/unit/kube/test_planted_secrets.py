@@ -19,7 +19,8 @@ from core.kube.helm.storage import Release
 from core.kube.objects.editing import APPLIED, to_yaml
 from core.support.redact.known import KnownSecrets
 from core.support.redact.objects import hide_secret_data, hide_secrets, secrets_in
-from core.workloads.manifests.objects import Wanted, name_of, object_change
+from core.workloads.manifests.objects import DesiredObject, object_change
+from core.workloads.object_reference import reference_to
 
 Object = dict[str, Any]
 CORE = "Zq7xK2mW9"
@@ -82,7 +83,7 @@ def outputs(old: Object, new: Object) -> Iterator[tuple[str, object]]:
     known = KnownSecrets(secrets_in(new))
     yield "incident", (to_yaml(hide_secrets(new, known=known)), description(hide_secrets(new, known=known)))
     yield "compare", Sides.of(old, new).described("old", "new")
-    yield "plan", object_change(Wanted(name_of(new), new), old, new)
+    yield "plan", object_change(DesiredObject(reference_to(new), new), old, new)
     yield "release", (manifest_text(to_yaml(new), reveal=False), objects_text([new], [old], reveal=False))
     yield "annotations", hide_secret_data(new)["metadata"]
     if "spec" in new:

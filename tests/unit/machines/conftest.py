@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from core.machines.connections import Connections
+from core.machines.ssh.connections import Connections
 from tests.unit.machines.agent import Agent
 from tests.unit.machines.sshd import SSHD, Sshd
 from tests.unit.machines.visitor import Visitor

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import asyncssh
 
-from core.machines.access import Access
+from core.machines.ssh.access import Access
 from tests.ports import free_port
 from tests.unit.machines.visitor import NAME, Visitor
 

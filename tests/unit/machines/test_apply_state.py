@@ -11,11 +11,11 @@ from core.engine.step import Level
 from core.machines import apply_state as enacting
 from core.machines.apply_state import apply_state
 from core.machines.artifacts import Artifacts
-from core.machines.connection import Connection
 from core.machines.difference import diff
 from core.machines.facts import gather
 from core.machines.observed import Facts
 from core.machines.packages import install
+from core.machines.ssh.connection import Connection
 from core.machines.state import Binary, DesiredState, Directory, File, Unit
 from core.support.errors import Refusal, Transient, Trouble
 from tests.unit.machines.conftest import SshdMaker

@@ -61,11 +61,11 @@ async def test_a_program_is_fetched_once_from_a_local_mirror(artifacts_of: Artif
     published = publish(mirror, KUBELET, program("kubelet"))
     binary = Binary("/usr/local/bin/kubelet", "kubelet", "1")
     artifacts = artifacts_of(f"file://{mirror}")
-    assert artifacts.known(binary, "x86_64") is None
+    assert artifacts.cached_programs(binary, "x86_64") is None
     path = await artifacts.fetch("kubelet", "1", "x86_64")
     assert path.read_bytes() == program("kubelet")
     published.unlink()
-    (known,) = artifacts_of().known(binary, "x86_64") or ()
+    (known,) = artifacts_of().cached_programs(binary, "x86_64") or ()
     assert (known.path, known.place, known.sha256) == (binary.path, KUBELET, sha256(program("kubelet")))
     assert await artifacts_of().fetch("kubelet", "1", "amd64") == path
 
@@ -84,7 +84,7 @@ async def test_archive_members_are_named_without_the_top_directory(
     with pytest.raises(
         Trouble, match=r"etcd 1 for amd64 does not contain nothing – it contains doc/README.md, etcd, etcdctl"
     ):
-        artifacts.known(Binary("/x/y", "etcd", "1", "nothing"), "x86_64")
+        artifacts.cached_programs(Binary("/x/y", "etcd", "1", "nothing"), "x86_64")
 
 
 async def test_a_member_cannot_be_written_outside_the_cache(
@@ -113,7 +113,7 @@ async def test_a_wrong_checksum_is_refused_and_both_are_reported(
     assert f"file://{mirror}/{KUBELET}: sha256 mismatch: expected {'a' * 64}" in caught.value.what
     assert f"found {sha256(program('tampered'))}" in caught.value.what
     assert not (tmp_path / "cache" / KUBELET).exists()
-    assert artifacts.known(Binary("/x/kubelet", "kubelet", "1"), "x86_64") is None
+    assert artifacts.cached_programs(Binary("/x/kubelet", "kubelet", "1"), "x86_64") is None
 
 
 async def test_the_next_mirror_is_used_after_a_failure(
@@ -189,7 +189,7 @@ async def test_a_program_for_another_architecture_is_refused(artifacts_of: Artif
 
 async def test_machines_of_other_architectures_are_refused(artifacts_of: ArtifactsOf) -> None:
     with pytest.raises(Refusal, match="not published for riscv64"):
-        artifacts_of().known(Binary("/x/kubelet", "kubelet", "1"), "riscv64")
+        artifacts_of().cached_programs(Binary("/x/kubelet", "kubelet", "1"), "riscv64")
 
 
 async def test_a_pin_is_required_without_a_published_checksum(artifacts_of: ArtifactsOf, server: MirrorServer) -> None:

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from core.environment.access.addresses import MachineAccess
-from core.machines.connections import Connections
-from core.machines.outcome import WrongHostKey
+from core.machines.ssh.connections import Connections
+from core.machines.ssh.errors import WrongHostKey
 from core.model.environment import Environment
 from core.store.machines import MachineRecord
 from tests.unit.machines.conftest import SshdMaker

@@ -55,7 +55,7 @@ def test_a_changed_member_never_arrives_whole(file: Path) -> None:
     rewrite(file, {MEMBER: PROGRAM[:-1] + b"!"})
     arrived = bytearray()
     with pytest.raises(Refusal, match="has another SHA-256"):
-        for piece in Bundle(file).pieces(MEMBER):
+        for piece in Bundle(file).chunks(MEMBER):
             arrived += piece
     assert len(arrived) < len(PROGRAM)
 

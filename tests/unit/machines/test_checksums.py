@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from core.machines.checksums import Checksums
+from core.machines.checksum_cache import ChecksumCache
 from core.machines.observed import Facts, PathFact
 
 PROGRAM = PathFact("file", 0o755, "root", "root", 2**21, 100.0, "a" * 64)
@@ -17,14 +17,14 @@ def facts(fact: PathFact, clock: float = 200.0) -> Facts:
 
 
 def test_an_unchanged_file_keeps_its_checksum() -> None:
-    known = Checksums()
+    known = ChecksumCache()
     assert known.complete(facts(PROGRAM)) == facts(PROGRAM)
     assert "/bin/program" in known
     assert known.complete(facts(replace(PROGRAM, sha256=""))) == facts(PROGRAM)
 
 
 def test_a_file_that_was_written_since_is_asked_for_again() -> None:
-    known = Checksums()
+    known = ChecksumCache()
     known.complete(facts(PROGRAM))
     assert known.complete(facts(replace(PROGRAM, sha256="", changed=100.001))) is None
     assert "/bin/program" not in known
@@ -32,6 +32,6 @@ def test_a_file_that_was_written_since_is_asked_for_again() -> None:
 
 @pytest.mark.parametrize("seen", [facts(PROGRAM, clock=100.001), facts(replace(PROGRAM, size=10))])
 def test_small_files_and_those_just_written_are_always_read(seen: Facts) -> None:
-    known = Checksums()
+    known = ChecksumCache()
     known.complete(seen)
     assert "/bin/program" not in known

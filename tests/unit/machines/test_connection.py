@@ -13,9 +13,9 @@ from pathlib import Path
 import asyncssh
 import pytest
 
-from core.machines.connection import Connection
-from core.machines.connections import Connections
-from core.machines.outcome import LoginRefused, WrongHostKey
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.connections import Connections
+from core.machines.ssh.errors import LoginRefused, WrongHostKey
 from core.support.errors import Refusal, Trouble, Unreachable
 from tests.unit.machines.conftest import SshdMaker
 from tests.unit.machines.sshd import Sshd
@@ -170,7 +170,7 @@ async def test_a_refused_login_is_not_retried_immediately(sshd: Sshd, monkeypatc
     (sshd.folder / "authorized_keys").write_bytes(accepted)
     with pytest.raises(LoginRefused, match="does not accept the login key"):
         await machine.run("true")
-    monkeypatch.setattr("core.machines.connection.REFUSAL_PAUSE", 0.0)
+    monkeypatch.setattr("core.machines.ssh.connection.REFUSAL_PAUSE", 0.0)
     assert (await machine.run("echo let in")).stdout == "let in\n"
     await machine.close()
 
@@ -183,15 +183,15 @@ async def test_a_refused_key_is_reported_rather_than_the_silence_after_it(
     async def dial(*_: object) -> None:
         raise answers.pop() if answers else Unreachable("connection reset")
 
-    monkeypatch.setattr("core.machines.ssh.dial", dial)
-    monkeypatch.setattr("core.machines.connection.REFUSAL_PAUSE", 0.0)
+    monkeypatch.setattr("core.machines.ssh.transport.dial", dial)
+    monkeypatch.setattr("core.machines.ssh.connection.REFUSAL_PAUSE", 0.0)
     with pytest.raises(LoginRefused, match="the key is refused"):
         await Connection(sshd.access()).wait(0.3)
     assert not answers
 
 
 async def test_waiting_continues_until_the_key_is_installed(sshd: Sshd, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("core.machines.connection.REFUSAL_PAUSE", 0.1)
+    monkeypatch.setattr("core.machines.ssh.connection.REFUSAL_PAUSE", 0.1)
     (sshd.folder / "authorized_keys").write_text("")
     machine = Connection(sshd.access())
     waiting = asyncio.create_task(machine.wait(60))
@@ -279,8 +279,8 @@ def unknown(user):
     raise KeyError("uid not found")
 
 pwd.getpwuid = unknown
-from core.machines.access import Access
-from core.machines.connection import Connection
+from core.machines.ssh.access import Access
+from core.machines.ssh.connection import Connection
 
 async def main():
     machine = Connection(Access("m1", "127.0.0.1", int(sys.argv[1]), "root", sys.argv[2], Path(sys.argv[3])))

@@ -191,7 +191,7 @@ def test_units_are_combined_into_one_command_per_verb_and_systemd_reloads_once(a
 def test_a_kernel_setting_must_be_set_now_and_after_the_next_boot(
     artifacts: Artifacts, fact: SysctlFact | None, kept: str | None, differs: bool
 ) -> None:
-    facts = Facts(sysctls={"a.b": fact} if fact else {}, kept_sysctls={"a.b": kept} if kept else {})
+    facts = Facts(sysctls={"a.b": fact} if fact else {}, boot_sysctls={"a.b": kept} if kept else {})
     assert bool(diff(DesiredState(sysctls={"a.b": "1"}), facts, artifacts)) is differs
 
 

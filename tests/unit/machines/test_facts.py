@@ -13,11 +13,11 @@ from pathlib import Path
 
 import pytest
 
-from core.machines.connections import Connections
 from core.machines.facts import gather, gather_host
-from core.machines.facts_text import parse_facts, parse_host_facts, requests, sysctl_path
+from core.machines.facts_parser import parse_facts, parse_host_facts, requests, sysctl_path
 from core.machines.observed import UnitFact
 from core.machines.scripts import script
+from core.machines.ssh.connections import Connections
 from core.machines.state import Binary, DesiredState, Directory, File, Unit, combine
 from core.support.errors import Trouble
 from core.support.programs import Completed
@@ -70,8 +70,8 @@ def test_recorded_answers_become_facts() -> None:
     assert (app.kind, app.mode, app.sha256, app.content) == ("file", 0o644, "a" * 64, b"port = 2\n")
     assert app.changed == 1795432000.25
     assert facts.packages == {"haproxy": "2.6.12-1+deb12u2", "socat": "1.7.4.4-2"}
-    assert facts.sysctls["net.ipv4.tcp_rmem"].value == facts.kept_sysctls["net.ipv4.tcp_rmem"]
-    assert facts.kept_modules == {"overlay"}
+    assert facts.sysctls["net.ipv4.tcp_rmem"].value == facts.boot_sysctls["net.ipv4.tcp_rmem"]
+    assert facts.boot_modules == {"overlay"}
     assert (facts.clock, facts.arch) == (1795433000.5, "x86_64")
 
 

@@ -9,14 +9,14 @@ from pathlib import Path
 
 import pytest
 
-from core.machines.connections import Connections
-from core.machines.file_operations import (
-    PLACE,
-    absent_pieces,
-    copy_pieces,
-    directory_pieces,
+from core.machines.ssh.connections import Connections
+from core.machines.ssh.file_operations import (
+    FILE_OPERATIONS_SCRIPT,
+    encode_copy,
+    encode_directory,
+    encode_file,
+    encode_removal,
     file_operation_error,
-    file_pieces,
     missing_copies,
 )
 from core.machines.state import Directory, File
@@ -54,17 +54,17 @@ async def test_a_file_is_replaced_not_written_into(connections: Connections, tmp
 
 async def test_content_that_changed_in_transit_is_not_written(connections: Connections, tmp_path: Path) -> None:
     machine = await connections.get("m1")
-    header, content = file_pieces(File(f"{tmp_path}/unit", b"[Unit]\n"))
+    header, content = encode_file(File(f"{tmp_path}/unit", b"[Unit]\n"))
     with pytest.raises(Trouble, match=r"m1: cannot change .*unit: checksum differs"):
-        await machine.place([header, content.swapcase()])
+        await machine.run_file_operations([header, content.swapcase()])
     assert _names(tmp_path) == ["sshd0"]
 
 
 async def test_a_truncated_file_is_not_written(connections: Connections, tmp_path: Path) -> None:
     machine = await connections.get("m1")
-    header, content = file_pieces(File(f"{tmp_path}/unit", b"[Unit]\n"))
+    header, content = encode_file(File(f"{tmp_path}/unit", b"[Unit]\n"))
     with pytest.raises(Trouble):
-        await machine.place([header, content[:3]])
+        await machine.run_file_operations([header, content[:3]])
     assert not (tmp_path / "unit").exists()
 
 
@@ -76,8 +76,8 @@ async def test_leftovers_of_a_killed_run_are_removed(connections: Connections, t
 
 async def test_file_contents_never_appear_in_arguments() -> None:
     secret = File("/etc/key", b"s3cret", secret=True)
-    assert "s3cret" not in PLACE
-    assert [piece for piece in file_pieces(secret) if b"s3cret" in piece] == [b"s3cret"]
+    assert "s3cret" not in FILE_OPERATIONS_SCRIPT
+    assert [piece for piece in encode_file(secret) if b"s3cret" in piece] == [b"s3cret"]
 
 
 async def test_reading_gives_bytes_or_none(connections: Connections, tmp_path: Path) -> None:
@@ -106,35 +106,35 @@ async def test_an_upload_with_a_wrong_checksum_is_refused(connections: Connectio
 async def test_only_a_file_with_the_right_checksum_is_copied(connections: Connections, tmp_path: Path) -> None:
     machine = await connections.get("m1")
     (tmp_path / "cached").write_bytes(b"program")
-    good = next(iter(file_pieces(File("/x/y", b"program")))).split()[1].decode()
+    good = next(iter(encode_file(File("/x/y", b"program")))).split()[1].decode()
     states = {"same": (f"{tmp_path}/cached", good), "other": (f"{tmp_path}/cached", "0" * 64), "none": ("/no", good)}
-    pieces = [p for name, desired_state in states.items() for p in copy_pieces(f"{tmp_path}/{name}", *desired_state)]
-    assert missing_copies(await machine.place(pieces)) == {f"{tmp_path}/other", f"{tmp_path}/none"}
+    pieces = [p for name, desired_state in states.items() for p in encode_copy(f"{tmp_path}/{name}", *desired_state)]
+    assert missing_copies(await machine.run_file_operations(pieces)) == {f"{tmp_path}/other", f"{tmp_path}/none"}
     assert (tmp_path / "same").read_bytes() == b"program"
     assert not (tmp_path / "other").exists()
 
 
 async def test_a_path_is_removed_recursively(connections: Connections, tmp_path: Path) -> None:
     (tmp_path / "data/member").mkdir(parents=True)
-    await (await connections.get("m1")).place(absent_pieces(f"{tmp_path}/data"))
+    await (await connections.get("m1")).run_file_operations(encode_removal(f"{tmp_path}/data"))
     assert not (tmp_path / "data").exists()
 
 
 @pytest.mark.parametrize("path", ["/", "/etc", "/usr"])
 def test_top_level_directories_are_never_removed(path: str) -> None:
     with pytest.raises(Trouble, match="refused to remove"):
-        list(absent_pieces(path))
+        list(encode_removal(path))
 
 
 @pytest.mark.parametrize("path", ["relative", "/with\nline", "/tail ", "/with\ttab"])
 def test_paths_that_the_script_could_misread_are_refused(path: str) -> None:
     with pytest.raises(Trouble, match="is not a valid path"):
-        list(file_pieces(File(path, b"")))
+        list(encode_file(File(path, b"")))
 
 
 def test_invalid_owners_are_refused() -> None:
     with pytest.raises(Trouble, match="is not a valid owner for"):
-        list(file_pieces(File("/etc/x", b"", owner="root /etc/passwd")))
+        list(encode_file(File("/etc/x", b"", owner="root /etc/passwd")))
 
 
 def test_a_full_disk_is_reported_with_path_and_usage() -> None:
@@ -173,12 +173,12 @@ async def test_a_real_full_disk_is_reported_and_keeps_the_old_file(connections: 
 async def test_a_full_disk_is_reported_for_directories(connections: Connections, small_disk: Path) -> None:
     folder = f"{small_disk}{'/a' * 20}"
     with pytest.raises(Trouble, match=r"/a/a cannot be written: no space left on the device \(\d+% of 64K used"):
-        await (await connections.get("m1")).place(directory_pieces(Directory(folder)))
+        await (await connections.get("m1")).run_file_operations(encode_directory(Directory(folder)))
 
 
 async def test_a_directory_gets_its_mode_even_where_it_exists(connections: Connections, tmp_path: Path) -> None:
     (tmp_path / "pki").mkdir(mode=0o755)
-    await (await connections.get("m1")).place(directory_pieces(Directory(f"{tmp_path}/pki", 0o700)))
+    await (await connections.get("m1")).run_file_operations(encode_directory(Directory(f"{tmp_path}/pki", 0o700)))
     assert (tmp_path / "pki").stat().st_mode & 0o777 == 0o700
 
 

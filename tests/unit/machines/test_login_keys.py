@@ -15,10 +15,10 @@ from asyncssh.sk_eddsa import _SKEd25519Key
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.machines.access import Access
-from core.machines.connection import Connection
-from core.machines.login_keys import PassphraseNeeded, login_keys
-from core.machines.outcome import LoginRefused
+from core.machines.ssh.access import Access
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.errors import LoginRefused
+from core.machines.ssh.login_keys import PassphraseNeeded, login_keys
 from core.support.errors import Refusal
 from tests.unit.machines.agent import Agent
 from tests.unit.machines.sshd import Sshd

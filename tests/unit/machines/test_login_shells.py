@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from core.machines.connection import Connection
-from core.machines.connections import Connections
-from core.machines.outcome import LoginRefused
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.connections import Connections
+from core.machines.ssh.errors import LoginRefused
 from core.machines.state import File
 from core.support.errors import Trouble
 from tests.unit.machines.conftest import SshdMaker

@@ -8,10 +8,10 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from core.machines import connection
-from core.machines.access import Access
-from core.machines.connection import Connection
-from core.machines.outcome import ConnectionRejected, LoginRefused
+from core.machines.ssh import connection
+from core.machines.ssh.access import Access
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.errors import ConnectionRejected, LoginRefused
 from tests.unit.machines.penalties import PACE, Penalties
 from tests.unit.machines.sshd import Sshd
 

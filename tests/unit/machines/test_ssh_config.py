@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from core.environment.access.logins import declared_access
-from core.machines.connection import Connection
-from core.machines.outcome import LoginRefused, WrongHostKey
-from core.machines.ssh_config import SshHost, declared_place
+from core.machines.ssh.config import SshHost, resolve_login
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.errors import LoginRefused, WrongHostKey
 from core.model.schema.providers import InventoryMachine
 from core.operations.machines import ssh_command
 from core.support.errors import Refusal
@@ -61,8 +61,8 @@ async def test_an_entry_provides_address_user_and_key(sshd: Sshd, configure: Con
 
 async def test_the_document_takes_precedence_over_the_entry(sshd: Sshd, configure: Configure) -> None:
     configure("Host web-*\nHostName %h.example.org\nPort 2222\nUser ada\nIdentityFile /nowhere\n")
-    assert declared_place(_machine(sshd)) == SshHost("web-1.example.org", 2222, "ada")
-    assert declared_place(_machine(sshd, port=22, user="root")) == SshHost("web-1.example.org", 22, "root")
+    assert resolve_login(_machine(sshd)) == SshHost("web-1.example.org", 2222, "ada")
+    assert resolve_login(_machine(sshd, port=22, user="root")) == SshHost("web-1.example.org", 22, "root")
     configure(f"Host web-1\nHostName 127.0.0.1\nPort 1\nUser ada\nIdentityFile {sshd.folder}/host\n")
     own = {"port": sshd.port, "user": getpass.getuser(), "key_file": f"{sshd.folder}/login"}
     assert await _way_in(_machine(sshd, **own)) == str(sshd.port)

@@ -8,8 +8,8 @@ import pytest
 
 from core.engine.step import Change, Level, Report, Step
 from core.machines.artifacts import Artifacts
-from core.machines.connection import Connection
-from core.machines.connections import Connections
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.connections import Connections
 from core.machines.state import DesiredState, File
 from core.machines.steps import Unknown, Verify, machine_step
 from core.support.errors import Trouble

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from core.machines.artifacts import known_table, version_table
+from core.machines.artifacts import effective_table, version_table
 from core.machines.artifacts import table as built_in
 from core.machines.artifacts.updates import FILE, accept_update, list_newer
 from core.support.errors import Refusal
@@ -22,23 +22,23 @@ def accept(home: Path, content: bytes) -> None:
 
 
 def test_a_newer_patch_version_is_known_from_then_on(tmp_path: Path) -> None:
-    (change,) = list_newer(known_table(tmp_path), NEWER)
+    (change,) = list_newer(effective_table(tmp_path), NEWER)
     assert (change.minor, change.component, change.before, change.after) == ("1.36", "kubernetes", PATCH, "1.36.99")
     accept(tmp_path, NEWER)
-    assert known_table(tmp_path).versions("1.36")["kubernetes"] == "1.36.99"
-    assert known_table(tmp_path).versions("1.37") == version_table().versions("1.37")
-    assert list_newer(known_table(tmp_path), NEWER) == []
+    assert effective_table(tmp_path).versions("1.36")["kubernetes"] == "1.36.99"
+    assert effective_table(tmp_path).versions("1.37") == version_table().versions("1.37")
+    assert list_newer(effective_table(tmp_path), NEWER) == []
 
 
 def test_the_built_in_table_counts_where_it_is_newer(tmp_path: Path) -> None:
     accept(tmp_path, TABLE.replace(f"kubernetes: {PATCH}", "kubernetes: 1.36.1").encode())
-    assert known_table(tmp_path) == version_table()
+    assert effective_table(tmp_path) == version_table()
 
 
 def test_only_versions_are_taken_from_a_table(tmp_path: Path) -> None:
     accept(tmp_path, NEWER.replace(b"dl.k8s.io", b"example.org").replace(b'"1.37":', b'"1.99":'))
-    assert known_table(tmp_path).sources == version_table().sources
-    assert known_table(tmp_path).minors.keys() == version_table().minors.keys()
+    assert effective_table(tmp_path).sources == version_table().sources
+    assert effective_table(tmp_path).minors.keys() == version_table().minors.keys()
 
 
 @pytest.mark.parametrize(
@@ -69,4 +69,4 @@ def test_a_table_without_the_right_digest_is_refused(tmp_path: Path) -> None:
 def test_a_table_that_was_damaged_later_says_how_to_go_on(tmp_path: Path) -> None:
     (tmp_path / FILE).write_text("kubernetes: 1")
     with pytest.raises(Refusal, match="delete this file"):
-        known_table(tmp_path)
+        effective_table(tmp_path)

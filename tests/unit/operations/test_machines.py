@@ -12,8 +12,8 @@ import pytest
 
 from core.api.logs import LogSource
 from core.api.objects import ClusterRef
-from core.machines.access import Access
-from core.machines.connection import Connection
+from core.machines.ssh.access import Access
+from core.machines.ssh.connection import Connection
 from core.operations.machines import record, ssh_command, unit_log
 from core.support.errors import Refusal, Trouble, Unreachable
 

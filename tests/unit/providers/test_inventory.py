@@ -11,7 +11,7 @@ import pytest
 
 from core.engine.step import Level
 from core.machines.observed import HostFacts
-from core.machines.outcome import LoginRefused
+from core.machines.ssh.errors import LoginRefused
 from core.providers.base import InventoryHost, MachineSpec
 from core.providers.inventory.provider import InventoryCloud, renamed_hosts
 from core.providers.ownership import AlreadyOwned

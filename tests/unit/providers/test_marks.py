@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from core.machines.facts import HostFacts
+from core.machines.observed import HostFacts
 from core.providers import ownership
 from core.providers.marks import Mark, describe_owner, desired_mark, fingerprint, is_same_machine, read_mark
 from tests.unit.providers.test_provisioning import host

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from core.support.errors import Transient, Trouble
-from core.support.file_lock import hold
+from core.support.file_lock import lock_file
 from core.support.programs import lines, run
 
 
@@ -57,10 +57,10 @@ async def test_a_lock_is_held_by_one_and_the_other_is_told_once(tmp_path: Path) 
     told = asyncio.Event()
 
     async def second() -> None:
-        async with hold(tmp_path / "lock", told.set):
+        async with lock_file(tmp_path / "lock", told.set):
             order.append("second")
 
-    async with hold(tmp_path / "lock"):
+    async with lock_file(tmp_path / "lock"):
         waiting = asyncio.create_task(second())
         await told.wait()
         order.append("first")
@@ -70,11 +70,11 @@ async def test_a_lock_is_held_by_one_and_the_other_is_told_once(tmp_path: Path) 
 
 async def test_a_lock_is_held_on_by_a_program_that_inherited_it(tmp_path: Path) -> None:
     told = asyncio.Event()
-    async with hold(tmp_path / "lock") as held:
+    async with lock_file(tmp_path / "lock") as held:
         keeper = await asyncio.create_subprocess_exec("cat", stdin=asyncio.subprocess.PIPE, pass_fds=(held,))
 
     async def second() -> None:
-        async with hold(tmp_path / "lock", told.set):
+        async with lock_file(tmp_path / "lock", told.set):
             pass
 
     waiting = asyncio.create_task(second())

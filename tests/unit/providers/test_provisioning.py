@@ -8,7 +8,7 @@ from typing import Any, cast
 import pytest
 
 from core.engine.step import Change, Level
-from core.machines.facts import HostFacts
+from core.machines.observed import HostFacts
 from core.providers.machine_context import MachineContext, Node
 from core.providers.provisioning import MIN_FREE_SPACE, check_host, ssh_step
 from core.support.errors import Refusal, Trouble, Unreachable

@@ -43,6 +43,6 @@ async def test_the_programs_of_an_archive_are_for_the_machines_architecture(tmp_
 
 async def test_looking_publishes_nothing(tmp_path: Path) -> None:
     artifacts = FakeArtifacts(tmp_path)
-    assert artifacts.known(Binary("/usr/local/bin/runc", "runc", "1.4.3"), "x86_64") is None
+    assert artifacts.cached_programs(Binary("/usr/local/bin/runc", "runc", "1.4.3"), "x86_64") is None
     assert list(tmp_path.iterdir()) == []
     await artifacts.close()

@@ -78,7 +78,7 @@ class Runtime:
 async def test_recreating_replaces_every_replica(world: World) -> None:
     await world.deploy(declare(web()))
     before = world.uids()
-    await recreate_pod(world.cluster, _pod(), VARIABLES, world.report, patience=20)
+    await recreate_pod(world.cluster, _pod(), VARIABLES, world.report, timeout=20)
     assert len(world.uids()) == 2
     assert not before & world.uids()
 
@@ -86,7 +86,7 @@ async def test_recreating_replaces_every_replica(world: World) -> None:
 async def test_a_bare_pod_can_be_recreated(world: World) -> None:
     await world.deploy(declare(web(replicas=0)))
     before = world.uids()
-    await recreate_pod(world.cluster, _pod(replicas=0), VARIABLES, world.report, patience=20)
+    await recreate_pod(world.cluster, _pod(replicas=0), VARIABLES, world.report, timeout=20)
     assert len(world.uids()) == 1
     assert not before & world.uids()
     assert await world.plan(declare(web(replicas=0))) == {}
@@ -96,7 +96,7 @@ async def test_failed_recreation_reports_the_reasons(world: World) -> None:
     await world.deploy(declare(web()))
     world.healthy = False
     with pytest.raises(Trouble, match="ImagePullBackOff"):
-        await recreate_pod(world.cluster, _pod(), VARIABLES, world.report, patience=0.3)
+        await recreate_pod(world.cluster, _pod(), VARIABLES, world.report, timeout=0.3)
 
 
 async def test_recreation_does_not_wait_for_a_missing_image(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -126,7 +126,7 @@ async def test_a_restart_replaces_only_the_pods_own_containers(world: World) -> 
     await world.deploy(declare(web(*both), web(name="web-2")))
     before = world.uids()
     runtime = Runtime(world)
-    await restart_containers(world.cluster, _pod(applications=both), VARIABLES, runtime, world.report, patience=20)
+    await restart_containers(world.cluster, _pod(applications=both), VARIABLES, runtime, world.report, timeout=20)
     assert world.uids() == before
     assert len(runtime.stopped) == 4
     for thing in runtime._pods():
@@ -141,7 +141,7 @@ async def test_a_terminating_replica_is_not_restarted(world: World) -> None:
     leaving, staying = runtime._pods()
     leaving["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
     world.api.put(f"{PODS}/{leaving['metadata']['name']}", leaving)
-    await restart_containers(world.cluster, _pod(), VARIABLES, runtime, world.report, patience=20)
+    await restart_containers(world.cluster, _pod(), VARIABLES, runtime, world.report, timeout=20)
     assert [f"containerd://{one}-again" for one in runtime.stopped] == [
         status["containerID"] for status in staying["status"]["containerStatuses"]
     ]

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.support.errors import Unreachable
 from core.workloads.docker import engine_socket
 from core.workloads.docker.engine import open_engine

@@ -8,8 +8,8 @@ from core.model.schema.container import Application
 from core.model.schema.pod import KubernetesPod
 from core.workloads.docker import applications, labels
 from core.workloads.docker.configuration import Placement, container_configuration
-from core.workloads.pods.manifest import Manifest, workload_manifest
-from core.workloads.pods.outline import outline
+from core.workloads.pods.plan_summary import summarise_object
+from core.workloads.pods.rendering import Manifest, workload_manifest
 
 VALUES = {"DB_PASSWORD": "SAMPLE-variable", "DB_USER": "shop"}
 
@@ -29,12 +29,12 @@ def _workload(application: Application) -> Manifest | None:
 def test_a_password_is_hidden_and_other_arguments_are_shown(words: tuple[str, ...]) -> None:
     application = _application(*words, "--user", "shop")
     body = container_configuration(labels.Owner("lab", "box"), application, VALUES, Placement("10.0.0.2", {}))
-    for text in (outline(_workload(application)), applications.outline(body)):
+    for text in (summarise_object(_workload(application)), applications.summarise_container(body)):
         assert "SAMPLE" not in text
         assert "argument shop" in text
 
 
 def test_a_changed_password_is_marked() -> None:
     before, after = (_workload(_application("--password", password)) for password in ("one", "two"))
-    assert "argument [hidden, changed]" in outline(after, before)
-    assert outline(before, before) == outline(before)
+    assert "argument [hidden, changed]" in summarise_object(after, before)
+    assert summarise_object(before, before) == summarise_object(before)

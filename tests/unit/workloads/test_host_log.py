@@ -10,7 +10,7 @@ from typing import Any, cast
 
 from core.kube.logs.lines import LogBack, LogItem, LogLine, LogLost, LogRestarted
 from core.support.errors import Unreachable
-from core.workloads.docker.context import HostSite
+from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.logs import host_log
 
 
@@ -57,7 +57,7 @@ class _Host:
 
 async def _told(host: _Host, last: str, *applications: str, **wanted: int) -> list[LogItem]:
     found: list[LogItem] = []
-    async with aclosing(host_log(cast(HostSite, host), applications, True, **wanted)) as batches:
+    async with aclosing(host_log(cast(DockerHostContext, host), applications, True, **wanted)) as batches:
         async for batch in batches:
             found += batch
             if any(isinstance(item, LogLine) and item.text == last for item in batch):
@@ -107,5 +107,5 @@ async def test_the_first_start_of_a_container_is_not_a_restart() -> None:
 async def test_many_existing_lines_come_in_batches() -> None:
     lines = [stamped(n // 50, str(n)) for n in range(2500)]
     host = _Host({"db": [lines]})
-    async with aclosing(host_log(cast(HostSite, host), ["db"], False)) as batches:
+    async with aclosing(host_log(cast(DockerHostContext, host), ["db"], False)) as batches:
         assert [len(batch) async for batch in batches] == [1000, 1000, 500]

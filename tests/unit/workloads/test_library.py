@@ -131,7 +131,7 @@ async def test_applications_can_be_added_to_and_removed_from_a_pod(world: World)
     await world.deploy(declared)
     (pod,) = declared.pods()
     (gondola,) = declare("{name: gondola, catalogue: boat}").pods()[0].applications
-    host = pod_host(world.site(declared), pod, patience=20)
+    host = pod_host(world.site(declared), pod, timeout=20)
     assert (host.name, host.scope_id) == ("web", "alpha")
 
     found = await host.host(gondola, world.report)

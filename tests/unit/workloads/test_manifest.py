@@ -12,7 +12,9 @@ from core.kube.rows import Metadata, ServiceRow, ServiceSpec
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
 from core.workloads.pods.endpoints import pod_endpoints
-from core.workloads.pods.manifest import (
+from core.workloads.pods.plan_summary import summarise_object
+from core.workloads.pods.ports import desired_services
+from core.workloads.pods.rendering import (
     Manifest,
     digest_of,
     service_manifest,
@@ -20,8 +22,6 @@ from core.workloads.pods.manifest import (
     volume_name,
     workload_manifest,
 )
-from core.workloads.pods.outline import outline
-from core.workloads.pods.ports import wanted_services
 from tests.unit.workloads.world import application, declare, web
 
 _LABEL = re.compile(r"[a-z]([a-z0-9-]{0,61}[a-z0-9])?")
@@ -170,7 +170,7 @@ def test_applications_with_colliding_service_names_get_separate_services() -> No
     names = [
         wanted.manifest["metadata"]["name"]
         for pod in declaration.pods("alpha")
-        for wanted in wanted_services(declaration, "alpha", pod, [])
+        for wanted in desired_services(declaration, "alpha", pod, [])
     ]
     assert len(set(names)) == 2
     assert names[0] == "a-b-c"
@@ -183,7 +183,7 @@ def test_an_existing_service_keeps_its_name() -> None:
     names = {
         pod.name: wanted.manifest["metadata"]["name"]
         for pod in declaration.pods("alpha")
-        for wanted in wanted_services(declaration, "alpha", pod, live)
+        for wanted in desired_services(declaration, "alpha", pod, live)
     }
     assert names["a-b"] == "a-b-c"
     assert names["a"] != "a-b-c"
@@ -198,11 +198,11 @@ def test_the_outlines_of_live_object_and_manifest_are_equal() -> None:
     volumes = {"/data": {"kind": "host-path", "path": "/srv"}}
     manifest = _workload(_pod(application(volumes=volumes, probe={"kind": "tcp", "port": 80}, env={"A": "secret"})))
     assert manifest is not None
-    text = outline(manifest)
+    text = summarise_object(manifest)
     manifest["status"] = {"replicas": 2}
     container = manifest["spec"]["template"]["spec"]["containers"][0]
     container |= {"imagePullPolicy": "IfNotPresent", "terminationMessagePath": "/dev/termination-log"}
     container["readinessProbe"]["successThreshold"] = 1
     container["volumeMounts"].append({"name": "kube-api-access-x", "mountPath": "/var/run/secrets"})
-    assert outline(manifest) == text
+    assert summarise_object(manifest) == text
     assert "secret" not in text.replace("/var/run/secrets", "")

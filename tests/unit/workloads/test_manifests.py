@@ -16,9 +16,10 @@ from core.model.schema.declaration import Declaration
 from core.support.errors import Refusal, Transient
 from core.workloads.manifests.inventory import read_inventory
 from core.workloads.manifests.live import wait_until_served
-from core.workloads.manifests.objects import Name, Wanted
+from core.workloads.manifests.objects import DesiredObject
 from core.workloads.manifests.steps import manifest_steps
-from core.workloads.place import OWN
+from core.workloads.object_reference import ObjectRef
+from core.workloads.tenant import SOLE_TENANT
 from tests.unit.kube.fake_api import Fault
 from tests.unit.workloads.world import World, web
 
@@ -154,7 +155,7 @@ async def test_an_interrupted_run_is_completed_without_leftovers(world: World) -
     world.api.faults.append(Fault("PATCH", "configmaps/two", 500, times=9))
     with pytest.raises(Transient, match="500"):
         await deploy(world, declare(config_map("one"), config_map("two")))
-    listed = await read_inventory(world.cluster, OWN, "base")
+    listed = await read_inventory(world.cluster, SOLE_TENANT, "base")
     assert {name.name for name in listed} == {"one", "two"}
     world.api.faults.clear()
     await deploy(world, declare())
@@ -239,6 +240,6 @@ async def test_a_definition_is_waited_for_while_its_conditions_are_null() -> Non
         {"status": {"conditions": None}},
         {"status": {"conditions": [{"type": "Established", "status": "True"}]}},
     ]
-    name = Name("apiextensions.k8s.io/v1", "CustomResourceDefinition", "", "boats.example.org")
-    await wait_until_served(cluster, Wanted(name, {"spec": spec}))
+    name = ObjectRef("apiextensions.k8s.io/v1", "CustomResourceDefinition", "", "boats.example.org")
+    await wait_until_served(cluster, DesiredObject(name, {"spec": spec}))
     assert cluster.get.await_count == 2

@@ -18,11 +18,11 @@ from core.model.schema.declaration import Declaration
 from core.model.schema.pod import KubernetesPod
 from core.support.errors import Refusal
 from core.workloads.managed import ManagedCluster
-from core.workloads.place import OWN
 from core.workloads.pods.actions import recreate_pod, restart_containers
 from core.workloads.pods.claims import local_volume_name
-from core.workloads.pods.manifest import files_name, secret_name, service_name
 from core.workloads.pods.ownership import apply_owned
+from core.workloads.pods.rendering import files_name, secret_name, service_name
+from core.workloads.tenant import SOLE_TENANT
 from tests.unit.kube.conftest import serving
 from tests.unit.kube.fake_api import FakeApi
 from tests.unit.workloads.test_actions import Runtime
@@ -241,7 +241,7 @@ async def test_an_object_created_by_others_meanwhile_is_not_overwritten(
 
     monkeypatch.setattr(Cluster, "get", get)
     with pytest.raises(Refusal, match="ConfigMap one"):
-        await apply_owned(world.cluster, config_map("one"), OWN.owned_by("web"))
+        await apply_owned(world.cluster, config_map("one"), SOLE_TENANT.owned_by("web"))
     assert world.api.objects[f"{CONFIG_MAPS}/one"]["data"] == {"text": "theirs"}
 
 

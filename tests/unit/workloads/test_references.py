@@ -17,7 +17,7 @@ from core.store.vault import MarkedSecret
 from core.support.errors import Refusal
 from core.workloads.docker import labels
 from core.workloads.docker.configuration import Placement, container_configuration
-from core.workloads.pods.manifest import workload_manifest
+from core.workloads.pods.rendering import workload_manifest
 from core.workloads.variables import Value
 
 Seen = tuple[dict[str, str], str, str, str]

@@ -24,7 +24,7 @@ from core.workloads.docker import labels
 from core.workloads.docker.configuration import Configuration, Placement, container_configuration
 from core.workloads.docker.endpoints import application_endpoints
 from core.workloads.docker.engine import Engine
-from core.workloads.docker.placement import held_ports, place_applications
+from core.workloads.docker.placement import allocated_ports, place_applications
 
 if TYPE_CHECKING:
     from aiodocker import Docker
@@ -66,7 +66,7 @@ def test_the_ssh_port_is_never_allocated_and_protocols_are_separate() -> None:
 def test_allocated_ports_are_kept_regardless_of_the_documents_order() -> None:
     ports = [{"port": 80, "scope": "public"}]
     marks = {labels.HOST: "box", labels.APPLICATION: "b", labels.ALLOCATED: "80:80/tcp"}
-    held = held_ports("box", [marks, {"com.example": "other"}])
+    held = allocated_ports("box", [marks, {"com.example": "other"}])
     assert held == {PortKey("box", "b", 80, Protocol.TCP): 80}
     found = place_applications(
         host(app("a", ports=ports), app("b", ports=ports)), held, {"b": "172.29.240.10"}, ALL_PORTS

@@ -13,7 +13,7 @@ from core.kube.client.api import Cluster
 from core.model.ports.endpoint import Endpoint, GatewayAddress
 from core.model.schema.declaration import Declaration
 from core.store.vault import Vault
-from core.workloads.pods.context import Site
+from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.steps import pod_steps
 from core.workloads.variables import ValueSources
 from tests.unit.kube.fake_api import FakeApi
@@ -64,7 +64,7 @@ class World:
         self._addresses: dict[str, str] = {}
         api.hooks.append(self._control)
 
-    def site(self, declaration: Declaration) -> Site:
+    def site(self, declaration: Declaration) -> WorkloadContext:
         async def opened() -> Cluster:
             return self.cluster
 
@@ -75,12 +75,12 @@ class World:
             declaration,
             recorded=lambda component: self.book.get(component, []),
             vault=Vault(self.secrets),
-            kept=self.kept.get,
-            keep=self.kept.__setitem__,
-            noted=self.noted.get,
-            note=self.noted.__setitem__,
+            last_address=self.kept.get,
+            save_address=self.kept.__setitem__,
+            last_hook_digest=self.noted.get,
+            save_hook_digest=self.noted.__setitem__,
         )
-        return Site(
+        return WorkloadContext(
             sources=sources,
             name="alpha",
             cluster=opened,
@@ -98,7 +98,7 @@ class World:
     async def deploy(self, declaration: Declaration, patience: float = 20) -> list[str]:
         """Apply all steps with changes, like the engine, and return their ids."""
         done = []
-        for step in Graph.of(pod_steps(self.site(declaration), patience=patience)).steps:
+        for step in Graph.of(pod_steps(self.site(declaration), timeout=patience)).steps:
             if changes := await step.probe():
                 await step.apply(changes, self.report)
                 done.append(step.id)

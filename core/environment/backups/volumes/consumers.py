@@ -12,7 +12,7 @@ from core.environment.backups.volume_index import Volume
 from core.environment.context import EnvironmentContext
 from core.kube.client import paths
 from core.kube.client.api import Object
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.workloads.docker.engine import open_engine
 
 KUBELET = "kubelet.service"

@@ -9,13 +9,13 @@ from core.environment.backups.volumes.restore_request import VolumeRestore
 from core.environment.context import EnvironmentContext
 from core.model.ports.connections import application_hosts, scope_id
 from core.model.schema.env_values import GeneratedValue
-from core.workloads.place import OWN
+from core.workloads.tenant import SOLE_TENANT
 
 
 def restore_credentials(context: EnvironmentContext, order: VolumeRestore) -> None:
     """Let applications get the credentials that open the restored data; an environment deployed anew has others."""
     vault, saved = value_sources(context).vault, {context.keys / name: key for name, key in order.backup.keys.items()}
-    restored = {(volume.component, volume.name.removeprefix(f"{OWN.namespace}/")) for volume in order.members}
+    restored = {(volume.component, volume.name.removeprefix(f"{SOLE_TENANT.namespace}/")) for volume in order.members}
     for holder in application_hosts(context.environment).values():
         place = scope_id(holder)
         for application in holder.applications:

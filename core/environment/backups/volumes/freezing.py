@@ -9,7 +9,7 @@ from contextlib import aclosing, asynccontextmanager, suppress
 from pathlib import Path
 
 from core.environment.backups.volume_index import Volume
-from core.machines.connection import Connection
+from core.machines.ssh.connection import Connection
 from core.support.errors import Trouble
 
 SCRIPT = Path(__file__).with_name("hold.sh").read_text(encoding="utf-8")

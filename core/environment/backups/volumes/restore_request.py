@@ -13,7 +13,7 @@ from core.environment.backups.restore_source import RestoreSource
 from core.environment.backups.volume_index import Volume
 from core.environment.context import EnvironmentContext
 from core.environment.restricted_deployment import is_usable
-from core.machines.trees import Tree, find_trees
+from core.machines.directory_trees import Tree, find_trees
 from core.store.store import Store
 from core.support.errors import Refusal
 

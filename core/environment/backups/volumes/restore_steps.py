@@ -18,8 +18,8 @@ from core.environment.backups.volumes.consumers import KUBELET, stop_pods, stopp
 from core.environment.backups.volumes.credentials import restore_credentials
 from core.environment.backups.volumes.restore_request import VolumeRestore, copies_of, record_unpacked, unpacked_volumes
 from core.environment.context import EnvironmentContext
-from core.machines.connection import Connection
-from core.machines.trees import LONGEST, find_trees, new_stamp, place_tree, remove_tree, unpack_tree
+from core.machines.directory_trees import TREE_TIMEOUT, find_trees, new_stamp, place_tree, remove_tree, unpack_tree
+from core.machines.ssh.connection import Connection
 from core.support.errors import Trouble
 from core.workloads.docker.engine import open_engine
 from core.workloads.docker.labels import Owner
@@ -178,4 +178,6 @@ def _once(
         done = True
 
     phase = "restore-volumes"
-    return Step(identity, volume.component, volume.machine, phase, title, probe, apply, frozenset(requires), LONGEST)
+    return Step(
+        identity, volume.component, volume.machine, phase, title, probe, apply, frozenset(requires), TREE_TIMEOUT
+    )

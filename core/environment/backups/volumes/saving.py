@@ -19,8 +19,8 @@ from core.environment.backups.volumes.freezing import freeze_consumers, group_by
 from core.environment.backups.volumes.restore_request import refuse_unfinished_volumes
 from core.environment.context import EnvironmentContext
 from core.environment.host_context import HostContext
-from core.machines.connection import Connection
-from core.machines.trees import find_trees, read_tree
+from core.machines.directory_trees import find_trees, read_tree
+from core.machines.ssh.connection import Connection
 from core.support.errors import Trouble
 from core.workloads.docker.engine import open_engine
 from core.workloads.docker.labels import Owner

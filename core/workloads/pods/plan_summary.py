@@ -11,7 +11,7 @@ from core.support.redact.objects import hide_arguments
 Object = dict[str, Any]
 
 
-def outline(thing: Object | None, before: Object | None = None) -> str:
+def summarise_object(thing: Object | None, before: Object | None = None) -> str:
     """The declared part of a workload or service, without fields added by the API server; empty for None.
 
     Secrets among the arguments are hidden, and marked if they differ from those in `before`.

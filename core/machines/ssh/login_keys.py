@@ -12,8 +12,8 @@ from pathlib import Path
 from threading import Lock
 from typing import TypeAlias
 
-from core.machines.access import Access
-from core.machines.ssh_library import asyncssh
+from core.machines.ssh.access import Access
+from core.machines.ssh.library import asyncssh
 from core.model.parsing.encoding import EncodingError, decode_text
 from core.support.errors import Refusal
 

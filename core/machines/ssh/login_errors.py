@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from socket import gaierror
 
-from core.machines.access import Access
-from core.machines.outcome import ConnectionRejected, LoginRefused, WrongHostKey
-from core.machines.ssh_library import asyncssh
+from core.machines.ssh.access import Access
+from core.machines.ssh.errors import ConnectionRejected, LoginRefused, WrongHostKey
+from core.machines.ssh.library import asyncssh
 from core.support.errors import Refusal, Trouble, Unreachable
 
 PIN_FIX = "check which machine uses that address; replace the machine if it is not the one that was created"

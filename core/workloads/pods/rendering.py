@@ -30,9 +30,9 @@ from core.model.schema.container import (
 from core.model.schema.pod import KubernetesPod
 from core.model.schema.scope import Scope
 from core.store.vault import MarkedSecret
-from core.workloads.place import APPLICATION, OWN, Place
-from core.workloads.pods.placement import placed
-from core.workloads.references import for_kubelet, for_kubelet_probe, in_order
+from core.workloads.pods.scheduling import with_scheduling_rules
+from core.workloads.tenant import APPLICATION, SOLE_TENANT, Tenant
+from core.workloads.variable_expansion import escape_for_kubelet, expand_probe_argument, sort_by_dependency
 from core.workloads.variables import Value, Variables
 
 Manifest = dict[str, Any]
@@ -51,7 +51,7 @@ _INVALID_IN_KEY = re.compile(r"[^A-Za-z0-9._-]")
 
 
 def workload_manifest(
-    pod: KubernetesPod, variables: Variables, place: Place = OWN, present: int = 0
+    pod: KubernetesPod, variables: Variables, tenant: Tenant = SOLE_TENANT, present: int = 0
 ) -> Manifest | None:
     """The Deployment, ReplicationController or bare Pod; None for a pod without applications.
 
@@ -61,22 +61,22 @@ def workload_manifest(
     if not pod.applications:
         return None
     kind = pod.effective_workload
-    template = {"metadata": {"labels": _pod_labels(pod, place)}, "spec": _pod_spec(pod, variables)}
-    manifest = _head(API_VERSIONS[kind], kind, pod.name, _pod_labels(pod, place), place)
+    template = {"metadata": {"labels": _pod_labels(pod, tenant)}, "spec": _pod_spec(pod, variables)}
+    manifest = _head(API_VERSIONS[kind], kind, pod.name, _pod_labels(pod, tenant), tenant)
     match kind:
         case "Pod":
             manifest["spec"] = template["spec"]
         case "ReplicationController":
-            manifest["spec"] = {"selector": place.replicas(pod.name), "template": template}
+            manifest["spec"] = {"selector": tenant.replica_labels(pod.name), "template": template}
         case "Deployment":
-            manifest["spec"] = {"selector": {"matchLabels": place.replicas(pod.name)}, "template": template}
+            manifest["spec"] = {"selector": {"matchLabels": tenant.replica_labels(pod.name)}, "template": template}
     # Pods do not restart when a Secret or ConfigMap changes, so these digests change their template.
     digests = {SECRETS: _secrets_digest(variables), FILES: _files_digest(pod)}
     manifest["metadata"]["annotations"] = {key: digest for key, digest in digests.items() if digest}
     manifest = with_digest(manifest)
     if kind != "Pod":
         # Not in the digest, so that pods of former releases run on until their declaration changes.
-        template["spec"] = placed(template["spec"], pod, place)
+        template["spec"] = with_scheduling_rules(template["spec"], pod, tenant)
         manifest["spec"]["replicas"] = pod.clamp_replicas(present)
     if kind == "Deployment":
         # Nor is the strategy, which changes without new pods.
@@ -89,18 +89,18 @@ def service_manifest(
     application: Application,
     name: str,
     allocated: Mapping[ApplicationPort, int],
-    place: Place = OWN,
+    tenant: Tenant = SOLE_TENANT,
 ) -> Manifest:
     """The Service of one application in a pod; `allocated` maps its ports, except host ports, to service ports."""
     ports = [port for port in application.ports if port.scope is not Scope.HOST]
     # Only gateways read this annotation, also those of a cluster that other environments use.
-    published = [port for port in ports if port.scope >= Scope.CLOUD and not (place.shared or port.host)]
-    manifest = _head("v1", "Service", name, _application_labels(pod, application, place), place)
+    published = [port for port in ports if port.scope >= Scope.CLOUD and not (tenant.is_shared or port.host)]
+    manifest = _head("v1", "Service", name, _application_labels(pod, application, tenant), tenant)
     listed = ",".join(f"{allocated[port]}/{port.protocol}" for port in published)
     manifest["metadata"]["annotations"] = {PUBLISH: listed or NOT_PUBLISHED}
     manifest["spec"] = {
         "type": "ClusterIP",
-        "selector": place.replicas(pod.name),
+        "selector": tenant.replica_labels(pod.name),
         "ports": [_service_port(port, allocated[port]) for port in ports],
     }
     return with_digest(manifest)
@@ -123,9 +123,9 @@ def service_name(pod: str, application: str, *, unique: bool = True) -> str:
     return _shorten(plain, f"{pod}/{application}")
 
 
-def _pod_labels(pod: KubernetesPod, place: Place) -> dict[str, str]:
+def _pod_labels(pod: KubernetesPod, tenant: Tenant) -> dict[str, str]:
     """The pod's declared labels, and the identifying ones, which take precedence."""
-    return dict(pod.labels) | place.labels(pod.name)
+    return dict(pod.labels) | tenant.labels(pod.name)
 
 
 def digest_of(manifest: Manifest) -> str:
@@ -134,8 +134,8 @@ def digest_of(manifest: Manifest) -> str:
     return digest
 
 
-def _head(version: str, kind: str, name: str, labels: dict[str, str], place: Place) -> Manifest:
-    metadata = {"name": name, "namespace": place.namespace, "labels": labels, "annotations": {}}
+def _head(version: str, kind: str, name: str, labels: dict[str, str], tenant: Tenant) -> Manifest:
+    metadata = {"name": name, "namespace": tenant.namespace, "labels": labels, "annotations": {}}
     return {"apiVersion": version, "kind": kind, "metadata": metadata}
 
 
@@ -196,7 +196,7 @@ def _chown_container(application: Application) -> Manifest:
     return {
         "name": _shorten(f"own-{application.name}", application.name),
         "image": application.image,
-        "command": ["sh", "-c", for_kubelet(command)],
+        "command": ["sh", "-c", escape_for_kubelet(command)],
         "securityContext": {"runAsUser": 0},
         "volumeMounts": [_mount(application.name, path, application.volumes[path]) for path in owned],
     }
@@ -205,8 +205,8 @@ def _chown_container(application: Application) -> Manifest:
 def _container(pod: str, application: Application, values: Mapping[str, Value]) -> Manifest:
     container: Manifest = {"name": application.name, "image": application.image}
     parts = {
-        "args": [for_kubelet(word) for word in application.command],
-        "env": [_variable(pod, application.name, *variable) for variable in in_order(values).items()],
+        "args": [escape_for_kubelet(word) for word in application.command],
+        "env": [_variable(pod, application.name, *variable) for variable in sort_by_dependency(values).items()],
         "ports": [_container_port(port) for port in application.ports],
         "volumeMounts": [
             *(_mount(application.name, *volume) for volume in sorted(application.volumes.items())),
@@ -223,7 +223,7 @@ def _container(pod: str, application: Application, values: Mapping[str, Value]) 
 def _variable(pod: str, application: str, name: str, value: Value) -> Manifest:
     if isinstance(value, MarkedSecret):
         return {"name": name, "valueFrom": {"secretKeyRef": {"name": secret_name(pod, application), "key": name}}}
-    return {"name": name, "value": for_kubelet(value)}
+    return {"name": name, "value": escape_for_kubelet(value)}
 
 
 def secret_name(pod: str, application: str) -> str:
@@ -232,21 +232,21 @@ def secret_name(pod: str, application: str) -> str:
 
 
 def secret_manifest(
-    pod: KubernetesPod, application: Application, values: Mapping[str, Value], place: Place = OWN
+    pod: KubernetesPod, application: Application, values: Mapping[str, Value], tenant: Tenant = SOLE_TENANT
 ) -> Manifest | None:
     """The Secret with an application's secret variables, None if it has none; its digest is made from their marks."""
     hidden = {name: value for name, value in sorted(values.items()) if isinstance(value, MarkedSecret)}
     if not hidden:
         return None
     name = secret_name(pod.name, application.name)
-    manifest = _head("v1", "Secret", name, _application_labels(pod, application, place), place)
+    manifest = _head("v1", "Secret", name, _application_labels(pod, application, tenant), tenant)
     manifest["metadata"]["annotations"] = {DIGEST: _secrets_digest({application.name: hidden})}
     manifest["data"] = {name: base64.b64encode(value.text.encode()).decode() for name, value in hidden.items()}
     return manifest
 
 
-def _application_labels(pod: KubernetesPod, application: Application, place: Place) -> dict[str, str]:
-    return place.labels(pod.name) | {APPLICATION: application.name}
+def _application_labels(pod: KubernetesPod, application: Application, tenant: Tenant) -> dict[str, str]:
+    return tenant.labels(pod.name) | {APPLICATION: application.name}
 
 
 def _secrets_digest(variables: Variables) -> str:
@@ -274,12 +274,12 @@ def files_name(pod: str, application: str) -> str:
     return service_name(pod, f"{application}-files", unique=False)
 
 
-def files_manifest(pod: KubernetesPod, application: Application, place: Place = OWN) -> Manifest | None:
+def files_manifest(pod: KubernetesPod, application: Application, tenant: Tenant = SOLE_TENANT) -> Manifest | None:
     """The ConfigMap with an application's files, None if it has none."""
     if not application.files:
         return None
     name = files_name(pod.name, application.name)
-    manifest = _head("v1", "ConfigMap", name, _application_labels(pod, application, place), place)
+    manifest = _head("v1", "ConfigMap", name, _application_labels(pod, application, tenant), tenant)
     manifest["data"] = {file_key(path): text for path, text in sorted(application.files.items())}
     return with_digest(manifest)
 
@@ -339,7 +339,7 @@ def _probe(probe: Probe, values: Mapping[str, Value]) -> Manifest:
     if isinstance(probe, HttpProbe):
         return timing | {"httpGet": {"port": probe.port, "path": probe.path}}
     if isinstance(probe, CommandProbe):
-        return timing | {"exec": {"command": [for_kubelet_probe(word, values) for word in probe.command]}}
+        return timing | {"exec": {"command": [expand_probe_argument(word, values) for word in probe.command]}}
     return timing | {"tcpSocket": {"port": probe.port}}
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from core.machines.access import Access
-from core.machines.connection import Connection, SharedLimits
+from core.machines.ssh.access import Access
+from core.machines.ssh.connection import Connection, SharedLimits
 
 
 class Connections:

@@ -24,13 +24,13 @@ ENVIRONMENT = "gondolier.io/environment"
 SCOPE = "gondolier.io/scope"
 """Label of the objects that publish ports in a cluster without gateways."""
 
-Marks = Mapping[str, str]
-OwnershipCheck = Callable[[Marks], bool]
+Labels = Mapping[str, str]
+OwnershipCheck = Callable[[Labels], bool]
 """Whether an object with these labels may be changed."""
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class Tenant:
     """The namespace of an environment's objects, and the labels that make them its own.
 
     A cluster that Gondolier created belongs to one environment, whose objects need no further label. In a cluster that
@@ -41,22 +41,22 @@ class Place:
     environment: str = ""
 
     @classmethod
-    def of(cls, namespace: str, marks: Marks) -> Place:
+    def of(cls, namespace: str, marks: Labels) -> Tenant:
         """The place that an object's labels name."""
         return cls(namespace, marks.get(ENVIRONMENT, ""))
 
     @property
-    def shared(self) -> bool:
+    def is_shared(self) -> bool:
         """Whether others use the cluster, too."""
         return bool(self.environment)
 
     @property
-    def ours(self) -> str:
+    def pod_selector(self) -> str:
         """The label selector of all objects from KubernetesPods."""
         return f"{MANAGED_BY}={MANAGER},{ID},!{MANIFEST},{self._environment_selector}"
 
     @property
-    def manifests(self) -> str:
+    def manifest_selector(self) -> str:
         """The label selector of all objects from KubernetesManifests."""
         return f"{MANAGED_BY}={MANAGER},{MANIFEST},{self._environment_selector}"
 
@@ -66,9 +66,9 @@ class Place:
 
     def labels(self, component: str) -> dict[str, str]:
         """The labels of all objects of a component."""
-        return self.replicas(component) | {MANAGED_BY: MANAGER}
+        return self.replica_labels(component) | {MANAGED_BY: MANAGER}
 
-    def replicas(self, pod: str) -> dict[str, str]:
+    def replica_labels(self, pod: str) -> dict[str, str]:
         """The labels by which controllers and services find a pod's replicas."""
         return {ID: pod} | ({ENVIRONMENT: self.environment} if self.environment else {})
 
@@ -76,11 +76,11 @@ class Place:
         """The label selector of a component's objects."""
         return selector(self.labels(component))
 
-    def owns(self, marks: Marks) -> bool:
+    def owns(self, marks: Labels) -> bool:
         """Whether an object was created for this environment, for any component."""
         return marks.get(MANAGED_BY) == MANAGER and marks.get(ENVIRONMENT, "") == self.environment
 
-    def owns_by_manifest(self, marks: Marks) -> bool:
+    def owns_by_manifest(self, marks: Labels) -> bool:
         """Whether an object was created for any KubernetesManifest of this environment."""
         return self.owns(marks) and marks.get(MANIFEST, BY_HAND) != BY_HAND
 
@@ -93,5 +93,5 @@ class Place:
         return lambda marks: self.owned_by(component)(marks) and marks.get(MANIFEST) == component
 
 
-OWN = Place()
+SOLE_TENANT = Tenant()
 """The place in a cluster that belongs to its environment."""

@@ -19,7 +19,7 @@ class SshHost:
     user: str
 
 
-def declared_place(declared: Login) -> SshHost:
+def resolve_login(declared: Login) -> SshHost:
     """Where a declared machine answers, and who logs in there.
 
     Raises:
@@ -47,7 +47,7 @@ def resolve_host(host: str, port: int | None, user: str | None) -> SshHost:
 @lru_cache(maxsize=1024)
 def _read(host: str, port: int | None, user: str | None, changed: int) -> SshHost:
     """Every use of a connection calls this, so the file is only read again if its mtime has `changed`."""
-    from core.machines.ssh_library import asyncssh
+    from core.machines.ssh.library import asyncssh
 
     said = asyncssh.SSHClientConnectionOptions(
         host=host, port=port or (), username=user or (), config=(), client_keys=None, known_hosts=None

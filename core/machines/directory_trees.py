@@ -13,13 +13,13 @@ from contextlib import aclosing, suppress
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from core.machines.connection import Connection
-from core.machines.login_shell import Pieces
-from core.machines.outcome import last_lines
 from core.machines.scripts import script
+from core.machines.ssh.connection import Connection
+from core.machines.ssh.errors import last_lines
+from core.machines.ssh.login_shell import Chunks
 from core.support.errors import Transient, Trouble
 
-LONGEST = 24 * 3600.0
+TREE_TIMEOUT = 24 * 3600.0
 """Seconds that one operation on a tree may take; a dead connection is noticed long before."""
 
 _SCRIPT = script("tree.sh")
@@ -70,14 +70,14 @@ async def tree_digest(connection: Connection, directory: str) -> str:
 async def read_tree(connection: Connection, directory: str) -> AsyncGenerator[bytes, None]:
     """Yield a tree as pieces of a tar archive. Raises `Trouble` at the end if a file changed while it was read."""
     try:
-        async with aclosing(connection.receive(_command("pack", directory))) as pieces:
-            async for piece in pieces:
-                yield piece
+        async with aclosing(connection.receive(_command("pack", directory))) as chunks:
+            async for chunk in chunks:
+                yield chunk
     except Trouble as trouble:
         raise type(trouble)(f"{directory} cannot be read: {trouble.what}", where=connection.name) from trouble
 
 
-async def write_tree(connection: Connection, directory: str, pieces: Pieces, digest: str, stamp: str = "") -> str:
+async def write_tree(connection: Connection, directory: str, chunks: Chunks, digest: str, stamp: str = "") -> str:
     """Unpack an archive as a directory. Returns the new name of what was there before; empty if there was nothing.
 
     Raises:
@@ -85,7 +85,7 @@ async def write_tree(connection: Connection, directory: str, pieces: Pieces, dig
     """
     parent, _, name = directory.rpartition("/")
     try:
-        await _run(connection, "unpack", directory, pieces=pieces)
+        await _run(connection, "unpack", directory, chunks=chunks)
         if await tree_digest(connection, f"{parent}/.{name}.incoming") != digest:
             raise Trouble(f"the copy of {directory} differs from its original", where=connection.name)
     except Trouble:
@@ -96,10 +96,10 @@ async def write_tree(connection: Connection, directory: str, pieces: Pieces, dig
     return (await _run(connection, "place", directory, stamp=stamp)).strip()
 
 
-async def unpack_tree(connection: Connection, directory: str, pieces: Pieces) -> None:
+async def unpack_tree(connection: Connection, directory: str, chunks: Chunks) -> None:
     """Unpack an archive that is known to be whole as `.NAME.incoming` beside a directory, for `place_tree`."""
     try:
-        await _run(connection, "unpack", directory, pieces=pieces)
+        await _run(connection, "unpack", directory, chunks=chunks)
     except Trouble:
         with suppress(Trouble):
             await discard_incoming(connection, directory)
@@ -121,8 +121,8 @@ async def copy_tree(source: Connection, directory: str, target: Connection, to: 
         what = f"{directory} is still mounted in a container, which may write to it"
         raise Transient(what, where=source.name, fix="stop that container")
     digest = await tree_digest(source, directory)
-    async with aclosing(read_tree(source, directory)) as pieces:
-        return await write_tree(target, to, pieces, digest, stamp)
+    async with aclosing(read_tree(source, directory)) as chunks:
+        return await write_tree(target, to, chunks, digest, stamp)
 
 
 async def discard_incoming(connection: Connection, directory: str) -> None:
@@ -155,10 +155,10 @@ async def _run(
     function: str,
     *directories: str,
     stamp: str = "",
-    pieces: Pieces = (),
-    timeout: float = LONGEST,
+    chunks: Chunks = (),
+    timeout: float = TREE_TIMEOUT,
 ) -> str:
-    done = await connection.feed(_command(function, *directories, stamp=stamp), pieces, timeout=timeout)
+    done = await connection.feed(_command(function, *directories, stamp=stamp), chunks, timeout=timeout)
     if done.status:
         fix = "free up disk space" if "No space left" in done.stderr else ""
         raise Trouble(

@@ -22,7 +22,7 @@ _MISREAD = re.compile(rf"{_ESCAPE_NEEDED.pattern}|\$\([^)]*\$")
 """What a kubelet reads in another way: the same, and a `$` within what it takes for a reference."""
 
 
-def in_order(values: Mapping[str, Value]) -> dict[str, Value]:
+def sort_by_dependency(values: Mapping[str, Value]) -> dict[str, Value]:
     """The variables by name, but each after those that it refers to: a kubelet expands only earlier ones."""
     ordered: dict[str, Value] = {}
     seen: set[str] = set()
@@ -40,7 +40,7 @@ def in_order(values: Mapping[str, Value]) -> dict[str, Value]:
     return ordered
 
 
-def for_kubelet(text: str) -> str:
+def escape_for_kubelet(text: str) -> str:
     """A variable's value or an argument; it changes only if it must, so that other pods are not restarted.
 
     All references stay: a kubelet expands those that it knows, the variables of Services too, and leaves the others.
@@ -48,37 +48,39 @@ def for_kubelet(text: str) -> str:
     return _OTHER_DOLLAR.sub("$$", text) if _MISREAD.search(text) else text
 
 
-def for_kubelet_probe(word: str, values: Mapping[str, Value]) -> str:
+def expand_probe_argument(word: str, values: Mapping[str, Value]) -> str:
     """A word of a probe's command, already expanded.
 
     There, a kubelet would put in values as the manifest has them, and nothing for secrets
     (kubernetes, pkg/kubelet/container/helpers.go, `ExpandContainerCommandOnlyStatic`).
     """
-    text = without_secrets(word, expanded(values))
-    return text.replace("$", "$$") if _ESCAPE_NEEDED.search(text) or referred(text, values) else text
+    text = expand_non_secret(word, expand_variables(values))
+    return text.replace("$", "$$") if _ESCAPE_NEEDED.search(text) or referenced_variables(text, values) else text
 
 
-def expanded(values: Mapping[str, Value]) -> dict[str, Value]:
+def expand_variables(values: Mapping[str, Value]) -> dict[str, Value]:
     """The values that the container gets; one that contains a secret is a secret."""
     done: dict[str, Value] = {}
-    for name, value in in_order(values).items():
+    for name, value in sort_by_dependency(values).items():
         done[name] = _expand(value, done) if isinstance(value, str) else value
     return done
 
 
-def without_secrets(text: str, values: Mapping[str, Value]) -> str:
+def expand_non_secret(text: str, values: Mapping[str, Value]) -> str:
     """A text with the references to these expanded values replaced, except those to secrets."""
     return _replace(text, {name: value for name, value in values.items() if isinstance(value, str)})
 
 
-def referred(text: str, values: Mapping[str, Value]) -> dict[str, Value]:
+def referenced_variables(text: str, values: Mapping[str, Value]) -> dict[str, Value]:
     """The variables to which a text refers."""
     return {name: values[name] for name in _REFERENCE.findall(text) if name in values}
 
 
 def _expand(text: str, values: Mapping[str, Value]) -> Value:
     plain = {name: value for name, value in values.items() if isinstance(value, str)}
-    secrets = {name: value for name, value in referred(text, values).items() if isinstance(value, MarkedSecret)}
+    secrets = {
+        name: value for name, value in referenced_variables(text, values).items() if isinstance(value, MarkedSecret)
+    }
     if not secrets:
         return _replace(text, plain)
     texts, marks = ({name: getattr(secret, part) for name, secret in secrets.items()} for part in ("text", "mark"))

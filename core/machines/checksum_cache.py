@@ -11,7 +11,7 @@ _SETTLED = 0.02
 """Seconds that a file must have been left alone: writes within one tick of the kernel's clock get the same ctime."""
 
 
-class Checksums:
+class ChecksumCache:
     """A checksum holds as long as its file's ctime, which every write sets and no program can choose (inode(7))."""
 
     def __init__(self) -> None:

@@ -70,8 +70,8 @@ def parse_facts(desired: DesiredState, answer: str) -> Facts:
         packages={name: version for name, status, version in rows["package"] if status[1:2] == "i"},
         sysctls={key: values[sysctl_path(key)] for key in desired.sysctls if sysctl_path(key) in values},
         modules=frozenset(name for name in desired.modules if module_name(name) in loaded),
-        kept_sysctls={key: " ".join(value.split()) for key, value in rows["kept-sysctl"]},
-        kept_modules=frozenset(name for (name,) in rows["kept-module"]),
+        boot_sysctls={key: " ".join(value.split()) for key, value in rows["kept-sysctl"]},
+        boot_modules=frozenset(name for (name,) in rows["kept-module"]),
         clock=float(rows["clock"][0][0]),
         arch=rows["arch"][0][0],
     )

@@ -18,9 +18,9 @@ from core.kube.rows import Metadata
 from core.kube.rows.parts import Part
 from core.model.schema.pod import KubernetesPod
 from core.support.errors import Transient
-from core.workloads.place import ID, MANIFEST, Place
-from core.workloads.pods.context import Site
-from core.workloads.pods.manifest import API_VERSIONS, RESOURCES
+from core.workloads.pods.context import WorkloadContext
+from core.workloads.pods.rendering import API_VERSIONS, RESOURCES
+from core.workloads.tenant import ID, MANIFEST, Tenant
 
 _GONE_SECONDS = 90.0
 _WORKLOADS = {"ReplicaSet": "Deployment", "ReplicationController": "ReplicationController"}
@@ -63,34 +63,34 @@ class Replica(Part, frozen=True):
         return _WORKLOADS.get(next(owners, ""), "Pod")
 
 
-async def replace_replicas(cluster: Cluster, kind: str, place: Place, pod: str) -> None:
+async def replace_replicas(cluster: Cluster, kind: str, tenant: Tenant, pod: str) -> None:
     """End all replicas of a pod, and only then let its controller create new ones.
 
     A process that is killed here leaves the workload without replicas, which the next deployment corrects.
     """
-    replicas = await scale(cluster, kind, place.namespace, pod, 0)
+    replicas = await scale(cluster, kind, tenant.namespace, pod, 0)
     try:
-        await _wait_until_gone(cluster, place, lambda _: True, place.selector(pod))
+        await _wait_until_gone(cluster, tenant, lambda _: True, tenant.selector(pod))
     except Transient as trouble:
         fix = f"{pod} stays stopped; deploy the environment when they are gone"
         raise Transient(trouble.what, where=cluster.name, fix=fix) from None
-    await scale(cluster, kind, place.namespace, pod, replicas)
+    await scale(cluster, kind, tenant.namespace, pod, replicas)
 
 
-async def sole_writer(cluster: Cluster, namespace: str, name: str) -> tuple[str, Place, str] | None:
+async def sole_writer(cluster: Cluster, namespace: str, name: str) -> tuple[str, Tenant, str] | None:
     """Workload kind, place and name of the KubernetesPod whose only replica this is, if it has a writable claim."""
     replica = await cluster.read(paths.pod(namespace, name), Replica)
     if replica is None or not replica.writable_claims or replica.workload == "Pod":
         return None
     labels = replica.metadata.labels
-    place = Place.of(namespace, labels)
-    if not place.owns(labels) or ID not in labels or MANIFEST in labels:
+    tenant = Tenant.of(namespace, labels)
+    if not tenant.owns(labels) or ID not in labels or MANIFEST in labels:
         return None
-    replicas = _unfinished(await cluster.list(paths.pods(namespace), Replica, labels=place.selector(labels[ID])))
-    return (replica.workload, place, labels[ID]) if len(replicas) == 1 else None
+    replicas = _unfinished(await cluster.list(paths.pods(namespace), Replica, labels=tenant.selector(labels[ID])))
+    return (replica.workload, tenant, labels[ID]) if len(replicas) == 1 else None
 
 
-async def wait_for_former_writers(cluster: Cluster, place: Place, pod: KubernetesPod) -> None:
+async def wait_for_previous_writers(cluster: Cluster, tenant: Tenant, pod: KubernetesPod) -> None:
     """Wait until no terminating pod, whoever made it, writes to one of this pod's claims."""
     claims = pod.writable_claims
 
@@ -98,46 +98,48 @@ async def wait_for_former_writers(cluster: Cluster, place: Place, pod: Kubernete
         return replica.metadata.deletion_timestamp is not None and bool(replica.writable_claims & claims)
 
     if claims:
-        await _wait_until_gone(cluster, place, is_former)
+        await _wait_until_gone(cluster, tenant, is_former)
 
 
-class FormerWriters:
+class PreviousWriters:
     """Probe and apply of the stop of pods whose claim another pod or a raw object mounts now.
 
     Their own steps start them again without the claim, or remove them.
     """
 
-    def __init__(self, site: Site) -> None:
-        self._site = site
-        self._claims = {pod.name: pod.writable_claims for pod in site.pods}
+    def __init__(self, context: WorkloadContext) -> None:
+        self._context = context
+        self._claims = {pod.name: pod.writable_claims for pod in context.pods}
         self._written = {claim for claims in self._claims.values() for claim in claims}
-        for manifest in (manifest for component in site.manifests for manifest in component.manifests):
-            if manifest["metadata"].get("namespace", site.place.namespace) == site.place.namespace:
+        for manifest in (manifest for component in context.manifests for manifest in component.manifests):
+            if manifest["metadata"].get("namespace", context.tenant.namespace) == context.tenant.namespace:
                 self._written.update(_mounted_claims(manifest))
 
     async def probe(self) -> Sequence[Change]:
         return [Change("stop", f"pod {name}, whose claim moves to another pod") for name in await self._pods()]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        cluster, place = await self._site.cluster(), self._site.place
+        cluster, tenant = await self._context.cluster(), self._context.tenant
         for name, replica in (await self._pods()).items():
             if replica.workload == "Pod":
-                await cluster.delete(paths.pod(place.namespace, replica.metadata.name), uid=replica.metadata.uid)
-            elif await cluster.get(self._site.path(API_VERSIONS[replica.workload], RESOURCES[replica.workload], name)):
-                await scale(cluster, replica.workload, place.namespace, name, 0)
-            await _wait_until_gone(cluster, place, lambda _: True, place.selector(name))
+                await cluster.delete(paths.pod(tenant.namespace, replica.metadata.name), uid=replica.metadata.uid)
+            elif await cluster.get(
+                self._context.path(API_VERSIONS[replica.workload], RESOURCES[replica.workload], name)
+            ):
+                await scale(cluster, replica.workload, tenant.namespace, name, 0)
+            await _wait_until_gone(cluster, tenant, lambda _: True, tenant.selector(name))
             report(f"pod {name} stopped, because its claim moves to another pod")
 
     async def _pods(self) -> dict[str, Replica]:
-        if not self._written or not self._site.exists():
+        if not self._written or not self._context.exists():
             return {}
-        cluster, path = await self._site.cluster(), self._site.path("v1", "pods")
-        replicas = _unfinished(await cluster.list(path, Replica, labels=self._site.place.ours))
+        cluster, path = await self._context.cluster(), self._context.path("v1", "pods")
+        replicas = _unfinished(await cluster.list(path, Replica, labels=self._context.tenant.pod_selector))
         return {replica.metadata.labels[ID]: replica for replica in replicas if self._has_given_up_claim(replica)}
 
     def _has_given_up_claim(self, replica: Replica) -> bool:
         pod = replica.metadata.labels[ID]
-        if (replica.workload, pod) in self._site.raw_objects:
+        if (replica.workload, pod) in self._context.raw_objects:
             # A manifest takes over the workload itself, and with it the replacement of its replicas.
             return False
         return bool((replica.writable_claims - self._claims.get(pod, set())) & self._written)
@@ -152,12 +154,12 @@ def _mounted_claims(part: object) -> Iterator[str]:
 
 
 async def _wait_until_gone(
-    cluster: Cluster, place: Place, is_awaited: Callable[[Replica], bool], labels: str = ""
+    cluster: Cluster, tenant: Tenant, is_awaited: Callable[[Replica], bool], labels: str = ""
 ) -> None:
     def remaining(replicas: Iterable[Replica]) -> list[str]:
         return [replica.metadata.name for replica in _unfinished(replicas) if is_awaited(replica)]
 
-    path = paths.pods(place.namespace)
+    path = paths.pods(tenant.namespace)
     try:
         async with asyncio.timeout(_GONE_SECONDS):
             await wait_until(cluster, path, Replica, lambda rows: not remaining(rows.values()), labels=labels)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from core.machines import login_shell
+from core.machines.ssh import login_shell
 from core.support.errors import Refusal, Trouble, Unreachable
 from core.support.programs import Completed
 

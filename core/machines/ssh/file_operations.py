@@ -10,24 +10,24 @@ import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path, PurePosixPath
 
-from core.machines.outcome import last_lines
 from core.machines.scripts import script
+from core.machines.ssh.errors import last_lines
 from core.machines.state import Directory, File
 from core.support.errors import Trouble
 from core.support.programs import Completed
 
-PLACE = script("place.sh")
+FILE_OPERATIONS_SCRIPT = script("place.sh")
 
 _CHUNK = 1 << 18
 _OWNER = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*(:[A-Za-z0-9_][A-Za-z0-9_.-]*)?")
 
 
-def directory_pieces(directory: Directory) -> Iterator[bytes]:
+def encode_directory(directory: Directory) -> Iterator[bytes]:
     """Create a directory and its parents."""
     yield _line("directory", directory.path, mode=f"{directory.mode:04o}", owner=directory.owner)
 
 
-def absent_pieces(path: str) -> Iterator[bytes]:
+def encode_removal(path: str) -> Iterator[bytes]:
     """Remove a path and everything below it.
 
     Raises:
@@ -38,7 +38,7 @@ def absent_pieces(path: str) -> Iterator[bytes]:
     yield _line("absent", path)
 
 
-def file_pieces(file: File) -> Iterator[bytes]:
+def encode_file(file: File) -> Iterator[bytes]:
     """Write a file."""
     digest = hashlib.sha256(file.content).hexdigest()
     size, mode = str(len(file.content)), f"{file.mode:04o}"
@@ -46,19 +46,19 @@ def file_pieces(file: File) -> Iterator[bytes]:
     yield file.content
 
 
-def copy_pieces(path: str, source: str, digest: str, mode: int = 0o755) -> Iterator[bytes]:
+def encode_copy(path: str, source: str, digest: str, mode: int = 0o755) -> Iterator[bytes]:
     """Copy a file that may exist on the machine; the script reports the missing ones."""
     yield _line("copy", path, digest=digest, mode=f"{mode:04o}", owner="root")
     yield f"{_checked_path(source)}\n".encode()
 
 
-def files_pieces(files: Iterable[File]) -> Iterator[bytes]:
+def encode_files(files: Iterable[File]) -> Iterator[bytes]:
     """Write files, each path once and as it was named last: the script has one draft for a path."""
     for file in {file.path: file for file in files}.values():
-        yield from file_pieces(file)
+        yield from encode_file(file)
 
 
-def upload_pieces(local: Path, path: str, mode: int, digest: str = "") -> Iterable[bytes]:
+def encode_upload(local: Path, path: str, mode: int, digest: str = "") -> Iterable[bytes]:
     """Upload a local file in chunks; its sha256 is computed first if it is not given.
 
     Raises:

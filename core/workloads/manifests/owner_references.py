@@ -4,24 +4,24 @@ from __future__ import annotations
 
 from core.kube.client.api import Cluster, Object
 from core.workloads.manifests.live import find_live
-from core.workloads.manifests.objects import Name
+from core.workloads.object_reference import ObjectRef
 
 
-class Owners:
+class OwnerResolver:
     """The owners of a cluster's objects, each of which is read once."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._known: dict[Name, Object | None] = {}
+        self._known: dict[ObjectRef, Object | None] = {}
 
-    async def above(self, live: Object) -> dict[Name, Object]:
+    async def above(self, live: Object) -> dict[ObjectRef, Object]:
         """The owners of an object that still exist, their owners, and so on."""
-        owners: dict[Name, Object] = {}
+        owners: dict[ObjectRef, Object] = {}
         dependents = [live]
         while dependents:
             metadata = dependents.pop()["metadata"]
             for reference in metadata.get("ownerReferences") or ():
-                name = Name(
+                name = ObjectRef(
                     reference["apiVersion"], reference["kind"], metadata.get("namespace", ""), reference["name"]
                 )
                 owner = await self._read(name)
@@ -30,7 +30,7 @@ class Owners:
                     dependents.append(owner)
         return owners
 
-    async def _read(self, name: Name) -> Object | None:
+    async def _read(self, name: ObjectRef) -> Object | None:
         if name not in self._known:
             self._known[name] = (await find_live(self._cluster, [name])).get(name)
         return self._known[name]

@@ -10,7 +10,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import AsyncIterable, AsyncIterator, Iterable
 
-Pieces = Iterable[bytes] | AsyncIterable[bytes]
+Chunks = Iterable[bytes] | AsyncIterable[bytes]
 """The input of a command."""
 
 _MARKER = "gondolier-begins"
@@ -32,15 +32,15 @@ def login_command(script: bytes, *, root: bool, password: bool) -> str:
     return f"{_as_root(root, password)}sh -c {shlex.quote(begin)}"
 
 
-async def after_script(script: bytes, pieces: Pieces) -> AsyncIterator[bytes]:
+async def prepend_script(script: bytes, chunks: Chunks) -> AsyncIterator[bytes]:
     """The input of the login shell's line: the script, then the command's own."""
     yield script
-    if isinstance(pieces, AsyncIterable):
-        async for piece in pieces:
-            yield piece
+    if isinstance(chunks, AsyncIterable):
+        async for chunk in chunks:
+            yield chunk
     else:
-        for piece in pieces:
-            yield piece
+        for chunk in chunks:
+            yield chunk
 
 
 def command_output(output: bytes) -> bytes | None:

@@ -16,11 +16,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from core.machines import login_shell
-from core.machines.access import Access
-from core.machines.file_operations import PLACE, file_operation_error, files_pieces, upload_pieces
-from core.machines.login_shell import Pieces, after_script
-from core.machines.outcome import (
+from core.machines.scripts import script
+from core.machines.ssh import login_shell
+from core.machines.ssh.access import Access
+from core.machines.ssh.errors import (
     CommandNotStarted,
     ConnectionRejected,
     LoginRefused,
@@ -28,7 +27,8 @@ from core.machines.outcome import (
     login_refusal,
     shorten_command,
 )
-from core.machines.scripts import script
+from core.machines.ssh.file_operations import FILE_OPERATIONS_SCRIPT, encode_files, encode_upload, file_operation_error
+from core.machines.ssh.login_shell import Chunks, prepend_script
 from core.machines.state import DesiredState, File
 from core.support.backoff import Backoff
 from core.support.errors import Trouble, Unreachable
@@ -37,8 +37,8 @@ from core.support.programs import Completed
 if TYPE_CHECKING:
     from asyncssh import SSHClientConnection, SSHReader, SSHWriter
 
-    from core.machines.facts import GatheredFacts
-    from core.machines.ssh import Process
+    from core.machines.observed import GatheredFacts
+    from core.machines.ssh.transport import Process
     from core.support.shared_requests import BatchedRequests
 
 CONNECT_TIMEOUT = 10.0
@@ -116,23 +116,25 @@ class Connection:
             raise command_error(self.name, command, done)
         return done
 
-    async def feed(self, command: str, pieces: Pieces, *, timeout: float = 60) -> Completed:
+    async def feed(self, command: str, chunks: Chunks, *, timeout: float = 60) -> Completed:
         """Run a command with the pieces as its input, which are read while they are sent; any exit status is returned.
 
         Raises:
             Unreachable: the connection was lost or the timeout expired.
             Refusal: the machine refuses the login.
         """
+        from core.machines.ssh import transport
+
         try:
             async with (
                 asyncio.timeout(timeout),
                 self._channels,
                 self._translate_errors(f"`{shorten_command(command)}`"),
             ):
-                from core.machines import ssh
-
                 script = command.encode()
-                return await ssh.finish_command(await self._start(script), after_script(script, pieces), self._password)
+                return await transport.finish_command(
+                    await self._start(script), prepend_script(script, chunks), self._password
+                )
         except TimeoutError as error:
             what = f"`{shorten_command(command)}` did not finish within {timeout:.0f} s"
             raise Unreachable(what, where=self.name) from error
@@ -144,12 +146,12 @@ class Connection:
             Trouble: the command failed.
             Unreachable: the connection was lost.
         """
-        from core.machines import ssh
+        from core.machines.ssh import transport
 
         wrapped = f"{_STREAM}\nstream {shlex.quote(command)}".encode()
         async with self._channels, self._translate_errors(f"`{shorten_command(command)}`"):
             process = await self._start(wrapped)
-            async with contextlib.aclosing(ssh.stream_lines(process, wrapped, self._password)) as lines:
+            async with contextlib.aclosing(transport.stream_lines(process, wrapped, self._password)) as lines:
                 try:
                     async for line in lines:
                         yield line
@@ -158,14 +160,14 @@ class Connection:
 
     async def receive(self, command: str) -> AsyncGenerator[bytes, None]:
         """Yield a command's output in pieces, as they arrive. Raises `Trouble` if it failed, `Unreachable` if lost."""
-        from core.machines import ssh
+        from core.machines.ssh import transport
 
         script = command.encode()
         async with self._channels, self._translate_errors(f"`{shorten_command(command)}`"):
-            pieces = ssh.output_pieces(await self._start(script), script, self._password)
-            async with contextlib.aclosing(pieces):
-                async for piece in pieces:
-                    yield piece
+            chunks = transport.stream_chunks(await self._start(script), script, self._password)
+            async with contextlib.aclosing(chunks):
+                async for chunk in chunks:
+                    yield chunk
 
     async def put(self, *files: File, timeout: float = 60) -> None:
         """Write files atomically in one round trip (temporary file, checksum, fsync, rename).
@@ -174,16 +176,16 @@ class Connection:
             Trouble: a file could not be written; the files before it were written.
             Unreachable: the connection was lost or the timeout expired.
         """
-        await self.place(files_pieces(files), timeout=timeout)
+        await self.run_file_operations(encode_files(files), timeout=timeout)
 
-    async def place(self, pieces: Iterable[bytes], *, timeout: float = 60) -> str:
-        """Run operations from `core.machines.file_operations` in one round trip and return the script's output.
+    async def run_file_operations(self, chunks: Iterable[bytes], *, timeout: float = 60) -> str:
+        """Run operations from `core.machines.ssh.file_operations` in one round trip and return the script's output.
 
         Raises:
             Trouble: an operation failed; the operations before it were applied.
             Unreachable: the connection was lost or the timeout expired.
         """
-        done = await self.feed(PLACE, pieces, timeout=timeout)
+        done = await self.feed(FILE_OPERATIONS_SCRIPT, chunks, timeout=timeout)
         if done.status:
             raise file_operation_error(self.name, done)
         return done.stdout
@@ -218,8 +220,8 @@ class Connection:
             Unreachable: the connection was lost or the timeout expired.
         """
         async with self._gates.uploads:
-            pieces = await asyncio.to_thread(upload_pieces, local, remote, mode, sha256)
-            await self.place(pieces, timeout=timeout)
+            chunks = await asyncio.to_thread(encode_upload, local, remote, mode, sha256)
+            await self.run_file_operations(chunks, timeout=timeout)
 
     async def forward_socket(self, remote_path: str) -> Path:
         """Forward a private local socket to a socket on the machine; it is renewed after a lost connection.
@@ -227,7 +229,7 @@ class Connection:
         Raises:
             Unreachable: the machine does not respond.
         """
-        from core.machines import ssh
+        from core.machines.ssh import transport
 
         async with self._forwarding:
             link = await self._session()
@@ -235,7 +237,7 @@ class Connection:
             if known is None or known[0] is not link:
                 path = known[1] if known else self._private_directory() / f"{len(self._sockets)}.sock"
                 async with self._translate_errors(f"forwarding {remote_path}"):
-                    await ssh.listen(link, path, remote_path)
+                    await transport.listen(link, path, remote_path)
                 self._sockets[remote_path] = link, path
             return self._sockets[remote_path][1]
 
@@ -246,14 +248,14 @@ class Connection:
         Raises:
             Unreachable: the machine does not respond.
         """
-        from core.machines import ssh
+        from core.machines.ssh import transport
 
         async with self._forwarding:
             link = await self._session()
             known = self._ports.get((host, port))
             if known is None or known[0] is not link:
                 async with self._translate_errors(f"forwarding port {port}"):
-                    local = await ssh.listen_port(link, known[1] if known else 0, host, port)
+                    local = await transport.listen_port(link, known[1] if known else 0, host, port)
                 self._ports[host, port] = link, local
             return self._ports[host, port][1]
 
@@ -266,11 +268,11 @@ class Connection:
         Raises:
             Unreachable: the connection was lost or refused, or the timeout expired.
         """
-        from core.machines import ssh
+        from core.machines.ssh import transport
 
         try:
             async with asyncio.timeout(timeout), self._channels, self._translate_errors(f"a request to {host}:{port}"):
-                reader, writer = await ssh.open_tcp(await self._session(), host, port)
+                reader, writer = await transport.open_tcp(await self._session(), host, port)
                 try:
                     yield reader, writer
                 finally:
@@ -289,7 +291,7 @@ class Connection:
             Unreachable, LoginRefused: the most specific error when the deadline expires.
         """
         last: Trouble = Unreachable("no SSH connection was attempted", where=self.name)
-        pauses = Backoff(_FIRST_PAUSE, _LONGEST_PAUSE)
+        backoff = Backoff(_FIRST_PAUSE, _LONGEST_PAUSE)
         try:
             async with asyncio.timeout(deadline):
                 while True:
@@ -301,7 +303,7 @@ class Connection:
                     except Unreachable as trouble:
                         # sshd stops responding after several refused logins: the refusal is the cause.
                         last = last if isinstance(last, LoginRefused) else trouble
-                    await pauses.wait()
+                    await backoff.wait()
         except TimeoutError:
             what = f"{last.what} (waited {deadline:.0f} s)"
             raise type(last)(what, where=last.where, fix=last.fix) from last
@@ -326,17 +328,17 @@ class Connection:
 
         sshd counts a session for a moment after its command has ended, so a refused session is retried.
         """
-        from core.machines import ssh
+        from core.machines.ssh import transport
 
         self._raise_recent_refusal()
         line = login_shell.login_command(script, root=self.access.user == "root", password=self._password is not None)
-        pauses = Backoff()
+        backoff = Backoff()
         for _ in range(_SESSION_ATTEMPTS):
             link = await self._session()
-            if process := await ssh.start_command(link, line):
+            if process := await transport.start_command(link, line):
                 return process
             if not link.is_closed():
-                await pauses.wait()
+                await backoff.wait()
         raise Unreachable(
             "sshd refused to open another session", where=self.name, fix="check MaxSessions in its sshd_config"
         )
@@ -351,11 +353,11 @@ class Connection:
 
     async def _dial(self, tunnel: SSHClientConnection | None, connect_timeout: float) -> SSHClientConnection:
         """Log in, unless the machine has just refused a login; in that case raise the same error again."""
-        from core.machines import ssh
+        from core.machines.ssh import transport
 
         self._raise_recent_refusal()
         try:
-            return await ssh.dial(self.access, tunnel, connect_timeout)
+            return await transport.dial(self.access, tunnel, connect_timeout)
         except LoginRefused as refused:
             self._refused = time.monotonic(), refused
             raise
@@ -372,8 +374,8 @@ class Connection:
     @asynccontextmanager
     async def _translate_errors(self, doing: str) -> AsyncGenerator[None, None]:
         """Translate the errors of a lost connection and of a login without a shell; others pass unchanged."""
-        from core.machines import ssh
-        from core.machines.ssh_errors import error_reason
+        from core.machines.ssh import transport
+        from core.machines.ssh.login_errors import error_reason
 
         try:
             yield
@@ -385,7 +387,7 @@ class Connection:
                 # Some machines lock the user after three wrong passwords (pam_faillock(8)).
                 self._refused = time.monotonic(), refused
             raise refused from None
-        except ssh.LOST as error:
+        except transport.CONNECTION_ERRORS as error:
             what = f"the connection was lost during {doing}: {error_reason(error)}"
             raise Unreachable(what, where=self.name) from error
 

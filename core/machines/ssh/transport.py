@@ -11,16 +11,16 @@ from collections.abc import AsyncGenerator, AsyncIterable, Awaitable, Callable, 
 from pathlib import Path
 from typing import TypeAlias, TypeVar
 
-from core.machines import login_shell
-from core.machines.access import Access
-from core.machines.login_keys import LoginKey, login_keys
-from core.machines.outcome import CommandNotStarted
-from core.machines.ssh_errors import PIN_FIX, LoginObserver, translate_login_error
-from core.machines.ssh_library import asyncssh
+from core.machines.ssh import login_shell
+from core.machines.ssh.access import Access
+from core.machines.ssh.errors import CommandNotStarted
+from core.machines.ssh.library import asyncssh
+from core.machines.ssh.login_errors import PIN_FIX, LoginObserver, translate_login_error
+from core.machines.ssh.login_keys import LoginKey, login_keys
 from core.support.errors import Refusal, Trouble
 from core.support.programs import Completed
 
-LOST = (asyncssh.Error, OSError)
+CONNECTION_ERRORS = (asyncssh.Error, OSError)
 """Errors that asyncssh raises when a connection or a channel fails, including timeouts."""
 
 Process: TypeAlias = "asyncssh.SSHClientProcess[bytes]"
@@ -87,7 +87,7 @@ async def _dial(
             keepalive_interval=KEEPALIVE_INTERVAL,
             keepalive_count_max=KEEPALIVE_COUNT,
         )
-    except (*LOST, ValueError, RuntimeError) as error:
+    except (*CONNECTION_ERRORS, ValueError, RuntimeError) as error:
         raise translate_login_error(access, error, pinned, observer) from error
 
 
@@ -124,7 +124,7 @@ async def _opened(opening: Awaitable[Channel], close: Callable[[Channel], None])
         raise
 
 
-async def finish_command(process: Process, pieces: AsyncIterable[bytes], password: bytes | None) -> Completed:
+async def finish_command(process: Process, chunks: AsyncIterable[bytes], password: bytes | None) -> Completed:
     """Send the pieces to a command's standard input and wait for it; `password` is given to sudo if it asks.
 
     Raises:
@@ -136,8 +136,8 @@ async def finish_command(process: Process, pieces: AsyncIterable[bytes], passwor
         before = b"" if password is None else await _answer_sudo(process, password)
         # A command may exit before it has read all of its input; its status tells why.
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
-            async for piece in pieces:
-                process.stdin.write(piece)
+            async for chunk in chunks:
+                process.stdin.write(chunk)
                 await process.stdin.drain()
             process.stdin.write_eof()
         return await _wait_for_result(process, before)
@@ -172,7 +172,7 @@ async def stream_lines(process: Process, script: bytes, password: bytes | None) 
         raise Trouble(f"the command failed with status {status}: {last}")
 
 
-async def output_pieces(process: Process, script: bytes, password: bytes | None) -> AsyncGenerator[bytes, None]:
+async def stream_chunks(process: Process, script: bytes, password: bytes | None) -> AsyncGenerator[bytes, None]:
     """Yield a script's standard output in pieces as it arrives.
 
     Raises:
@@ -184,8 +184,8 @@ async def output_pieces(process: Process, script: bytes, password: bytes | None)
         await _answer_sudo(process, password or b"")
         process.stdin.write(script)
         process.stdin.write_eof()
-        while piece := await process.stdout.read(_PIECE):
-            yield piece
+        while chunk := await process.stdout.read(_PIECE):
+            yield chunk
         done = await process.wait()
         status = _status(done.returncode)
     finally:
@@ -264,7 +264,7 @@ async def listen_port(link: asyncssh.SSHClientConnection, local: int, host: str,
 
 
 def _terminate(process: Process) -> None:
-    with contextlib.suppress(*LOST):
+    with contextlib.suppress(*CONNECTION_ERRORS):
         process.terminate()
     process.close()
 

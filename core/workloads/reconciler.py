@@ -2,11 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from typing import Protocol
 
 from core.engine.changes import summarise
-from core.engine.step import Report, Step
+from core.engine.step import Change, Report, Step
 from core.support.errors import Unsettled
+
+
+class Reconciler(Protocol):
+    """The probe and the apply of one step."""
+
+    async def probe(self) -> Sequence[Change]: ...
+
+    async def apply(self, changes: Sequence[Change], report: Report, /) -> None: ...
 
 
 async def apply_steps(steps: Iterable[Step], report: Report) -> None:

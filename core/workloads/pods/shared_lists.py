@@ -11,7 +11,7 @@ from core.support.shared_requests import SharedRequest
 Row = TypeVar("Row")
 
 
-class Lists:
+class SharedLists:
     """Lists of one cluster's objects; concurrent callers share one request. `cluster` opens the cluster."""
 
     def __init__(self, cluster: Callable[[], Awaitable[Cluster]]) -> None:
