@@ -7,7 +7,8 @@ of these names moves; `pyproject.toml` bounds Textual to the tested minor versio
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any, TextIO
+from io import TextIOWrapper
+from typing import Any
 
 from textual._xterm_parser import XTermParser
 from textual.binding import BindingsMap
@@ -73,7 +74,7 @@ def set_web_parser(parser: type[InputParser]) -> None:
 class TerminalDriver(LinuxDriver):
     """Textual's terminal driver, which needs no handler for SIGCONT and can draw on any file."""
 
-    def draw_on(self, file: TextIO | None) -> None:
+    def draw_on(self, file: TextIOWrapper | None) -> None:
         """Use this file instead of standard error; call it before the driver starts."""
         self._file = file
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from functools import partial
 
 import pytest
 
@@ -17,7 +16,7 @@ from tests.tui.driving import Driven, dialog, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import EVENTS, NOON, PREVIEW, RECORD, RUN, finished, lab, told
 from tests.tui.objects.test_objects import command
-from tui.actions.environments import show_plan
+from tui.actions.drafts import deploy_from_plan
 from tui.app import GondolierApp
 from tui.dialogs.text import TextScreen
 from tui.documents.conflict_screen import ConflictScreen
@@ -71,7 +70,11 @@ async def test_a_plan_shows_steps_voters_and_risks_and_can_be_deployed(console: 
 async def test_the_run_is_shown_although_another_environment_was_selected(console: Open, fake: FakeBackend) -> None:
     fake.documents.states["shop-prod"] = fake.documents.states["lab"]
     async with console() as driven:
-        start_worker(driven.main, partial(show_plan, driven.main, "shop-prod"), "test")
+
+        async def deploy_shop() -> None:
+            await deploy_from_plan(driven.main, "shop-prod")
+
+        start_worker(driven.main, deploy_shop, "test")
         await screen_text(driven, PlanScreen, "#plan", "etcd on kube-5")
         await driven.press("D")
         await driven.until(lambda: fake.called("deploy") == [("deploy", "shop-prod")])

@@ -199,10 +199,10 @@ async def test_the_driver_draws_on_the_chosen_file(handlers: dict[int, Any], mon
     def start_writer(file: object) -> None:
         raise LookupError(file)
 
-    driver, file = TerminalDriver(cast("App[None]", None)), io.StringIO()
+    driver, file = TerminalDriver(cast("App[None]", None)), io.TextIOWrapper(io.BytesIO())
     driver.draw_on(file)
     monkeypatch.setattr("os.isatty", lambda descriptor: False)
     monkeypatch.setattr("textual.drivers.linux_driver.WriterThread", start_writer)
     with pytest.raises(LookupError) as raised:
-        driver.start_application_mode()
+        driver.start_application_mode()  # type: ignore[no-untyped-call]
     assert raised.value.args == (file,)

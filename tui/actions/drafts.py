@@ -1,12 +1,14 @@
-"""Conflicts between drafts: the user's own with a later deployment, and the user's own with another user's."""
+"""Edits and deploys drafts, and resolves their conflicts with later deployments and with other users' drafts."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from core.api.home.documents import DocumentState, OtherDraft
 from core.model.parsing.document_merge import merge_documents
+from tui.actions.consent import start_run
 from tui.state.console_actions import Offer
 from tui.widgets.conflict import Conflict, difference
 from tui.widgets.messages import Notice
@@ -139,8 +141,49 @@ async def _ask_resolution(
 
 async def _merge(screen: MainView, environment: str, sides: Conflict, base: int) -> None:
     """Open the form with both changes merged; for conflicts, which it lists, the user's own version is used."""
-    from tui.actions.environments import open_form
-
     merged = merge_documents(sides.base, sides.mine, sides.theirs)
     title = f"Merged document of {environment}"
     await open_form(screen, title, merged.text, base, notes=merged.collisions, original=sides.mine)
+
+
+async def open_form(
+    screen: MainView,
+    title: str,
+    text: str,
+    base: int | None,
+    *,
+    notes: Sequence[str] = (),
+    original: str | None = None,
+) -> None:
+    """Edit this text in a form, save it as the draft, and show the plan if the user wants to.
+
+    `base` is the deployed version that the text is based on; the form marks differences from `original` as changes.
+    """
+    from tui.documents.document_screen import DocumentScreen
+
+    result = await screen.app.push_screen_wait(
+        DocumentScreen(screen.shared, title, text, base, notes=notes, original=original)
+    )
+    if result is None:
+        return
+    name, next_step = result
+    await show_saved_draft(screen, name, "draft saved", next_step == "plan")
+
+
+async def show_saved_draft(screen: MainView, environment: str, message: str, plan: bool) -> None:
+    """Show the plan of a new draft if requested; unless it is deployed there, show the message."""
+    screen.action_retry()
+    screen.select_environment(environment)
+    if not (plan and await deploy_from_plan(screen, environment)):
+        screen.show_notice(Notice(f"{environment}: {message}; press P for the plan", "ready"))
+
+
+async def deploy_from_plan(screen: MainView, environment: str) -> bool:
+    """Show the plan; returns True if the user deployed it."""
+    from tui.runs.plan_screen import PlanScreen
+
+    if not await resolve_stale_draft(screen, environment):
+        return False
+    if not await screen.app.push_screen_wait(PlanScreen(screen.shared, environment)):
+        return False
+    return await start_run(screen, environment)

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from tui.actions.consent import start_run
-from tui.actions.drafts import resolve_stale_draft, show_draft
+from tui.actions.drafts import deploy_from_plan, open_form, resolve_stale_draft, show_draft, show_saved_draft
 from tui.dialogs.form import Field
 from tui.state.console_actions import Offer
 from tui.widgets.messages import Notice
@@ -26,23 +26,7 @@ async def logs(screen: MainView, offer: Offer) -> None:
 
 async def plan(screen: MainView, offer: Offer) -> None:
     """Show the plan, from which the user can deploy."""
-    await show_plan(screen, _name(offer))
-
-
-async def show_plan(screen: MainView, environment: str) -> None:
-    """Show the plan, and deploy if the user wants to."""
-    await _deploy_from_plan(screen, environment)
-
-
-async def _deploy_from_plan(screen: MainView, environment: str) -> bool:
-    """Show the plan; returns True if the user deployed it."""
-    from tui.runs.plan_screen import PlanScreen
-
-    if not await resolve_stale_draft(screen, environment):
-        return False
-    if not await screen.app.push_screen_wait(PlanScreen(screen.shared, environment)):
-        return False
-    return await start_run(screen, environment)
+    await deploy_from_plan(screen, _name(offer))
 
 
 async def deploy(screen: MainView, offer: Offer) -> None:
@@ -67,38 +51,6 @@ async def edit(screen: MainView, offer: Offer) -> None:
         await open_form(screen, f"Document of {environment}", state.text, state.version, notes=state.notes)
 
 
-async def open_form(
-    screen: MainView,
-    title: str,
-    text: str,
-    base: int | None,
-    *,
-    notes: Sequence[str] = (),
-    original: str | None = None,
-) -> None:
-    """Edit this text in a form, save it as the draft, and show the plan if the user wants to.
-
-    `base` is the deployed version that the text is based on; the form marks differences from `original` as changes.
-    """
-    from tui.documents.document_screen import DocumentScreen
-
-    result = await screen.app.push_screen_wait(
-        DocumentScreen(screen.shared, title, text, base, notes=notes, original=original)
-    )
-    if result is None:
-        return
-    name, next_step = result
-    await _after_draft(screen, name, "draft saved", next_step == "plan")
-
-
-async def _after_draft(screen: MainView, environment: str, message: str, plan: bool) -> None:
-    """Show the plan of a new draft if requested; unless it is deployed there, show the message."""
-    screen.action_retry()
-    screen.select_environment(environment)
-    if not (plan and await _deploy_from_plan(screen, environment)):
-        screen.show_notice(Notice(f"{environment}: {message}; press P for the plan", "ready"))
-
-
 async def catalogue(screen: MainView, offer: Offer) -> None:
     """Show the catalogue, from which the user can add applications."""
     await show_catalogue(screen, _name(offer))
@@ -112,7 +64,7 @@ async def show_catalogue(screen: MainView, environment: str, text: str = "") -> 
     if result is None:
         return
     name, next_step = result
-    await _after_draft(screen, environment, f"{name} added to the draft", next_step == "plan")
+    await show_saved_draft(screen, environment, f"{name} added to the draft", next_step == "plan")
 
 
 async def document(screen: MainView, offer: Offer) -> None:

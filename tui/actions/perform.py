@@ -3,24 +3,24 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
-from functools import partial
 from typing import TYPE_CHECKING
 
 from core.api.objects import Target
 from core.api.operations import EditConflict, Replaced, Unconfirmed
-from core.support.errors import Trouble
 from tui.actions.consent import start_run
 from tui.actions.container import choose_container
 from tui.actions.environments import ENVIRONMENT_ACTIONS
-from tui.actions.guardrails import confirm_removals, pass_removals
-from tui.actions.releases import find_caution
+from tui.actions.guardrails import confirm_removals
+from tui.actions.managers import caution_text
+from tui.actions.operate import operate
 from tui.actions.show import VIEW_ACTIONS
+from tui.actions.why import why
 from tui.dialogs.ask import AskScreen
 from tui.dialogs.confirm import ConfirmScreen
-from tui.dialogs.form import Field, Value
-from tui.dialogs.questions import UNCONFIRMED, guardrail_field, live_fields, live_question, port_field, question
+from tui.dialogs.form import Field
+from tui.dialogs.questions import guardrail_field, live_fields, live_question, port_field, question
 from tui.documents.conflict_screen import Conflict, ConflictScreen, Resolution
 from tui.state.console_actions import Offer
 from tui.state.context import describe_error
@@ -48,6 +48,8 @@ async def perform(screen: MainView, chosen: Offer) -> None:
         await ENVIRONMENT_ACTIONS[name](screen, offer)
     elif name in VIEW_ACTIONS:
         await VIEW_ACTIONS[name](screen, offer)
+    elif name == "why":
+        await why(screen, offer, perform)
     elif name == "edit":
         await _edit(screen, offer)
     elif name == "forward":
@@ -94,45 +96,6 @@ async def _run(screen: MainView, offer: Offer) -> None:
     await screen.show_run(environment)
 
 
-async def operate(screen: MainView, offer: Offer, given: Mapping[str, str] | None = None) -> None:
-    """Run an operation on live objects after asking for its arguments; `given` fills in some of them."""
-    arguments = await _arguments(screen, offer, given or {})
-    if arguments is None:
-        return
-    live, objects = screen.shared.ask().live, await pass_removals(screen, offer, arguments)
-    if objects is None:
-        return
-    title = f"{offer.action.title}: {offer.target}"
-    if offer.action.id == "drain":
-        screen.show_operations()
-    operation = await screen.operations.perform(live, title, offer.action.id, objects, arguments)
-    if offer.action.id in UNCONFIRMED and (caution := await _caution_text(screen, offer)):
-        # There was no question with this warning.
-        screen.show_notice(Notice(". ".join([operation.notice, *caution]), "degraded"))
-
-
-async def _arguments(
-    screen: MainView, offer: Offer, given: Mapping[str, str]
-) -> dict[str, str | int | bool | None] | None:
-    """Ask for the arguments of an action, if it has any; returns None if the user cancels."""
-    if offer.action.id in UNCONFIRMED and not offer.text_to_type:
-        return {}
-    command = screen.shared.ask().live.command(offer.action.id, offer.selection.objects, given or None)
-    confirmation, caution = live_question(offer, command), partial(find_caution, screen, offer)
-    fields = [replace(field, text=given.get(field.name, field.text)) for field in live_fields(offer)]
-    if not fields:
-        return {} if await screen.app.push_screen_wait(ConfirmScreen(screen.shared, confirmation, caution)) else None
-    values = await screen.app.push_screen_wait(AskScreen(screen.shared, confirmation, fields, find_caution=caution))
-    if values is None:
-        return None
-    names = {ask.name for ask in offer.action.asks}
-    return {name: _argument(value) for name, value in values.items() if name in names}
-
-
-def _argument(value: Value) -> str | int | bool | None:
-    return int(value) if isinstance(value, float) else value
-
-
 async def _forward(screen: MainView, offer: Offer) -> None:
     """Forward a local port to the object."""
     target = offer.selection.objects[0]
@@ -161,7 +124,7 @@ async def _edit(screen: MainView, offer: Offer) -> None:
     from tui.terminal.editor import edit_text
 
     live, target = screen.shared.ask().live, offer.selection.objects[0]
-    base, caution = await asyncio.gather(live.yaml(target), _caution_text(screen, offer))
+    base, caution = await asyncio.gather(live.yaml(target), caution_text(screen, offer))
     unchanged, notes = base, [f"{target} of {target.cluster}: close the file unchanged to cancel", *caution]
     text = base
     while (text := await edit_text(screen.app, text, f"{target.name}.yaml", notes)) not in (unchanged, ""):
@@ -192,15 +155,6 @@ async def _replace(screen: MainView, offer: Offer, base: str, text: str) -> Repl
         if targets is None:
             raise
         return await live.replace(targets[0], base, text)
-
-
-async def _caution_text(screen: MainView, offer: Offer) -> Sequence[str]:
-    """A note if something would revert an edit; without it if that cannot be found out."""
-    try:
-        caution = await find_caution(screen, offer)
-    except Trouble:
-        return ()
-    return caution.sentences if caution is not None else ()
 
 
 async def _resolve(screen: MainView, target: Target, conflict: EditConflict) -> Resolution | None:

@@ -14,7 +14,6 @@ from tui.actions.incident import save_incident
 from tui.actions.inside import etcd_text, gateway_text
 from tui.actions.releases import release, release_objects
 from tui.actions.secret_values import reveal
-from tui.actions.why import why
 from tui.dialogs.choose import Choice, ChooseScreen
 from tui.dialogs.text import TextScreen
 from tui.logs.feed import TAIL, UNITS, LogFeed
@@ -186,7 +185,6 @@ def _live(screen: MainView) -> LiveApi:
 VIEW_ACTIONS: Mapping[str, ViewAction] = {
     "describe": describe,
     "yaml": yaml,
-    "why": why,
     "instance-logs": logs,
     "previous-logs": previous_logs,
     "service-logs": service_logs,

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from tui.actions.environments import new, open_form
+from tui.actions.drafts import open_form
+from tui.actions.environments import new
 
 if TYPE_CHECKING:
     from tui.actions.main_view import MainView

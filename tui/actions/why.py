@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -28,7 +28,11 @@ if TYPE_CHECKING:
     from tui.state.operations import Operations
 
 
-async def why(screen: MainView, offer: Offer) -> None:
+Perform = Callable[["MainView", Offer], Awaitable[None]]
+"""Runs any action, such as a remedy that the user chooses on the page."""
+
+
+async def why(screen: MainView, offer: Offer, perform: Perform) -> None:
     """Say why the object, the declared pod, or the worst part of the cluster or environment is not healthy."""
     selected = offer.selection
     target = selected.objects[0] if selected.objects else None
@@ -39,18 +43,19 @@ async def why(screen: MainView, offer: Offer) -> None:
         name = selected.place or selected.environment.environment
         screen.show_notice(Notice(f"nothing is known to be wrong with {name}", "unknown"))
         return
-    _open_page(screen, selected, target)
+    _open_page(screen, selected, target, perform)
 
 
-def _open_page(main: MainView, selected: Selection, target: Target) -> None:
-    links = _PageWays(main, replace(selected, component=None, objects=()))
+def _open_page(main: MainView, selected: Selection, target: Target, perform: Perform) -> None:
+    links = _PageWays(main, replace(selected, component=None, objects=()), perform)
     main.app.push_screen(DiagnosisScreen(main.shared, target, Ways(links.open, links.refusal, links.review)))
 
 
 class _PageWays:
     """Runs actions for the page as the main screen runs them for its selection."""
 
-    def __init__(self, main: MainView, selected: Selection) -> None:
+    def __init__(self, main: MainView, selected: Selection, perform: Perform) -> None:
+        self._perform = perform
         self._main = main
         self._selected = selected
 
@@ -75,16 +80,14 @@ class _PageWays:
 
     def open(self, page: DiagnosisScreen, link: ActionLink) -> None:
         if link.action == "why":
-            _open_page(self._main, self._selected, link.target)
+            _open_page(self._main, self._selected, link.target, self._perform)
         else:
-            start_worker(page, partial(self._perform, page, link), "actions", exclusive=False)
+            start_worker(page, partial(self._run, page, link), "actions", exclusive=False)
 
-    async def _perform(self, page: DiagnosisScreen, link: ActionLink) -> None:
-        from tui.actions.perform import perform
-
+    async def _run(self, page: DiagnosisScreen, link: ActionLink) -> None:
         offer = Offer(action(link.action), self._selection(link), None)
         try:
-            await perform(_OnPage(self._main.shared, self._main, page, link.target), offer)
+            await self._perform(_OnPage(self._main.shared, self._main, page, link.target), offer)
         except Exception as error:
             page.show_notice(f"{offer.action.title}: {describe_error(error)}")
 

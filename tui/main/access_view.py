@@ -3,20 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from core.api.live.access import AccessRule, AccessRules
 from core.api.objects import ClusterRef, Kind, Right
+from tui.main.base_screen import BaseScreen
 from tui.state.command_line import CommandError
 from tui.widgets.messages import Notice
-
-if TYPE_CHECKING:
-    from tui.main.main_screen import MainScreen
 
 USAGE = "write `:can-i`, `:can-i NAMESPACE`, or with an action `:can-i NAMESPACE delete pods`"
 
 
-async def can_i(screen: MainScreen, cluster: ClusterRef, namespace: str, words: Sequence[str]) -> None:
+async def can_i(screen: BaseScreen, cluster: ClusterRef, namespace: str, words: Sequence[str]) -> None:
     """Show the rules of a namespace, or answer for one action; `namespace` is the shown one.
 
     Raises:
@@ -31,7 +28,7 @@ async def can_i(screen: MainScreen, cluster: ClusterRef, namespace: str, words: 
     await _answer(screen, cluster, named[0] if named else namespace, verb, resource)
 
 
-def _show_rules(screen: MainScreen, cluster: ClusterRef, namespace: str) -> None:
+def _show_rules(screen: BaseScreen, cluster: ClusterRef, namespace: str) -> None:
     from tui.dialogs.text import TextScreen
 
     async def read() -> str:
@@ -41,9 +38,9 @@ def _show_rules(screen: MainScreen, cluster: ClusterRef, namespace: str) -> None
     screen.app.push_screen(TextScreen(screen.shared, title, read, "describe"))
 
 
-async def _answer(screen: MainScreen, cluster: ClusterRef, namespace: str, verb: str, resource: str) -> None:
+async def _answer(screen: BaseScreen, cluster: ClusterRef, namespace: str, verb: str, resource: str) -> None:
     plural, _, part = resource.partition("/")
-    kind = _find_kind(await screen.actions.knowledge.kinds(cluster), plural)
+    kind = _find_kind(await screen.knowledge.kinds(cluster), plural)
     right = Right(verb, kind.resource, kind.group, part, namespace if kind.namespaced else "")
     answers = (await screen.shared.ask().live.rights([(cluster, right)])).answers
     if (cluster, right) not in answers:

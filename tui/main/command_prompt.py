@@ -1,4 +1,4 @@
-"""The command prompt, and the dialogs that choose a bookmark or a theme."""
+"""The command prompt, and the dialog that chooses a bookmark."""
 
 from __future__ import annotations
 
@@ -7,20 +7,20 @@ from typing import TYPE_CHECKING
 
 from textual.widget import Widget
 
+from tui.main.base_screen import BaseScreen
 from tui.state.context import describe_error
 from tui.widgets.background_work import start_opening, start_worker
-from tui.widgets.messages import Notice, ThemeChosen
+from tui.widgets.messages import Notice
 from tui.widgets.notice_line import NoticeLine
 
 if TYPE_CHECKING:
     from tui.main.commands import Commands
-    from tui.main.main_screen import MainScreen
 
 
 class CommandPrompt:
     """Asks for commands on the main screen and runs them."""
 
-    def __init__(self, screen: MainScreen) -> None:
+    def __init__(self, screen: BaseScreen) -> None:
         self._screen = screen
         self._previous_focus: Widget | None = None
 
@@ -92,23 +92,3 @@ class CommandPrompt:
             self._screen.show_notice(Notice(describe_error(error)))
             return
         self._screen.show_notice(Notice(f"bookmark added: :{command} – press b to list bookmarks", "ready"))
-
-    def choose_from_themes(self) -> None:
-        """Let the user choose a theme; the one under the cursor is previewed."""
-        from tui.dialogs.choose import Choice, ChooseScreen
-
-        current = self._screen.app.theme
-        choices = [Choice(name, name) for name in sorted(self._screen.app.available_themes)]
-        screen = ChooseScreen(self._screen.shared, "Themes", choices, at=current, on_move=self._preview_theme)
-        apply = self.choose_theme
-        self._screen.app.push_screen(
-            screen, lambda chosen: apply(chosen[0]) if chosen else self._preview_theme(current)
-        )
-
-    def choose_theme(self, name: str) -> None:
-        """Apply a theme and save the choice."""
-        self._preview_theme(name)
-        self._screen.post_message(ThemeChosen(name))
-
-    def _preview_theme(self, name: str) -> None:
-        self._screen.app.theme = name

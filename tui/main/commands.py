@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from core.api.live.changes import ChangesQuery
 from core.api.live.comparison import NamespaceRef
@@ -13,6 +12,8 @@ from core.api.objects import ClusterRef, Kind
 from core.api.tables import TableQuery
 from core.support.periods import parse_period
 from tui.logs.feed import TAIL, LogFeed
+from tui.main.base_screen import BaseScreen
+from tui.main.theme_picker import pick_theme, set_theme
 from tui.main.workspaces import Workspaces
 from tui.objects.object_view import view_of_command, view_of_object
 from tui.state.command_line import (
@@ -30,21 +31,18 @@ from tui.state.saved_forwards import SavedForwards
 from tui.state.saved_lines import SavedLines
 from tui.widgets.messages import Notice
 
-if TYPE_CHECKING:
-    from tui.main.main_screen import MainScreen
-
 Run = Callable[[Command], Awaitable[None]]
 
 
 class Commands:
     """Parses, completes, remembers and runs commands on the main screen."""
 
-    def __init__(self, screen: MainScreen) -> None:
+    def __init__(self, screen: BaseScreen) -> None:
         self._screen = screen
         self.typed = SavedLines("commands")
         self.bookmarks = SavedLines("bookmarks")
         self.saved_forwards = SavedForwards()
-        self.workspaces = Workspaces(screen, self)
+        self.workspaces = Workspaces(screen, self.bookmarks, self.run)
         self._namespaces: dict[ClusterRef, Sequence[str]] = {}
         self._verbs: Mapping[str, Run] = {
             "ctx": self._ctx,
@@ -91,7 +89,7 @@ class Commands:
         """Load the kinds and namespaces of the shown clusters for completion."""
         for cluster in self._shown_clusters():
             try:
-                await self._screen.actions.knowledge.kinds(cluster)
+                await self._screen.knowledge.kinds(cluster)
                 self._namespaces[cluster] = await self._screen.shared.ask().tables.namespaces(cluster)
             except Exception:
                 # Completion is optional: the command itself reports the error.
@@ -273,7 +271,7 @@ class Commands:
         self._screen.app.push_screen(PulseScreen(self._screen.shared, self._screen.board))
 
     async def _journal(self, command: Command) -> None:
-        self._screen.action_journal()
+        await self._screen.run_action("journal")
 
     async def _forwards(self, command: Command) -> None:
         from tui.main.forwards_screen import ForwardsScreen
@@ -290,7 +288,7 @@ class Commands:
         self._screen.show_operations()
 
     async def _bookmarks(self, command: Command) -> None:
-        self._screen.action_bookmarks()
+        await self._screen.run_action("bookmarks")
 
     async def _workspace(self, command: Command) -> None:
         name = " ".join(command.words) or await self._choose("workspaces", list(self.workspaces.all))
@@ -300,11 +298,11 @@ class Commands:
     async def _theme(self, command: Command) -> None:
         names = list(self._screen.app.available_themes)
         if command.words and command.words[0] in names:
-            self._screen.prompt.choose_theme(command.words[0])
+            set_theme(self._screen, command.words[0])
         elif command.words:
             raise CommandError(f"theme {command.words[0]} does not exist; available: {', '.join(names)}")
         else:
-            self._screen.action_themes()
+            pick_theme(self._screen)
 
     async def _help(self, command: Command) -> None:
         await self._screen.run_action("app.help")
@@ -313,7 +311,7 @@ class Commands:
         self._screen.action_retry()
 
     async def _quit(self, command: Command) -> None:
-        self._screen.action_leave()
+        await self._screen.run_action("leave")
 
 
 def _completions(kind: Kind) -> set[str]:

@@ -8,6 +8,9 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from core.api.objects import ClusterRef
+from tui.main.base_screen import BaseScreen
+from tui.main.command_prompt import CommandPrompt
+from tui.main.usages import ClusterUsages
 from tui.state.context import describe_error
 from tui.state.opening import Opening
 from tui.state.pane_tabs import INSTEAD
@@ -18,7 +21,6 @@ from tui.widgets.notice_line import NoticeLine
 if TYPE_CHECKING:
     from core.api.backend import ConsoleApi
     from core.api.live.contexts import ContextStatus
-    from tui.main.main_screen import MainScreen
     from tui.state.command_line import Command
 
 _SETTLED = 0.3
@@ -33,8 +35,14 @@ _LONGEST_WAIT = 2.0
 class KubeContexts:
     """Keeps the contexts of the main screen current."""
 
-    def __init__(self, screen: MainScreen) -> None:
+    def __init__(
+        self, screen: BaseScreen, prompt: CommandPrompt, usages: ClusterUsages, opening: Opening | None
+    ) -> None:
+        """`opening` is the first view, None if the console was started for a line of the tree."""
         self._screen = screen
+        self._prompt = prompt
+        self._usages = usages
+        self._opening = opening
         self._errors = ""
         self._opened = False
         """Whether the first view is open, or waits for the list of environments."""
@@ -82,7 +90,7 @@ class KubeContexts:
     async def _read_guards(self) -> None:
         """Read what is read-only or guarded, before the contexts and environments that it holds for are shown."""
         try:
-            if await self._screen.actions.knowledge.read_guards():
+            if await self._screen.knowledge.read_guards():
                 self._screen.offers_changed()
         except Exception as error:
             self._screen.show_notice(Notice(f"cannot tell what is read-only or guarded: {describe_error(error)}"))
@@ -91,11 +99,11 @@ class KubeContexts:
         """Close the pages and questions that may be about a context's former cluster; tables start anew themselves."""
         screen, app = self._screen, self._screen.app
         for status in moved:
-            screen.actions.knowledge.forget_cluster(ClusterRef.of_context(status.name))
+            screen.knowledge.forget_cluster(ClusterRef.of_context(status.name))
         while app.screen is not screen and not any(getattr(open_, "HOLDS_EDITS", False) for open_ in app.screen_stack):
             await app.screen.dismiss()
-        screen.usages.follow(())
-        screen.usages.follow(screen.pane.clusters)
+        self._usages.follow(())
+        self._usages.follow(screen.pane.clusters)
         screen.pane.forget()
         screen.action_retry()
         what = ", ".join(f"@{status.name} ({status.server})" for status in moved)
@@ -127,12 +135,12 @@ class KubeContexts:
         from tui.objects.object_view import view_of_command
         from tui.state.command_line import CommandError
 
-        opening, screen = self._screen.opening, self._screen
+        opening, screen = self._opening, self._screen
+        if opening is None:
+            return
         current = screen.shared.contexts.current
         named = screen.shared.contexts.merged.get(opening.place, opening.place)
         place = f"@{named}" if opening.place else f"@{current}" if current is not None else ""
-        if screen.begins_elsewhere:
-            return
         if not (place or opening.words):
             self.select(screen.line.cluster if screen.line is not None else None)
             return
@@ -153,7 +161,7 @@ class KubeContexts:
             self.select(cluster, now=True)
         await screen.show_tab("objects")
         if command.is_verb:
-            await screen.prompt.commands.run(text)
+            await self._prompt.commands.run(text)
             return
         view = view_of_command(command, command.clusters or ())
         if opening != Opening() and (screen.pane.view is None or view.command != screen.pane.view.command):
@@ -167,7 +175,7 @@ class KubeContexts:
         try:
             return parse_command(text, shared.all_clusters, shared.groups)
         except CommandError:
-            await self._screen.actions.knowledge.read_clusters()
+            await self._screen.knowledge.read_clusters()
             return parse_command(text, shared.all_clusters, shared.groups)
 
     def select(self, cluster: ClusterRef | None, *, now: bool = False) -> None:

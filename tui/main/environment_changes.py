@@ -2,20 +2,16 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
+from tui.main.base_screen import BaseScreen
 from tui.state.context import describe_error
 from tui.widgets.background_work import start_worker
 from tui.widgets.messages import Notice
-
-if TYPE_CHECKING:
-    from tui.main.main_screen import MainScreen
 
 
 class EnvironmentChanges:
     """Compares the board with its last state."""
 
-    def __init__(self, screen: MainScreen) -> None:
+    def __init__(self, screen: BaseScreen) -> None:
         self._screen = screen
         self._deployed: frozenset[tuple[str, bool]] = frozenset()
         self._being_destroyed: set[str] = set()
@@ -42,7 +38,7 @@ class EnvironmentChanges:
     async def _read_clusters(self) -> None:
         screen = self._screen
         try:
-            await screen.actions.knowledge.read_clusters()
+            await screen.knowledge.read_clusters()
         except Exception as error:
             screen.show_notice(Notice(f"cannot list the clusters: {describe_error(error)}"))
         screen.offers_changed()

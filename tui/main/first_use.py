@@ -5,20 +5,22 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
+from tui.main.base_screen import BaseScreen
+from tui.main.command_prompt import CommandPrompt
 from tui.state.context import describe_error
 from tui.widgets.background_work import start_worker
 from tui.widgets.messages import Notice
 
 if TYPE_CHECKING:
-    from tui.main.main_screen import MainScreen
     from tui.main.start_screen import Way
 
 
 class FirstUse:
     """Opens the first screen once; it closes when a cluster appears meanwhile."""
 
-    def __init__(self, screen: MainScreen) -> None:
+    def __init__(self, screen: BaseScreen, prompt: CommandPrompt) -> None:
         self._screen = screen
+        self._prompt = prompt
         self._offered = False
         self._had_contexts = False
 
@@ -57,4 +59,4 @@ class FirstUse:
             self._screen.show_notice(Notice(describe_error(error)))
 
     def _ask_command(self) -> None:
-        start_worker(self._screen, self._screen.prompt.ask, "prompt")
+        start_worker(self._screen, self._prompt.ask, "prompt")

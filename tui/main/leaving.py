@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from core.api.status import LIVE_RUN
+from tui.main.base_screen import BaseScreen
 from tui.state.context import describe_error
 from tui.widgets.messages import Notice
 
-if TYPE_CHECKING:
-    from tui.main.main_screen import MainScreen
 
-
-async def leave(screen: MainScreen) -> None:
+async def leave(screen: BaseScreen) -> None:
     """End the console; ask first if runs are in progress."""
     running = await _live_runs(screen)
     if running:
@@ -25,7 +22,7 @@ async def leave(screen: MainScreen) -> None:
     screen.app.exit()
 
 
-async def _live_runs(screen: MainScreen) -> Sequence[str]:
+async def _live_runs(screen: BaseScreen) -> Sequence[str]:
     """The environments with a run in progress, read from the database because the board may be out of date."""
     if screen.shared.api is None:
         return screen.board.running
@@ -37,7 +34,7 @@ async def _live_runs(screen: MainScreen) -> Sequence[str]:
     return [status.environment for status in listed if status.status in LIVE_RUN]
 
 
-async def _cancel_runs(screen: MainScreen, running: Sequence[str]) -> bool:
+async def _cancel_runs(screen: BaseScreen, running: Sequence[str]) -> bool:
     """Cancel the runs; on an error, report it and return False, which keeps the console open."""
     try:
         for environment in running:

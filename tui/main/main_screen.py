@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import gc
-from collections.abc import Sequence
 from functools import partial
 from time import monotonic
 from typing import TYPE_CHECKING, ClassVar
@@ -11,11 +10,9 @@ from typing import TYPE_CHECKING, ClassVar
 from textual import on
 from textual.app import ComposeResult
 from textual.binding import BindingType
-from textual.screen import Screen
 
 from core.api.live.releases import RELEASE
-from core.api.objects import ClusterRef, Target
-from core.api.status import EnvironmentStatus
+from tui.main.base_screen import BaseScreen
 from tui.main.bindings import MAIN_BINDINGS
 from tui.main.command_prompt import CommandPrompt
 from tui.main.contexts import KubeContexts
@@ -27,26 +24,24 @@ from tui.main.header_line import HeaderLine
 from tui.main.key_line import KeyLine
 from tui.main.leaving import leave
 from tui.main.pane.pane import Pane
-from tui.main.pane_layout import PaneLayout
 from tui.main.read_only import toggle_read_only
 from tui.main.selection_actions import SelectionActions
+from tui.main.theme_picker import pick_theme
 from tui.main.tree_contents import TreeContents
 from tui.main.usages import ClusterUsages
-from tui.state.board import Board
 from tui.state.context import Context
 from tui.state.feeds import Connect, Feeds
 from tui.state.key_line import key_hints
 from tui.state.opening import Opening
 from tui.state.pane_tabs import INSTEAD, TABS, Tab
-from tui.state.tree import Key, TreeLine
+from tui.state.tree import Key
 from tui.widgets.background_work import repeat, run_later, start_worker
-from tui.widgets.containers import SideBySide, Stack, UniformContainer
+from tui.widgets.containers import SideBySide, Stack
 from tui.widgets.messages import BookmarkRequested, Notice, ObjectOpened, SelectionChanged
 from tui.widgets.notice_line import NoticeLine
 
 if TYPE_CHECKING:
-    from tui.objects.object_view import ObjectView
-    from tui.state.operations import Operations
+    pass
 
 _WIDTHS: list[tuple[int, str]] | None = [(0, "-narrow"), (100, "-wide")]
 """Tree and pane are side by side from this number of columns."""
@@ -63,8 +58,8 @@ _REFRESH_INTERVAL = 0.1
 """Minimum number of seconds between two repaints of the board; changes in between are combined."""
 
 
-class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
-    """Owns the board and the selection; its widgets display them and send messages."""
+class MainScreen(BaseScreen, inherit_bindings=False):
+    """Composes the widgets, and passes their messages and the keys to the parts that handle them."""
 
     HORIZONTAL_BREAKPOINTS = _WIDTHS
 
@@ -93,18 +88,14 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
 
     def __init__(self, context: Context, connect: Connect, first: Key = (), opening: Opening | None = None) -> None:
         """`first` is the line of the tree that is selected at the start, `opening` the view."""
-        super().__init__()
+        super().__init__(context)
         self._first = first
-        self.opening = opening or Opening()
-        self.actions = SelectionActions(self)
-        self.panes = PaneLayout(self)
         self.prompt = CommandPrompt(self)
+        self.actions = SelectionActions(self, self.prompt)
         self.usages = ClusterUsages(self)
         self.tree_contents = TreeContents(self)
-        self.shared = context
-        self.board = Board()
-        self.contexts = KubeContexts(self)
-        self.first_use = FirstUse(self)
+        self.contexts = KubeContexts(self, self.prompt, self.usages, None if first else opening or Opening())
+        self.first_use = FirstUse(self, self.prompt)
         self.feeds = Feeds(
             connect, context, self.board, self.board_changed, self._report_error, first=self.contexts.read
         )
@@ -134,11 +125,6 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
         start_worker(self, self.feeds.run, "feeds")
 
     @property
-    def begins_elsewhere(self) -> bool:
-        """Whether the console was started for a certain line of the tree."""
-        return bool(self._first)
-
-    @property
     def is_current(self) -> bool:
         """Whether this screen is visible: it is behind a dialog, but not behind a full screen such as the pulse.
 
@@ -146,57 +132,15 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
         """
         return self.app.screen is self or (self.app.screen.is_modal and super().is_current)
 
-    @property
-    def line(self) -> TreeLine | None:
-        return self.environments.selected
-
-    @property
-    def chosen(self) -> Sequence[Target] | None:
-        return self.pane.chosen if self.pane.has_focus_within else None
-
-    @property
-    def view(self) -> ObjectView | None:
-        return self.pane.view if self.pane.has_focus_within else None
-
-    def status_of(self, environment: str) -> EnvironmentStatus | None:
-        context = self.shared.contexts.get(ClusterRef(environment, ""))
-        branch = context.branch if context is not None else self.board.get(environment)
-        return branch.status if branch is not None else None
-
-    @property
-    def environments(self) -> EnvironmentTree:
-        """The tree of environments."""
-        return self.query_one(EnvironmentTree)
-
-    @property
-    def pane(self) -> Pane:
-        """The pane with details of the selected line."""
-        return self.query_one(Pane)
-
-    @property
-    def operations(self) -> Operations:
-        """The operations on live objects."""
-        return self.actions.operations
-
-    def show_operations(self) -> None:
-        """Open the list of operations."""
-        self.actions.show_operations()
-
-    def show_notice(self, message: Notice) -> None:
-        """Show a message until it is dismissed."""
-        self.query_one(NoticeLine).show_notice(message.text, message.state)
-
     # Updates of the board
 
     def board_changed(self) -> None:
-        """Schedule one repaint for all changes until then."""
         if self.refreshing:
             return
         self.refreshing = True
         run_later(self, max(_REFRESH_INTERVAL - (monotonic() - self._refreshed), 0.001), self.refresh_board)
 
     def refresh_board(self) -> None:
-        """Show the board as it is now."""
         self.refreshing = False
         self._refreshed = monotonic()
         self.changes.follow()
@@ -210,7 +154,6 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
         self.offers_changed()
 
     def offers_changed(self) -> None:
-        """Update the header and the key line."""
         line, shared = self.line, self.shared
         about = partial(header_line, read_only=shared.permissions.read_only, contexts=len(self.shared.contexts))
         self.query_one(HeaderLine).show(lambda width: [about(self.board, line, width, shared.glyphs)])
@@ -318,7 +261,7 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
         self.prompt.show_next_view()
 
     def action_themes(self) -> None:
-        self.prompt.choose_from_themes()
+        pick_theme(self)
 
     def action_other_pane(self, step: int) -> None:
         self.panes.switch()
@@ -352,38 +295,6 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
         self.panes.show_tree()
         await self.tree_contents.ask_filter()
 
-    # Contents of the pane
-
-    async def show_run(self, environment: str) -> None:
-        """Follow the run of an environment, even if something else was selected meanwhile."""
-        self.select_environment(environment)
-        await self.show_tab("deployment")
-
-    def select_environment(self, environment: str) -> None:
-        """Select an environment, unless it or a part of it is already selected."""
-        line = self.environments.selected
-        if line is None or line.environment.environment != environment:
-            self.environments.seek((environment,))
-
-    async def show_tab(self, tab: Tab) -> None:
-        """Open a tab, restart its stream and give it the focus."""
-        await self.pane.open_tab(tab, again=True)
-        self.panes.open_pane()
-
-    async def open_objects(self, view: ObjectView) -> None:
-        """Show these live objects; back returns to the current view."""
-        await self.pane.open_tab("objects")
-        self.pane.open_objects(view)
-        self.panes.open_pane()
-
-    async def show_namespaces(self, names: tuple[str, ...]) -> None:
-        """Show the objects of these namespaces; an empty tuple means all."""
-        await self.pane.open_tab("objects")
-        self.pane.show_namespaces(names)
-        self.panes.open_pane()
-
-    # Read-only
-
     def action_read_only(self) -> None:
         if self.line is not None:
             environment = self.line.environment.environment
@@ -392,7 +303,7 @@ class MainScreen(Screen[None], UniformContainer, inherit_bindings=False):
     def action_retry(self) -> None:
         self.feeds.retry()
         if self.shared.api is not None:
-            self.actions.knowledge.forget()
+            self.knowledge.forget()
             if self.line is not None and not self.line.has_document:
                 self.contexts.select(self.line.cluster, now=True)
         self._show_selection(again=True)

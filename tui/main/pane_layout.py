@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
+from textual.screen import Screen
 from textual.widget import Widget
 
-if TYPE_CHECKING:
-    from tui.main.main_screen import MainScreen
+from tui.main.environment_tree import EnvironmentTree
+from tui.main.pane.pane import Pane
 
 _MIN_WIDTH = 24
 """Minimum width in columns of the tree and of the pane when they are resized."""
@@ -16,18 +15,18 @@ _MIN_WIDTH = 24
 class PaneLayout:
     """Shows, hides and resizes the two panes of the main screen."""
 
-    def __init__(self, screen: MainScreen) -> None:
+    def __init__(self, screen: Screen[None]) -> None:
         self._screen = screen
 
     def open_pane(self) -> None:
         """Focus the pane; if only one pane fits, show this one."""
         self._show_one("-pane")
-        self._screen.pane.focus_content()
+        self._screen.query_one(Pane).focus_content()
 
     def close_pane(self) -> None:
         """Focus the tree; if only one pane fits, show this one."""
         self.show_tree()
-        self._screen.environments.focus()
+        self._screen.query_one(EnvironmentTree).focus()
 
     def show_tree(self) -> None:
         """Show the tree if only one pane fits."""
@@ -35,7 +34,7 @@ class PaneLayout:
 
     def switch(self) -> None:
         """Focus the other pane."""
-        if self._screen.environments.has_focus:
+        if self._screen.query_one(EnvironmentTree).has_focus:
             self.open_pane()
         else:
             self.close_pane()
@@ -44,7 +43,7 @@ class PaneLayout:
         """Maximize the focused pane, or restore both."""
         screen = self._screen
         screen.toggle_class("-maximized")
-        screen.set_class(screen.has_class("-maximized") and screen.environments.has_focus, "-tree")
+        screen.set_class(screen.has_class("-maximized") and screen.query_one(EnvironmentTree).has_focus, "-tree")
 
     def restore(self) -> None:
         """Show both panes again."""
@@ -56,7 +55,7 @@ class PaneLayout:
         if self._single:
             return
         screen = self._screen
-        side, pane = screen.query_one("#side", Widget), screen.pane
+        side, pane = screen.query_one("#side", Widget), screen.query_one(Pane)
         # The previous resize may not be laid out yet.
         shares = side.styles.inline.width, pane.styles.inline.width
         now = side.outer_size.width

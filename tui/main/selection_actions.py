@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from functools import cached_property, partial
+from functools import partial
 from typing import TYPE_CHECKING
 
+from tui.main.base_screen import BaseScreen
+from tui.main.command_prompt import CommandPrompt
 from tui.state.console_actions import KEYED_ACTIONS, Offer, describe_subjects, find_offer, key_text, offers, offers_on
 from tui.state.context import describe_error
 from tui.textual_internals import bindings_of
@@ -13,17 +15,15 @@ from tui.widgets.background_work import start_opening, start_worker
 from tui.widgets.messages import Notice
 
 if TYPE_CHECKING:
-    from tui.main.main_screen import MainScreen
-    from tui.state.knowledge import Knowledge
-    from tui.state.operations import Operation, Operations
     from tui.themes.preferences import UserCommand
 
 
 class SelectionActions:
     """Runs the actions for the keys of the main screen."""
 
-    def __init__(self, screen: MainScreen) -> None:
+    def __init__(self, screen: BaseScreen, prompt: CommandPrompt) -> None:
         self._screen = screen
+        self._prompt = prompt
         self._commands: dict[str, UserCommand] = {}
 
     # Offers
@@ -91,7 +91,7 @@ class SelectionActions:
         """Run a program of the user's own on the selected object."""
         command = self._commands[title]
         if command.view:
-            self._screen.prompt.run(command.view)
+            self._prompt.run(command.view)
         else:
             start_worker(self._screen, partial(self._run_command, command), "actions", exclusive=False)
 
@@ -103,27 +103,11 @@ class SelectionActions:
         except Exception as error:
             self._screen.show_notice(Notice(f"{command.title}: {describe_error(error)}"))
 
-    # Permissions and operations; their modules are imported on first use
-
-    @cached_property
-    def knowledge(self) -> Knowledge:
-        """The known clusters, kinds and permissions."""
-        from tui.state.knowledge import Knowledge
-
-        return Knowledge(self._screen.shared)
-
-    @cached_property
-    def operations(self) -> Operations:
-        """The operations on live objects."""
-        from tui.state.operations import Operations
-
-        operations = Operations(self._screen.shared.clock)
-        operations.changed = self._operation_changed
-        return operations
+    # Permissions
 
     def review(self) -> None:
         """Read the permissions that the offered actions need, unless they are already known."""
-        if self._screen.shared.api is not None and self.knowledge.unknown_rights(self.offers):
+        if self._screen.shared.api is not None and self._screen.knowledge.unknown_rights(self.offers):
             start_worker(self._screen, self._review, "rights")
 
     async def _review(self) -> None:
@@ -135,19 +119,10 @@ class SelectionActions:
         if not any(offer.selection.objects for offer in offered):
             return False
         try:
-            return await self.knowledge.review(offered)
+            return await self._screen.knowledge.review(offered)
         except Exception:
             # Unknown permissions do not block an action: the server refuses it if necessary, with a reason.
             return False
-
-    def show_operations(self) -> None:
-        """Open the list of operations."""
-        from tui.main.operations_screen import OperationsScreen
-
-        self._screen.app.push_screen(OperationsScreen(self._screen.shared, self.operations))
-
-    def _operation_changed(self, operation: Operation) -> None:
-        self._screen.show_notice(Notice(operation.notice, operation.state))
 
 
 def _actions_with_key_of(name: str) -> list[str]:

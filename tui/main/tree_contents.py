@@ -3,15 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from textual.widget import Widget
 
+from tui.main.base_screen import BaseScreen
 from tui.state.context_lines import context_lines
 from tui.state.tree import Key, TreeLine, tree_lines
-
-if TYPE_CHECKING:
-    from tui.main.main_screen import MainScreen
 
 _MAX_EXPANDED = 3
 """Up to this number of environments, all of them start expanded."""
@@ -22,7 +19,7 @@ _NO_ENVIRONMENTS = "no environments yet; :new creates one"
 class TreeContents:
     """Chooses the lines that the main screen's tree shows."""
 
-    def __init__(self, screen: MainScreen) -> None:
+    def __init__(self, screen: BaseScreen) -> None:
         self._screen = screen
         self._toggled: frozenset[Key] = frozenset()
         self._pages: dict[Key, int] = {}

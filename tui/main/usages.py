@@ -4,20 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from functools import partial
-from typing import TYPE_CHECKING
 
 from core.api.objects import ClusterRef
+from tui.main.base_screen import BaseScreen
 from tui.state.context import describe_error
 from tui.widgets.background_work import start_worker
-
-if TYPE_CHECKING:
-    from tui.main.main_screen import MainScreen
 
 
 class ClusterUsages:
     """Measures the usage of the clusters that the main screen displays, and only of these."""
 
-    def __init__(self, screen: MainScreen) -> None:
+    def __init__(self, screen: BaseScreen) -> None:
         self._screen = screen
         self._followed: frozenset[ClusterRef] = frozenset()
 

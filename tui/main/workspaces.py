@@ -2,23 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 
+from tui.main.base_screen import BaseScreen
 from tui.state.command_line import CommandError
+from tui.state.saved_lines import SavedLines
 from tui.widgets.messages import Notice
-
-if TYPE_CHECKING:
-    from tui.main.commands import Commands
-    from tui.main.main_screen import MainScreen
 
 
 class Workspaces:
     """Steps through the commands of the open workspace, or through the bookmarks while none is open."""
 
-    def __init__(self, screen: MainScreen, commands: Commands) -> None:
+    def __init__(self, screen: BaseScreen, bookmarks: SavedLines, run: Callable[[str], Awaitable[None]]) -> None:
         self._screen = screen
-        self._commands = commands
+        self._bookmarks = bookmarks
+        self._run = run
         self._name = ""
         self._at = -1
 
@@ -41,7 +39,7 @@ class Workspaces:
 
     async def show_next(self) -> None:
         """Open the next view, after the last one the first."""
-        views = self.all.get(self._name) or self._commands.bookmarks.lines
+        views = self.all.get(self._name) or self._bookmarks.lines
         if not views:
             self._screen.show_notice(Notice("no bookmarks yet: press B in a table to add one", "unknown"))
             return
@@ -50,4 +48,4 @@ class Workspaces:
         # Shown first, so that an error of the command replaces it.
         place = f"{self._name or 'bookmarks'}, {self._at + 1} of {len(views)}"
         self._screen.show_notice(Notice(f"{place}: :{view}", "ready"))
-        await self._commands.run(view)
+        await self._run(view)

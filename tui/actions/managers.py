@@ -1,0 +1,63 @@
+"""Warns before a change that a manager of the object, such as Flux or an autoscaler, would revert."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING
+
+from core.api.live.releases import Manager
+from core.api.objects import ClusterRef
+from core.api.operations import Finished
+from core.support.errors import Trouble
+from tui.dialogs.caution import Caution
+from tui.state.console_actions import Offer
+
+if TYPE_CHECKING:
+    from tui.actions.main_view import MainView
+
+_MOST = 3
+"""Sentences in a warning, at most."""
+
+
+async def find_caution(screen: MainView, offer: Offer) -> Caution | None:
+    """The warning if something would revert this action on at least one of the objects; None if nothing would."""
+    objects, api = offer.selection.objects, screen.shared.ask()
+    answers = await asyncio.gather(*(api.releases.managers(target, offer.action.id) for target in objects))
+    found = {manager.name: manager for managers in answers for manager in managers}
+    if not found:
+        return None
+    sentences = [_sentence(manager) for manager in found.values()]
+    if len(sentences) > _MOST:
+        sentences[_MOST - 1 :] = [f"and {len(sentences) - _MOST + 1} more would revert this"]
+    suspended = next((manager for manager in found.values() if manager.can_suspend), None)
+    if suspended is None:
+        return Caution(sentences)
+    origins = {target.cluster: target.origin for target in objects}
+    return Caution(sentences, suspended.name, partial(_suspend, screen, suspended, origins))
+
+
+def _sentence(manager: Manager) -> str:
+    source = f"; its source: {manager.source}" if manager.source else ""
+    return f"{manager.name} {manager.effect}{source}"
+
+
+async def _suspend(screen: MainView, manager: Manager, origins: Mapping[ClusterRef, str]) -> str:
+    """Suspend a manager on the server of its objects and tell how to resume it; raises an error if that fails."""
+    assert manager.target is not None, "only objects can be suspended"
+    target = replace(manager.target, origin=origins.get(manager.target.cluster, ""))
+    async for update in screen.shared.ask().live.perform("suspend", [target], {"suspended": True}):
+        if isinstance(update, Finished) and update.failed:
+            raise Trouble(update.text)
+    return f"{manager.name} is suspended; H resumes it"
+
+
+async def caution_text(screen: MainView, offer: Offer) -> Sequence[str]:
+    """A note if something would revert an edit; without it if that cannot be found out."""
+    try:
+        caution = await find_caution(screen, offer)
+    except Trouble:
+        return ()
+    return caution.sentences if caution is not None else ()

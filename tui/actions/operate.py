@@ -1,0 +1,59 @@
+"""Runs an operation on live objects after asking for its arguments."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING
+
+from tui.actions.guardrails import pass_removals
+from tui.actions.managers import caution_text, find_caution
+from tui.dialogs.ask import AskScreen
+from tui.dialogs.confirm import ConfirmScreen
+from tui.dialogs.form import Value
+from tui.dialogs.questions import UNCONFIRMED, live_fields, live_question
+from tui.state.console_actions import Offer
+from tui.widgets.messages import Notice
+
+if TYPE_CHECKING:
+    from tui.actions.main_view import MainView
+
+
+async def operate(screen: MainView, offer: Offer, given: Mapping[str, str] | None = None) -> None:
+    """Run an operation on live objects after asking for its arguments; `given` fills in some of them."""
+    arguments = await _arguments(screen, offer, given or {})
+    if arguments is None:
+        return
+    live, objects = screen.shared.ask().live, await pass_removals(screen, offer, arguments)
+    if objects is None:
+        return
+    title = f"{offer.action.title}: {offer.target}"
+    if offer.action.id == "drain":
+        screen.show_operations()
+    operation = await screen.operations.perform(live, title, offer.action.id, objects, arguments)
+    if offer.action.id in UNCONFIRMED and (caution := await caution_text(screen, offer)):
+        # There was no question with this warning.
+        screen.show_notice(Notice(". ".join([operation.notice, *caution]), "degraded"))
+
+
+async def _arguments(
+    screen: MainView, offer: Offer, given: Mapping[str, str]
+) -> dict[str, str | int | bool | None] | None:
+    """Ask for the arguments of an action, if it has any; returns None if the user cancels."""
+    if offer.action.id in UNCONFIRMED and not offer.text_to_type:
+        return {}
+    command = screen.shared.ask().live.command(offer.action.id, offer.selection.objects, given or None)
+    confirmation, caution = live_question(offer, command), partial(find_caution, screen, offer)
+    fields = [replace(field, text=given.get(field.name, field.text)) for field in live_fields(offer)]
+    if not fields:
+        return {} if await screen.app.push_screen_wait(ConfirmScreen(screen.shared, confirmation, caution)) else None
+    values = await screen.app.push_screen_wait(AskScreen(screen.shared, confirmation, fields, find_caution=caution))
+    if values is None:
+        return None
+    names = {ask.name for ask in offer.action.asks}
+    return {name: _argument(value) for name, value in values.items() if name in names}
+
+
+def _argument(value: Value) -> str | int | bool | None:
+    return int(value) if isinstance(value, float) else value

@@ -1,0 +1,143 @@
+"""The base class of the main screen: all that its parts may use of it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cached_property
+from typing import TYPE_CHECKING
+
+from textual.screen import Screen
+
+from core.api.objects import ClusterRef, Target
+from core.api.status import EnvironmentStatus
+from tui.main.environment_tree import EnvironmentTree
+from tui.main.pane.pane import Pane
+from tui.main.pane_layout import PaneLayout
+from tui.state.board import Board
+from tui.state.context import Context
+from tui.state.pane_tabs import Tab
+from tui.state.tree import TreeLine
+from tui.widgets.containers import UniformContainer
+from tui.widgets.messages import Notice
+from tui.widgets.notice_line import NoticeLine
+
+if TYPE_CHECKING:
+    from tui.objects.object_view import ObjectView
+    from tui.state.knowledge import Knowledge
+    from tui.state.operations import Operation, Operations
+
+
+class BaseScreen(Screen[None], UniformContainer, inherit_bindings=False):
+    """Holds the board and the selection, and implements `tui.actions.main_view.MainView`."""
+
+    def __init__(self, context: Context) -> None:
+        super().__init__()
+        self.shared = context
+        self.board = Board()
+        self.panes = PaneLayout(self)
+
+    # Implemented by the main screen
+
+    def board_changed(self) -> None:
+        """Schedule one repaint for all changes until then."""
+        raise NotImplementedError
+
+    def refresh_board(self) -> None:
+        """Show the board as it is now."""
+        raise NotImplementedError
+
+    def offers_changed(self) -> None:
+        """Update the header and the key line."""
+        raise NotImplementedError
+
+    def action_retry(self) -> None:
+        """Reconnect, and reload everything that is shown."""
+        raise NotImplementedError
+
+    # The selection and the pane
+
+    @property
+    def line(self) -> TreeLine | None:
+        return self.environments.selected
+
+    @property
+    def chosen(self) -> Sequence[Target] | None:
+        return self.pane.chosen if self.pane.has_focus_within else None
+
+    @property
+    def view(self) -> ObjectView | None:
+        return self.pane.view if self.pane.has_focus_within else None
+
+    def status_of(self, environment: str) -> EnvironmentStatus | None:
+        context = self.shared.contexts.get(ClusterRef(environment, ""))
+        branch = context.branch if context is not None else self.board.get(environment)
+        return branch.status if branch is not None else None
+
+    @property
+    def environments(self) -> EnvironmentTree:
+        """The tree of environments."""
+        return self.query_one(EnvironmentTree)
+
+    @property
+    def pane(self) -> Pane:
+        """The pane with details of the selected line."""
+        return self.query_one(Pane)
+
+    def show_notice(self, message: Notice) -> None:
+        """Show a message until it is dismissed."""
+        self.query_one(NoticeLine).show_notice(message.text, message.state)
+
+    async def show_run(self, environment: str) -> None:
+        """Follow the run of an environment, even if something else was selected meanwhile."""
+        self.select_environment(environment)
+        await self.show_tab("deployment")
+
+    def select_environment(self, environment: str) -> None:
+        """Select an environment, unless it or a part of it is already selected."""
+        line = self.environments.selected
+        if line is None or line.environment.environment != environment:
+            self.environments.seek((environment,))
+
+    async def show_tab(self, tab: Tab) -> None:
+        """Open a tab, restart its stream and give it the focus."""
+        await self.pane.open_tab(tab, again=True)
+        self.panes.open_pane()
+
+    async def open_objects(self, view: ObjectView) -> None:
+        """Show these live objects; back returns to the current view."""
+        await self.pane.open_tab("objects")
+        self.pane.open_objects(view)
+        self.panes.open_pane()
+
+    async def show_namespaces(self, names: tuple[str, ...]) -> None:
+        """Show the objects of these namespaces; an empty tuple means all."""
+        await self.pane.open_tab("objects")
+        self.pane.show_namespaces(names)
+        self.panes.open_pane()
+
+    # Permissions and operations; their modules are imported on first use
+
+    @cached_property
+    def knowledge(self) -> Knowledge:
+        """The known clusters, kinds and permissions."""
+        from tui.state.knowledge import Knowledge
+
+        return Knowledge(self.shared)
+
+    @cached_property
+    def operations(self) -> Operations:
+        """The operations on live objects."""
+        from tui.state.operations import Operations
+
+        operations = Operations(self.shared.clock)
+        operations.changed = self._operation_changed
+        return operations
+
+    def show_operations(self) -> None:
+        """Open the list of operations."""
+        from tui.main.operations_screen import OperationsScreen
+
+        self.app.push_screen(OperationsScreen(self.shared, self.operations))
+
+    def _operation_changed(self, operation: Operation) -> None:
+        self.show_notice(Notice(operation.notice, operation.state))
