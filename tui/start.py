@@ -26,7 +26,7 @@ _DRIVER = "TEXTUAL_DRIVER"
 FRAME_RATE = ("TEXTUAL_FPS", "120")
 """Textual's frame rate: with the default of 60, a key may wait for the next frame as long as a page takes to paint."""
 
-_PRELOADED = ("tui.actions.perform", "tui.dialogs.text", "tui.main.commands", "core.kube.tables.filters")
+_PRELOADED = ("tui.actions.perform", "tui.dialogs.text", "tui.main.commands", "core.api.live.filters")
 """Modules for the first question, imported after the first view, so that the first key does not have to wait."""
 
 GC_THRESHOLDS = (2_000, 5, 100)

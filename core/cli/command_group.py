@@ -33,14 +33,14 @@ def _told(error: Exception) -> tuple[int, str]:
         return FAILED, f"failed: the output cannot be written: {error.strerror}"
     if isinstance(error, UnicodeEncodeError):
         return WRONG_USAGE, "an argument is not valid text: type it again, in a terminal that is set to UTF-8"
-    from core.engine.plan import describe_error
+    from core.api.local.tracebacks import describe_error
 
     return FAILED, f"failed: {describe_error(error)} – this should not happen; {_kept(error)}"
 
 
 def _kept(error: Exception) -> str:
-    from core.engine.traces import log_traceback
-    from core.store.home import home_directory
+    from core.api.local.files import home_directory
+    from core.api.local.tracebacks import log_traceback
     from core.support.errors import Trouble
 
     try:

@@ -6,10 +6,9 @@ from collections.abc import Sequence
 
 import click
 
+from core.api.home.losses import Loss, loss_lines, names_to_accept
 from core.cli.output import say
 from core.cli.prompts import ask
-from core.engine.consent import loss_lines, names_to_accept
-from core.engine.step import Loss
 
 accept_loss_option = click.option(
     "--accept-loss",

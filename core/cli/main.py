@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from core.actions import COMPONENT_ACTIONS
+from core.api.home.losses import Consent
 from core.api.home.printer import Printer
 from core.cli.backups.backup import backup
 from core.cli.backups.listing import backups
@@ -50,11 +51,10 @@ from core.cli.tools.bundle import bundle
 from core.cli.tools.k9s import k9s
 from core.cli.tools.openstack import image, orphans_
 from core.cli.tools.simulator import simulator
-from core.engine.consent import Consent
 
 if TYPE_CHECKING:
+    from core.api.home.foreground import Outcome
     from core.backend import Backend
-    from core.backend.runs.outcome import Outcome
 
 
 _TABLES = """\b
@@ -75,7 +75,7 @@ def main() -> None:
 
 
 def _text(file: Path) -> str:
-    from core.backend.documents.drafts import document_text
+    from core.api.local.documents import document_text
     from core.model.parsing.encoding import EncodingError
     from core.support.errors import Refusal
 

@@ -25,9 +25,9 @@ from core.cli.prompts import ask_hidden, at_terminal
 from core.support.errors import Refusal, Trouble
 
 if TYPE_CHECKING:
+    from core.api.home.foreground import Outcome
     from core.api.home.printer import Printer
     from core.backend import Backend
-    from core.backend.runs.outcome import Outcome
 
 FAILED, WRONG_USAGE, WRONG_DOCUMENT, REFUSED, NOT_FOUND, CANCELLED = 1, 2, 3, 4, 5, 130
 

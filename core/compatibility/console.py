@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from contextlib import AbstractAsyncContextManager
 
+from core.api.home.foreground import Outcome
 from core.backend import Backend
-from core.backend.runs.outcome import Outcome
 from core.support.errors import NotFound
 from core.workloads.managed import ManagedCluster
 

@@ -12,7 +12,6 @@ from dataclasses import dataclass
 from core.store import Deployment, LockRecord, Store
 from core.support.errors import Refusal, Trouble
 from core.support.processes import Process, this_process
-from core.support.user import current_user
 
 BEAT_SECONDS = 2.0
 SILENCE_SECONDS = 30.0
@@ -40,11 +39,12 @@ def acquire(store: Store, environment: str, owner: str | None = None) -> Lock:
     """Lock the environment for this process.
 
     Raises:
-        Refusal: another run holds the lock (the message names its user), or the environment does not exist.
+        Refusal: another run holds the lock (the message names its user).
+        NotFound: the environment does not exist.
     """
     with store.transaction():
         refuse_active(store, environment)
-        record = _new_record(environment, owner or current_user())
+        record = _new_record(environment, owner or store.caller)
         store.locks.put(record)
         return Lock(store, record, tuple(store.deployments.interrupt(environment)))
 

@@ -22,7 +22,6 @@ from core.engine.step import Graph, Level, Report
 from core.engine.traces import log_step_traceback
 from core.store import Deployment, Draft, Store
 from core.support.errors import Trouble
-from core.support.user import current_user
 
 Stage = Callable[[Report], Awaitable[Graph]]
 
@@ -32,7 +31,7 @@ class Order:
     """What to run: the name of the action, the document to deploy, and its origin.
 
     `base` is the environment's version that the document is based on, or None to deploy without a check; a `draft` has
-    its own. `deleting` marks a run that destroys the environment. `owner` defaults to the current user.
+    its own. `deleting` marks a run that destroys the environment. `owner` defaults to the store's caller.
 
     `prepare` makes the last checks and the first writes of a command. It is called under the lock, just before the run
     is recorded and in the same transaction: if either is refused, the database stays as it was.
@@ -133,7 +132,7 @@ class Run:
             order.environment,
             order.action,
             order.document,
-            order.owner or current_user(),
+            order.owner or self._store.caller,
             base=order.base,
             draft=order.draft,
             deleting=order.deleting,

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Mapping
 from dataclasses import replace
 
+from core.api.home.ownership import AlreadyOwned
 from core.cluster.encryption.adoption import adopt_keys
 from core.cluster.spec.key_rotation import has_newer_authority
 from core.engine.step import Report
@@ -14,7 +15,6 @@ from core.environment.access.ownership_marks import EXPORTED, IMPORT_COUNT
 from core.environment.context import EnvironmentContext
 from core.providers.inventory.provider import require_own_address
 from core.providers.marks import OF_THIS_HOME, is_same_machine, read_mark
-from core.providers.ownership import AlreadyOwned
 from core.store.home import home_identity
 from core.support.errors import Refusal, Trouble
 

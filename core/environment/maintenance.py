@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Iterable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from core.api.home.maintenance import Retention
 from core.api.home.printer import Printer
 from core.api.status import ComponentStatus, ConditionStatus, EnvironmentStatus
 from core.cluster.context import ClusterContext
@@ -18,14 +19,6 @@ from core.cluster.spec.key_rotation import unfinished_rotations
 from core.engine.step import Level
 from core.environment.context import EnvironmentContext
 from core.support.errors import Trouble
-
-
-@dataclass(frozen=True, slots=True)
-class Retention:
-    """How many snapshots of etcd are kept, and for how many days."""
-
-    count: int = 14
-    days: float = 60
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 
+from core.api.home.runs import SIMULATED
 from core.catalogue import with_known_replicas
 from core.engine.run import Order, Run, Stage
 from core.engine.step import Change, Graph, Report, Step
@@ -26,8 +27,6 @@ from core.store.replacements import keep_unwanted
 from core.store.store import Store
 from core.support.errors import Trouble
 from core.workloads.pods.actions import recreate_pod, restart_containers
-
-SIMULATED = "simulated: this environment has no real machines"
 
 REPLACE = "replace-node"
 FEWER_WORKERS = "scale-workers-down"

@@ -7,6 +7,7 @@ from collections.abc import AsyncGenerator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from core.api.live.comparison import NamespaceProgress, NamespaceRef, ObjectComparison, ObjectPair
+from core.api.live.declared_kinds import importance, is_record
 from core.api.live.search import Unread
 from core.api.objects import Kind, Target
 from core.kube.comparison.applied import last_applied
@@ -15,7 +16,6 @@ from core.kube.comparison.fields import most_important
 from core.kube.objects.discovery import serves
 from core.kube.objects.editing import read, require_namespace
 from core.kube.objects.namespaces import declared_names, read_objects
-from core.kube.tables.declared_kinds import importance, is_record
 from core.operations.connections import ClusterClient, ClusterConnections, client_of
 from core.support.errors import Trouble
 

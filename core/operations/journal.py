@@ -14,7 +14,6 @@ from core.store.store import Store
 from core.support.errors import Trouble
 from core.support.processes import Process, this_process
 from core.support.redact import redact
-from core.support.user import current_user
 
 _INTERRUPTED = "its process ended before it was finished: check the result before you repeat it"
 
@@ -47,7 +46,7 @@ class Journal:
         """Record a block as an entry, which fails if the block raises or adds errors; secrets are redacted."""
         table, here = self._store.operations, this_process()
         number = table.begin(
-            current_user(),
+            self._store.caller,
             action,
             environment=environment,
             cluster=cluster,

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import AsyncGenerator, Sequence
 from dataclasses import dataclass, field
 
+from core.api.live.declared_kinds import importance, is_record
 from core.api.live.search import SearchHit, SearchProgress, SearchQuery, Unread
 from core.api.objects import ClusterRef, Kind
 from core.kube.client import paths
@@ -13,7 +14,6 @@ from core.kube.client.api import Cluster
 from core.kube.client.decoding import TableRows
 from core.kube.client.errors import Forbidden
 from core.kube.rights.readable import only_namespace
-from core.kube.tables.declared_kinds import importance, is_record
 from core.kube.tables.search import search_rows
 from core.operations.connections import ClusterConnections
 from core.support.errors import Trouble

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import base64
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from core.api.home.ownership import AlreadyOwned
 from core.engine.step import Change, Report
 from core.machines.facts import gather_host
 from core.machines.observed import HostFacts
@@ -22,24 +23,6 @@ _MARK_CHANGED = 3
 
 OWNER_TIMEOUT = 15.0
 """Seconds that a machine may take to report its owner."""
-
-
-class AlreadyOwned(Refusal):
-    """Machines belong to somebody else; `owners` maps the name that users know a machine by to its owner."""
-
-    def __init__(self, owners: Mapping[str, str], *, fix: str = "") -> None:
-        super().__init__(_sentence(owners), fix=fix)
-        self.owners = dict(owners)
-
-
-def _sentence(owners: Mapping[str, str]) -> str:
-    """The error message, with machines grouped by owner."""
-    names: dict[str, list[str]] = {}
-    for name, whose in owners.items():
-        names.setdefault(whose, []).append(name)
-    return "; ".join(
-        f"{', '.join(some)} {'belongs' if len(some) == 1 else 'belong'} to {whose}" for whose, some in names.items()
-    )
 
 
 @dataclass(frozen=True, slots=True)

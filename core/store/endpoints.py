@@ -41,7 +41,7 @@ class Endpoints:
         """Replace all endpoints of the component in one transaction.
 
         Raises:
-            Refusal: the environment does not exist.
+            NotFound: the environment does not exist.
             ValueError: an endpoint belongs to another component.
         """
         wanted = tuple(endpoints)

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Literal
 
 from core.store.database import Database
-from core.support.errors import Refusal
+from core.support.errors import NotFound, Refusal
 
 EnvironmentState = Literal["new", "pending", "deploying", "ready", "deploy failure", "deleting", "delete failure"]
 
@@ -84,11 +84,11 @@ class Environments:
         """The environment with this name.
 
         Raises:
-            Refusal: it does not exist.
+            NotFound: it does not exist.
         """
         found = self.get(name)
         if found is None:
-            raise Refusal(f"there is no environment called {name}", fix="`gondolier environments` lists them")
+            raise NotFound(f"there is no environment {name}", fix="`gondolier environments` lists them")
         return found
 
     def list(self) -> list[EnvironmentRecord]:

@@ -49,7 +49,7 @@ class Locks:
         """Write a lock, replacing an earlier one; the caller must check in the same transaction that this is allowed.
 
         Raises:
-            Refusal: the environment does not exist.
+            NotFound: the environment does not exist.
         """
         with self._database.transaction() as connection:
             key = self._environments.require(lock.environment).id

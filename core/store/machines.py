@@ -57,7 +57,7 @@ class Machines:
         """Save a record, replacing an earlier one with the same name.
 
         Raises:
-            Refusal: the environment does not exist.
+            NotFound: the environment does not exist.
         """
         with self._database.transaction() as connection:
             environment = self._environments.require(machine.environment).id

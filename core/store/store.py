@@ -21,17 +21,25 @@ from core.store.machines import Machines
 from core.store.operations import Operations
 from core.store.transfer import export_rows, import_rows
 from core.store.values import Values
+from core.support.user import current_user
 
 
 class Store:
     """The database of a home directory, by table; it may be used by several processes and threads.
+
+    `caller` is the name under which drafts, locks, runs and journal entries are recorded. It defaults to `system_user`,
+    the account of this process.
 
     Raises (the constructor and any call):
         Refusal: the database is newer than this program.
         Trouble: the home or the database is not usable.
     """
 
-    def __init__(self, home: Path | None = None, clock: Callable[[], float] = time.time) -> None:
+    def __init__(
+        self, home: Path | None = None, clock: Callable[[], float] = time.time, *, caller: str | None = None
+    ) -> None:
+        self.system_user = current_user()
+        self.caller = caller or self.system_user
         self.home = home or home_directory()
         prepare(self.home)
         self._database = database = Database(self.home / DATABASE)
@@ -53,7 +61,7 @@ class Store:
             yield
 
     def export_environment(self, environment: str) -> bytes:
-        """Export all rows of an environment. Raises `Refusal` if it does not exist."""
+        """Export all rows of an environment. Raises `NotFound` if it does not exist."""
         return export_rows(self._database, self.environments, environment)
 
     def import_environment(self, exported: bytes) -> None:

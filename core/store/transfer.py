@@ -35,7 +35,7 @@ def export_rows(database: Database, environments: Environments, name: str) -> by
     """Export all rows of an environment as a SQLite database.
 
     Raises:
-        Refusal: the environment does not exist.
+        NotFound: the environment does not exist.
     """
     with database.transaction() as connection:
         place = {"id": environments.require(name).id, "name": name}

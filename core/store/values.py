@@ -29,7 +29,7 @@ class Values:
         """Save a value that can be represented in JSON.
 
         Raises:
-            Refusal: the environment does not exist.
+            NotFound: the environment does not exist.
             TypeError: the value cannot be represented in JSON.
         """
         text = json.dumps(value)

@@ -24,3 +24,26 @@ def parse_duration(text: str) -> float:
     if not parts or "".join(amount + unit for amount, unit in parts) != text:
         raise ValueError(f"{text!r} is not a valid duration")
     return sum(float(amount) * _SECONDS[unit] for amount, unit in parts)
+
+
+def age_text(seconds: int) -> str:
+    """A duration in the short format of kubectl: "90s", "5m30s", "3h", "2d4h"."""
+    for limit, unit, letter, small, small_letter in _STEPS:
+        if seconds < limit:
+            return _two_units(seconds, unit, letter, small, small_letter)
+    hours = seconds // 3600
+    if hours < 48:
+        return f"{hours}h"
+    if hours < 24 * 8:
+        return _two_units(hours, 24, "d", 1, "h")
+    days = hours // 24
+    return f"{days}d" if days < 365 * 2 else _two_units(days, 365, "y", 1, "d") if days < 365 * 8 else f"{days // 365}y"
+
+
+_STEPS = ((120, 1, "s", 0, ""), (600, 60, "m", 1, "s"), (10800, 60, "m", 0, ""), (28800, 3600, "h", 60, "m"))
+
+
+def _two_units(amount: int, unit: int, letter: str, small: int, small_letter: str) -> str:
+    """The amount in the larger unit, with the remainder in the smaller unit if there is one."""
+    rest = amount % unit // small if small else 0
+    return f"{amount // unit}{letter}{rest}{small_letter}" if rest else f"{amount // unit}{letter}"

@@ -10,10 +10,10 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from core.api.live.selectors import parse_selector, selector_text
 from core.engine.step import Report
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
-from core.kube.client.selectors import parse_selector, selector_text
 from core.kube.client.waiting import wait_until
 from core.kube.operations.scale import scale
 from core.kube.rows import PodRow, ReplicationControllerRow, ServiceRow

@@ -9,9 +9,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+from core.api.home.foreground import Outcome
 from core.api.status import ComponentStatus, EndpointStatus
 from core.backend import Backend
-from core.backend.runs.outcome import Outcome
 from core.simulator.client import Client
 from core.store.store import Store
 

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from core.engine.consent import loss_lines, names_to_accept
+from core.api.home.losses import loss_lines, names_to_accept
 from tui.dialogs.ask import AskScreen
 from tui.dialogs.form import Field, confirmation_field
 from tui.dialogs.question import Question
@@ -14,7 +14,7 @@ from tui.widgets.messages import Notice
 from tui.widgets.text import Tone
 
 if TYPE_CHECKING:
-    from core.engine.step import Loss
+    from core.api.home.losses import Loss
     from tui.actions.main_view import MainView
 
 _MAX_LISTED = 4

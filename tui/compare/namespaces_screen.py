@@ -138,7 +138,7 @@ class NamespacesScreen(TablePage[ObjectPair | None], inherit_bindings=False):
         await show_prompt(self, asked, before="#namespaces-keys")
 
     def _narrow(self, text: str) -> None:
-        from core.kube.tables.filters import parse_filter
+        from core.api.live.filters import parse_filter
 
         wanted, table = parse_filter(text), self.lines.table
         table.narrow(lambda row: wanted.passes(row.key), table.only_faults)

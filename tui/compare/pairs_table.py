@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from core.api.live.comparison import FieldDifference, NamespaceRef, ObjectPair
-from core.kube.tables.declared_kinds import importance
+from core.api.live.declared_kinds import importance
 from tui.widgets.glyphs import State
 from tui.widgets.table import Column, Table, natural_key
 from tui.widgets.text import shorten

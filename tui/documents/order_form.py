@@ -7,11 +7,11 @@ from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
 
-from core.backend.documents.adding import typed
 from core.model.base import Path
 from core.model.catalogue.composition import AdditionRequest
 from core.model.catalogue.entry import Entry, Parameter
 from core.model.catalogue.expansion import accepts, describe_allowed
+from core.model.catalogue.parameters import parse_parameter
 from core.model.schema.declaration import Declaration
 from core.model.schema.secret import SecretReference
 from core.model.schema.strings import DnsLabel
@@ -156,7 +156,9 @@ class OrderForm:
         return "" if accepts(parameter, given) else f"found {text}; allowed: {_allowed(parameter)}"
 
     def _typed(self, name: str, text: str) -> Any:
-        return typed(self.entry, name, _FLAGS.get(text, text) if self.entry.parameters[name].kind == "flag" else text)
+        return parse_parameter(
+            self.entry, name, _FLAGS.get(text, text) if self.entry.parameters[name].kind == "flag" else text
+        )
 
 
 def _is_reference(given: Any) -> bool:

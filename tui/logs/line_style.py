@@ -15,7 +15,7 @@ from zlib import crc32
 
 from rich.style import Style
 
-from core.kube.logs.fields import Severity, severity
+from core.api.live.log_fields import Severity, severity
 from tui.logs.buffer import Entry
 from tui.state.log_settings import LogSettings, Names, Times
 from tui.widgets.cells import cells, piece_end, row_breaks

@@ -10,7 +10,7 @@ from core.api.tables import LiveRow
 from tui.objects.live_table import search_text
 
 if TYPE_CHECKING:
-    from core.kube.tables.filters import Filter
+    from core.api.live.filters import Filter
     from tui.widgets.table import Table
 
 CHUNK = 500
@@ -49,7 +49,7 @@ class TableFilter:
 
     def narrow(self, table: Table[LiveRow], text: str) -> None:
         """Show only the rows that match the text."""
-        from core.kube.tables.filters import parse_filter
+        from core.api.live.filters import parse_filter
 
         new, before = parse_filter(text, table.columns), self._filter
         further = before is not None and new.narrows(before)

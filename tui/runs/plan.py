@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from core.api.home.losses import loss_lines
 from core.api.home.runs import PlanChange, PlanStep, Preview, Quorum
-from core.engine.consent import loss_lines
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.text import EMPTY, Line, Span, Tone, format_count, wrap_text
 

@@ -5,9 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from core.api.home.runs import RunRecord, StepRecord
-from core.api.status import DeploymentStatus, ReportLine
-from core.engine.events import (
+from core.api.home.events import (
     ApplyStarted,
     Event,
     RunCancelled,
@@ -21,6 +19,8 @@ from core.engine.events import (
     StepRetried,
     StepStarted,
 )
+from core.api.home.runs import RunRecord, StepRecord
+from core.api.status import DeploymentStatus, ReportLine
 from tui.widgets.glyphs import State
 
 _OUTCOMES: Mapping[str, State] = {

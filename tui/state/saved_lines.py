@@ -43,7 +43,7 @@ class SavedLines:
         self._write([old for old in self.lines if old != line])
 
     def _write(self, lines: list[str]) -> None:
-        from core.store.home import private_directory
+        from core.api.local.files import private_directory
         from core.support.errors import Trouble
 
         self._lines = lines
@@ -56,6 +56,6 @@ class SavedLines:
             raise Trouble(f"cannot be saved: {error.strerror}", where=str(path)) from error
 
     def _path(self) -> Path:
-        from core.store.home import home_directory
+        from core.api.local.files import home_directory
 
         return home_directory() / "console" / self._name

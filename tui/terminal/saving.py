@@ -33,7 +33,7 @@ def save_bytes(name: str, now: float, data: bytes) -> Path:
 
 
 def _write(name: str, suffix: str, now: float, parts: Iterable[bytes]) -> Path:
-    from core.store.home import home_directory, private_directory
+    from core.api.local.files import home_directory, private_directory
     from core.support.errors import Trouble
 
     moment = datetime.fromtimestamp(now).strftime("%Y%m%d-%H%M%S")

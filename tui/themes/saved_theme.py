@@ -7,8 +7,8 @@ from pathlib import Path
 
 import tomlkit
 
+from core.api.local.files import expand_path
 from core.model.parsing.encoding import decode_text
-from core.store.home import expand_path
 from core.support.errors import Trouble
 
 

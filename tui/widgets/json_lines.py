@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from core.kube.logs.fields import fields, json_fields, severity_of
+from core.api.live.log_fields import fields, json_fields, severity_of
 
 LEVELS = ("level", "severity", "lvl", "log.level", "loglevel")
 _MESSAGES = ("message", "msg", "log", "event")

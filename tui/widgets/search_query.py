@@ -13,7 +13,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from core.kube.logs.fields import fields, value_at
+from core.api.live.log_fields import fields, value_at
 from tui.widgets.terminal_text import clean
 
 Test = Callable[[str], bool]

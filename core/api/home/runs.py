@@ -13,6 +13,8 @@ if TYPE_CHECKING:
     from core.engine.events import Event
     from core.engine.step import Loss
 
+SIMULATED = "simulated: this environment has no real machines"
+
 
 @dataclass(frozen=True, slots=True)
 class PlanChange:

@@ -11,7 +11,6 @@ from core.model.catalogue.composition import Addition, AdditionRequest, NotSuppo
 from core.model.catalogue.entry import Entry
 from core.model.document import dump, parse
 from core.model.environment import Environment
-from core.model.parsing.yaml_scalars import document_scalar
 from core.model.parsing.yaml_writer import to_plain_data, to_yaml
 from core.model.schema.declaration import Declaration
 from core.model.schema.docker_host import DockerStandaloneHost
@@ -43,26 +42,6 @@ def only_cluster(declaration: Declaration) -> str:
         what = f"it has {len(known)} clusters" if known else "it has no cluster"
         raise Refusal(what, where=declaration.environment, fix="name a cluster or a Docker host")
     return known[0]
-
-
-def typed(entry: Entry, name: str, text: str) -> Any:
-    """The value of a parameter from the text that the user typed.
-
-    Raises:
-        Refusal: the entry has no such parameter.
-    """
-    parameter = entry.parameters.get(name)
-    if parameter is None:
-        known = ", ".join(entry.parameters) or "it has none"
-        raise Refusal(f"{entry.id} has no parameter {name}", fix=f"its parameters: {known}")
-    match parameter.kind:
-        case "number" | "flag":
-            value = document_scalar(text, ())
-            return value if isinstance(value, int) else text
-        case "secret":
-            where, _, place = text.partition(":")
-            return {where: place} if where in ("file", "env") else text
-    return text
 
 
 def with_entry(text: str, environment: Environment, order: AdditionRequest) -> str:

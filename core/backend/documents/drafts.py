@@ -7,24 +7,21 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import BinaryIO
 
 from core.api.home.choices import CloudChoices
 from core.api.home.documents import DocumentState, OtherDraft
+from core.api.local.documents import document_text
 from core.backend.documents.choices import cloud_choices
 from core.backend.records import Records
 from core.catalogue import find_warnings, library
 from core.environment.checks.document import find_mistakes
 from core.model.catalogue.expansion import expand
 from core.model.document import DocumentError, Problem, dump, parse
-from core.model.parsing.encoding import EncodingError, decode_text
-from core.model.parsing.yaml_nodes import MAX_LENGTH
+from core.model.parsing.encoding import EncodingError
 from core.store.drafts import Draft
-from core.store.export_file import NAME as EXPORT
 from core.store.own_draft import draft_of
 from core.store.protection import is_protected
 from core.support.errors import Refusal, Trouble
-from core.support.user import current_user
 
 _NAME = re.compile(r"^environment:.*$", re.MULTILINE)
 """The line with the environment's name, as most documents have it."""
@@ -58,7 +55,7 @@ class Documents:
         """Save a document as a draft that is based on `base`, by default on what is deployed; mistakes are refused."""
         environment = parse(text, file, extra_check=find_mistakes)
         record = self.store.environments.get(environment.name)
-        self.store.drafts.save(environment.name, text, current_user(), base)
+        self.store.drafts.save(environment.name, text, self.store.caller, base)
         if record is not None and record.document == text:
             result = "no change, the document is already deployed"
         else:
@@ -90,7 +87,7 @@ class Documents:
             author=draft.author,
             updated=draft.updated,
             base_text=self._deployed_at(environment, base),
-            own=draft.author == current_user(),
+            own=draft.author == self.store.caller,
         )
 
     def _others(self, environment: str, shown: Draft | None, base: int) -> Iterator[OtherDraft]:
@@ -108,11 +105,11 @@ class Documents:
 
     async def save(self, text: str, *, base: int | None = None) -> str:
         name = _name_of(text)
-        self.store.drafts.save(name, text, current_user(), base)
+        self.store.drafts.save(name, text, self.store.caller, base)
         return name
 
     async def discard(self, environment: str) -> None:
-        record, own = self.store.environments.require(environment), self.store.drafts.of(environment, current_user())
+        record, own = self.store.environments.require(environment), self.store.drafts.of(environment, self.store.caller)
         others = [one.author for one in self.store.drafts.list(environment) if one != own]
         if own is None and others:
             raise Refusal(f"you have no draft of {environment}", fix=f"{', '.join(others)} can drop their own")
@@ -178,19 +175,6 @@ class Documents:
             if count == version:
                 return document
         return None
-
-
-def document_text(file: BinaryIO) -> str:
-    """What a file says; of one that is too long for a document, as much as shows that.
-
-    Raises:
-        EncodingError: it is not text.
-        Refusal: it is an environment that was exported.
-    """
-    content = file.read(4 * MAX_LENGTH + 4)
-    if content.startswith(f"{EXPORT} ".encode()):
-        raise Refusal("this is an exported environment, not a document", fix="use `gondolier import`")
-    return decode_text(content)
 
 
 def _named(text: str, environment: str, name: str) -> str:

@@ -7,11 +7,11 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from functools import partial
 
+from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
 from core.backend.records import Records
 from core.backend.runs.consent import consent_to
 from core.backend.runs.foreground import ForegroundRuns
-from core.backend.runs.outcome import Outcome
 from core.cluster.etcd.quorum_recovery import lost_voters, refuse_recovery
 from core.cluster.etcd.restore_request import cancel_restore, request_restore
 from core.cluster.updates.upgrade import download_programs

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from core.api.home.foreground import Outcome
+from core.api.home.maintenance import Destination, Retention
 from core.api.home.printer import Printer
 from core.backend.records import Records
 from core.backend.runs.foreground import ForegroundRuns
-from core.backend.runs.outcome import Outcome
 from core.engine.lock import holding
-from core.environment.backups.retention import Destination
 from core.environment.backups.writing import write_scheduled_backup
-from core.environment.maintenance import Jobs, Retention, health_result, renewal_due
+from core.environment.maintenance import Jobs, health_result, renewal_due
 from core.environment.rotation import refuse_rotation, renewal, rotation
 from core.environment.status.summary import live_status
 from core.operations.journal import OpenEntry

@@ -6,12 +6,13 @@ from collections.abc import Collection
 from dataclasses import replace
 from functools import partial
 
+from core.api.home.foreground import Outcome
 from core.api.home.printer import Printer
 from core.backend.records import Records
 from core.backend.runs.actions import action_context
 from core.backend.runs.consent import obtain_consent, only_ends_protection, refuse_removal, with_need
 from core.backend.runs.evictions import refuse_guarded_evictions
-from core.backend.runs.outcome import Outcome, outcome_of
+from core.backend.runs.outcome import outcome_of
 from core.backend.runs.removal import forget
 from core.engine.consent import UNASKED, Consent, NotAccepted
 from core.engine.events import StepReported

@@ -3,22 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
 
+from core.api.home.foreground import Outcome
 from core.engine.graph_run import Result
-
-
-@dataclass(frozen=True, slots=True)
-class Outcome:
-    """The outcome of a run; `message` is the last line of its report."""
-
-    state: str
-    message: str
-    simulated: bool = False
-
-    @property
-    def good(self) -> bool:
-        return self.state == "succeeded"
 
 
 def outcome_of(result: Result, *, simulated: bool) -> Outcome:

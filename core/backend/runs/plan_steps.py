@@ -6,12 +6,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict
 from typing import Any
 
-from core.api.home.runs import PlanChange, PlanStep
+from core.api.home.runs import SIMULATED, PlanChange, PlanStep
 from core.engine.changes import MARKS, diff_lines
 from core.engine.consent import accepting_options, loss_lines
 from core.engine.plan import PlannedStep
 from core.engine.step import Change, Loss
-from core.environment.runs import SIMULATED
 from core.support.redact import redact
 
 

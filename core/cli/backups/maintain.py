@@ -13,9 +13,9 @@ from core.cli.output import printer
 from core.cli.running import json_option, run_here
 
 if TYPE_CHECKING:
+    from core.api.home.foreground import Outcome
     from core.api.home.printer import Printer
     from core.backend import Backend
-    from core.backend.runs.outcome import Outcome
 
 
 @click.command()
@@ -44,8 +44,7 @@ def maintain(
         raise click.UsageError("--volumes and --passphrase-file are for a backup: name its directory with --to")
 
     async def work(backend: Backend, out: Printer) -> Outcome:
-        from core.environment.backups.retention import Destination
-        from core.environment.maintenance import Retention
+        from core.api.home.maintenance import Destination, Retention
 
         backend.records.ask = None
         destination = None

@@ -10,9 +10,9 @@ from core.cli.output import printer
 from core.cli.running import json_option, run_here
 
 if TYPE_CHECKING:
+    from core.api.home.foreground import Outcome
     from core.api.home.printer import Printer
     from core.backend import Backend
-    from core.backend.runs.outcome import Outcome
 
 
 @click.command()

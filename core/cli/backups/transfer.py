@@ -15,8 +15,8 @@ from core.cli.running import WRONG_USAGE, run, stop
 from core.support.errors import Refusal
 
 if TYPE_CHECKING:
+    from core.api.home.reports import Level
     from core.backend import Backend
-    from core.engine.step import Level
 
 PASSPHRASE = "GONDOLIER_PASSPHRASE"
 
@@ -59,8 +59,8 @@ def tell(text: str, level: Level = "info") -> None:
 
 async def read_passphrase(file: Path | None, *, new: bool, asking: bool = True) -> str:
     """The passphrase from the file, the variable or the terminal, which asks for a new one twice."""
+    from core.api.local.secrets import read_secret
     from core.model.schema.secret import SecretReference
-    from core.store.secrets import read_secret
 
     if file is not None:
         return read_secret(SecretReference(file=str(file.absolute())))

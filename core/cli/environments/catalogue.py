@@ -74,11 +74,12 @@ def add(environment: str, entry: str, given: tuple[str, ...], name: str | None, 
     """Add ENTRY, and what it needs, to ENVIRONMENT's draft."""
 
     async def work(backend: Backend) -> str:
-        from core.backend.documents.adding import entry_of, typed
+        from core.backend.documents.adding import entry_of
         from core.model.catalogue.composition import AdditionRequest
+        from core.model.catalogue.parameters import parse_parameter
 
         found = entry_of(entry)
-        parameters = {key: typed(found, key, value) for key, value in map(_pair, given)}
+        parameters = {key: parse_parameter(found, key, value) for key, value in map(_pair, given)}
         order = AdditionRequest(found, name or entry, parameters=parameters, **where)
         return await backend.catalogue.add(environment, order)
 

@@ -14,8 +14,8 @@ from core.cli.output import PlainPrinter, columns, say
 from core.cli.running import WRONG_USAGE, run, run_here, stop
 
 if TYPE_CHECKING:
+    from core.api.home.foreground import Outcome
     from core.backend import Backend
-    from core.backend.runs.outcome import Outcome
 
 ENVIRONMENT = "demo"
 """The name in the document."""

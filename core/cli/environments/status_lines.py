@@ -42,7 +42,7 @@ def _component(component: ComponentStatus) -> list[str]:
 
 
 def _restarts(instance: InstanceStatus) -> str:
-    from core.kube.rows.status_text import age_text
+    from core.support.periods import age_text
 
     last = instance.restarted_seconds
     return f"{instance.restarts} restarts" + ("" if last is None else f" ({age_text(last)} ago)")

@@ -7,14 +7,14 @@ from typing import TYPE_CHECKING
 
 import click
 
+from core.api.home.losses import UNASKED, Consent
 from core.cli.output import say
 from core.cli.prompts import ask, at_terminal
-from core.engine.consent import UNASKED, Consent
 
 if TYPE_CHECKING:
+    from core.api.home.foreground import Outcome
     from core.api.home.printer import Printer
     from core.backend import Backend
-    from core.backend.runs.outcome import Outcome
 
 take_over_option = click.option(
     "--take-over",
@@ -34,7 +34,7 @@ async def deploy_asking(
     Raises:
         AlreadyOwned: machines belong to somebody else, and were not named.
     """
-    from core.providers.ownership import AlreadyOwned
+    from core.api.home.ownership import AlreadyOwned
 
     try:
         return await backend.foreground.deploy(environment, out, taken, consent)

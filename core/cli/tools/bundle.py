@@ -41,7 +41,8 @@ def bundle(environment: str, file: Path, arch: str, further: tuple[str, ...], wi
     """
 
     async def work(backend: Backend) -> str:
-        from core.environment.bundles.writing import BundleOptions, make_bundle
+        from core.api.home.artifacts import BundleOptions
+        from core.environment.bundles.writing import make_bundle
 
         declared = backend.records.document_to_deploy(environment)[0]
         refuse_place(file)

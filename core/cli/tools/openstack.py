@@ -12,19 +12,19 @@ from typing import TYPE_CHECKING
 
 import click
 
+from core.api.home.distributions import BUILDER, DISTRIBUTIONS
+from core.api.home.reports import Level
 from core.cli.output import columns, confirm, prompt, say
 from core.cli.prompts import at_terminal
 from core.cli.running import REFUSED, json_option, print_json, run, stop
-from core.engine.step import Level
 from core.model.schema.versions import VERSIONS
-from core.providers.openstack.image.distributions import BUILDER, DISTRIBUTIONS
 from core.store.settings import read_settings
 from core.support.errors import Refusal, Trouble
 
 if TYPE_CHECKING:
+    from core.api.home.artifacts import ImageBuild
     from core.backend import Backend
     from core.backend.maintenance.orphans import Orphan
-    from core.providers.openstack.image.build import ImageBuild
 
 
 @click.command(name="orphans")

@@ -11,12 +11,12 @@ from typing import Any, TypeVar
 import click
 import msgspec
 
+from core.api.local.files import home_directory, prepare
 from core.cli.output import columns, say
 from core.cli.running import FAILED, NOT_FOUND, REFUSED, json_option, print_json, stop
 from core.simulator.client import Client
 from core.simulator.faults import KINDS, FaultKind, Value
 from core.simulator.messages import MachineStatus, SimulatorStatus
-from core.store.home import home_directory, prepare
 from core.support.errors import Refusal, Trouble
 
 Result = TypeVar("Result")

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from core.api.live.selectors import parse_selector, selects
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.spec.layout import Node
 from core.engine.step import Change, Loss, Report
 from core.kube.client import paths
 from core.kube.client.api import Object
-from core.kube.client.selectors import parse_selector, selector_of, selects
+from core.kube.client.selectors import selector_of
 from core.kube.operations.drain import NodePods, check_losses, drain, pod_name, sort_pods
 from core.kube.rows import PodRow, PodSpec, Selector
 from core.kube.rows.parts import Metadata, Part

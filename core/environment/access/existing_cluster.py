@@ -9,13 +9,13 @@ from pathlib import Path
 
 import msgspec
 
+from core.api.home.ownership import AlreadyOwned
 from core.kube.client.api import Cluster
 from core.kube.client.contexts import KubeContext, kubeconfig_paths, read_contexts
 from core.kube.client.identity import ClusterIdentity, identify
 from core.model.base import suggestion
 from core.model.environment import Environment
 from core.model.schema.providers import Kubeconfig
-from core.providers.ownership import AlreadyOwned
 from core.store.store import Store
 from core.support.errors import Refusal, Trouble
 from core.workloads.tenant import Tenant

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import socket
 from functools import partial
-from pathlib import Path
 
 from core.cluster.nodes.cleanup import clean_up_machine
 from core.cluster.spec.key_rotation import FIRST_AUTHORITY
@@ -14,7 +13,6 @@ from core.providers.ownership import Ownership
 from core.store.home import home_identity
 from core.store.keys import keys_directory, read_private
 from core.store.store import Store
-from core.support.user import current_user
 
 IMPORT_COUNT, EXPORTED = "term", "exported"
 """The store's keys, of the environment as a whole: how many homes had it before this one, and that another may have it
@@ -38,9 +36,9 @@ def _mark(store: Store, environment: str, component: str, machine: str) -> Mark:
     authority = read_private(keys / FIRST_AUTHORITY) or read_private(keys / "ca.crt")
     known_by = fingerprint(authority) if authority else ""
     term = int(store.values.get(environment, "", IMPORT_COUNT, 0))
-    return Mark(home_identity(store.home), home_location(store.home), environment, component, machine, known_by, term)
+    return Mark(home_identity(store.home), home_location(store), environment, component, machine, known_by, term)
 
 
-def home_location(home: Path) -> str:
+def home_location(store: Store) -> str:
     """The user, computer and directory of a home."""
-    return f"{current_user()}@{socket.gethostname()}:{home}"
+    return f"{store.system_user}@{socket.gethostname()}:{store.home}"

@@ -95,7 +95,7 @@ def _manifest(store: Store, environment: str) -> dict[str, Any]:
         "gondolier": version("gondolier"),
         "environment": environment,
         "home": home_identity(store.home),
-        "place": home_location(store.home),
+        "place": home_location(store),
         "time": time.time(),
         "bound": _is_bound(store, environment),
     }

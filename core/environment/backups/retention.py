@@ -5,22 +5,12 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass, field
 from pathlib import Path
 
 from core.environment.backups.listing import SUFFIX, list_backups
 from core.store.export_file import Label
 
 _DAY = 86400
-
-
-@dataclass(frozen=True, slots=True)
-class Destination:
-    """Where regular backups go, and whether they hold the data of volumes."""
-
-    directory: Path
-    passphrase: str = field(repr=False)
-    volumes: bool = False
 
 
 def scheduled_backup_name(environment: str) -> str:

@@ -6,13 +6,13 @@ import asyncio
 from collections.abc import Sequence
 from pathlib import Path
 
+from core.api.home.maintenance import Destination, Retention
 from core.engine.step import Report
 from core.environment.backups.exporting import export_archive
-from core.environment.backups.retention import Destination, expired_backups, scheduled_backup_name, scheduled_backups
+from core.environment.backups.retention import expired_backups, scheduled_backup_name, scheduled_backups
 from core.environment.backups.volume_index import Volume
 from core.environment.backups.volumes.saving import find_volumes, save_volumes
 from core.environment.context import EnvironmentContext
-from core.environment.maintenance import Retention
 from core.store.export_file import whole
 from core.support.errors import Trouble
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
-from dataclasses import dataclass
 from pathlib import Path
 
+from core.api.home.artifacts import BundleOptions
 from core.cluster.spec.trusted_authorities import authority_host, read_authorities
 from core.engine.step import Report
 from core.environment.artifacts import open_artifacts
@@ -24,15 +24,6 @@ from core.store.secrets import read_secret
 from core.store.settings import read_settings
 from core.support.errors import Refusal
 from core.support.scratch import scratch_directory
-
-
-@dataclass(frozen=True, slots=True)
-class BundleOptions:
-    """The machines' architecture, `further` images for all nodes, and whether to include packages."""
-
-    arch: str
-    further: tuple[str, ...] = ()
-    packages: bool = True
 
 
 async def make_bundle(context: EnvironmentContext, file: Path, order: BundleOptions, report: Report) -> str:

@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
+from core.api.home.ownership import AlreadyOwned
 from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.daemons.etcd import list_members
 from core.cluster.etcd.quorum_recovery import lost_voters
@@ -51,7 +52,6 @@ from core.environment.restricted_deployment import is_usable, restrict_steps
 from core.model.checks.addons import ingress_ports
 from core.model.schema.declaration import declared_machines
 from core.providers.base import Obstacle
-from core.providers.ownership import AlreadyOwned
 from core.support.errors import Refusal, Trouble
 from core.workloads.manifests.steps import manifest_steps
 from core.workloads.pods.claims import claim_manifests

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from core.api.home.ownership import AlreadyOwned
 from core.cluster.nodes.cleanup import clean_up_machine
 from core.engine.step import Change, Graph, Report, Step
 from core.environment.cloud_network import cleanup_steps
@@ -17,7 +18,6 @@ from core.environment.plan.last_snapshot import last_snapshot_steps
 from core.environment.plan.leftovers import endpoints_step, forget_step, removed_components
 from core.environment.plan.removal_losses import removal_gate
 from core.environment.trash.discarding import forget_values, trash_environment
-from core.providers.ownership import AlreadyOwned
 from core.store.keys import delete_host_key
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from core.api.home.runs import SIMULATED
 from core.cluster.context import ETCD_STARTED, ClusterContext
 from core.cluster.encryption.reencryption import reencryption_step
 from core.cluster.etcd.quorum_recovery import recovery_snapshot
@@ -18,7 +19,6 @@ from core.environment.context import EnvironmentContext
 from core.environment.machine_ownership import adopt_encryption_keys, raise_import_count
 from core.environment.plan.graph import deployment_graph
 from core.environment.restore.checks import Target
-from core.environment.runs import SIMULATED
 from core.support.errors import Trouble
 
 

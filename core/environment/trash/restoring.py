@@ -23,7 +23,6 @@ from core.store.store import Store
 from core.store.transfer import read_rows
 from core.store.trash import Entry, Trash, files_below, keep_file
 from core.support.errors import Refusal
-from core.support.user import current_user
 
 
 def restore_entry(store: Store, entry: Entry) -> list[str]:
@@ -53,7 +52,7 @@ def _environment(store: Store, entry: Entry, directory: Path) -> list[str]:
         if entry.reason == "abandoned":
             return [f"environment {name} is back with its keys: `gondolier status {name}` shows how it is"]
         _finish_destruction(store, name)
-        store.drafts.save(name, document, current_user())
+        store.drafts.save(name, document, store.caller)
         states = [_order(store, name, cluster, directory) for cluster in clusters]
     return [f"environment {name} is back with its keys, and its document is your draft", *states, _next(name)]
 
@@ -100,7 +99,7 @@ def _document_with(store: Store, entry: Entry, file: Path) -> str:
         fix = f"apply a document that declares cluster {entry.cluster}, as {file} did; then try again"
         raise Refusal(what, where=name, fix=fix) from None
     if draft is None or draft.document != text:
-        store.drafts.save(name, text, current_user(), draft.base if draft else None)
+        store.drafts.save(name, text, store.caller, draft.base if draft else None)
     return text
 
 

@@ -70,6 +70,8 @@ class Cluster:
         servers: Mapping[str, Way] | None = None,
     ) -> None:
         self.name = name
+        self.kubeconfig = kubeconfig
+        self.servers = servers or {}
         self.namespace = "default"
         self.origin = kubeconfig.origin if isinstance(kubeconfig, KubeContext) else ""
         """Identifies the server of a context. An environment's cluster has none: only its own authority is trusted."""

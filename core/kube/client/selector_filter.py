@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from core.kube.client.selectors import Selector, parse_selector, selects
+from core.api.live.selectors import Selector, parse_selector, selects
 from core.support.errors import Refusal
 
 _UNKNOWN = object()

@@ -14,9 +14,10 @@ from core.kube.describe.formatting import Object, fields, listed, section, table
 from core.kube.describe.kinds import DESCRIBERS, anything
 from core.kube.objects.editing import read
 from core.kube.rows import EventRow
-from core.kube.rows.status_text import age_text, event_time
+from core.kube.rows.status_text import event_time
 from core.kube.tables.events import count
 from core.support.errors import Trouble
+from core.support.periods import age_text
 from core.support.redact.objects import hide_copies
 
 _MOST_EVENTS = 30

@@ -15,6 +15,7 @@ from core.kube.rows import (
     PodRow,
     Terminated,
 )
+from core.support.periods import age_text
 
 _FINISHED = ("Succeeded", "Failed")
 
@@ -134,29 +135,6 @@ def age_seconds(metadata: Metadata, now: datetime | None = None) -> int:
 def seconds_since(moment: datetime, now: datetime | None = None) -> int:
     """Whole seconds since a moment, 0 if the clocks differ and it is still to come."""
     return max(0, int(((now or datetime.now(UTC)) - moment).total_seconds()))
-
-
-_STEPS = ((120, 1, "s", 0, ""), (600, 60, "m", 1, "s"), (10800, 60, "m", 0, ""), (28800, 3600, "h", 60, "m"))
-
-
-def age_text(seconds: int) -> str:
-    """A duration in the short format of kubectl: "90s", "5m30s", "3h", "2d4h"."""
-    for limit, unit, letter, small, small_letter in _STEPS:
-        if seconds < limit:
-            return _two_units(seconds, unit, letter, small, small_letter)
-    hours = seconds // 3600
-    if hours < 48:
-        return f"{hours}h"
-    if hours < 24 * 8:
-        return _two_units(hours, 24, "d", 1, "h")
-    days = hours // 24
-    return f"{days}d" if days < 365 * 2 else _two_units(days, 365, "y", 1, "d") if days < 365 * 8 else f"{days // 365}y"
-
-
-def _two_units(amount: int, unit: int, letter: str, small: int, small_letter: str) -> str:
-    """The amount in the larger unit, with the remainder in the smaller unit if there is one."""
-    rest = amount % unit // small if small else 0
-    return f"{amount // unit}{letter}{rest}{small_letter}" if rest else f"{amount // unit}{letter}"
 
 
 def _scheduling(pod: PodRow) -> str:

@@ -7,7 +7,7 @@ from datetime import datetime
 from typing import Any
 
 from core.api.tables import Column, LiveRow, SortKey
-from core.kube.rows.status_text import age_text
+from core.support.periods import age_text
 
 NONE = "<none>"
 """The placeholder of kubectl for empty values."""

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from core.api.live.declared_kinds import importance
 from core.api.live.search import SearchHit
 from core.api.objects import ClusterRef, Kind, Target
 from core.kube.client.decoding import ColumnDefinition, ServerRow
 from core.kube.tables.columns import NONE
-from core.kube.tables.declared_kinds import importance
 
 _SEARCHED: Mapping[str, str] = {
     "IP": "IP",

@@ -16,8 +16,9 @@ from core.kube.rows import (
     Selector,
     WorkloadRow,
 )
-from core.kube.rows.status_text import age_text, is_true
+from core.kube.rows.status_text import is_true
 from core.kube.tables.columns import AGE, NAME, NAMESPACE, joined, number, pairs, share, since, text
+from core.support.periods import age_text
 
 Replicated = WorkloadRow | ReplicationControllerRow
 

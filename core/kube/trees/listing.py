@@ -14,7 +14,6 @@ from core.kube.client.decoding import TableRows
 from core.kube.client.selector_filter import selector_filter
 from core.kube.client.watch import Delta, Lost
 from core.kube.listings.tables import FLUSH_SECONDS, Listing, Opened, Source
-from core.kube.rows.status_text import age_text
 from core.kube.tables.kinds import (
     CLAIM,
     CONFIG_MAP,
@@ -35,6 +34,7 @@ from core.kube.tables.server import server_shape
 from core.kube.trees.building import Grower
 from core.kube.trees.index import Found, Index
 from core.kube.trees.linked import SERVICE_ACCOUNT, Linked, LinkedRows
+from core.support.periods import age_text
 
 WORKLOADS = (DEPLOYMENT, STATEFUL_SET, DAEMON_SET, CRON_JOB, JOB, REPLICA_SET, REPLICATION_CONTROLLER, POD)
 """What a tree of a whole namespace begins with, unless something else in it owns the object."""

@@ -10,6 +10,7 @@ from pathlib import Path
 from types import MappingProxyType
 from typing import Any
 
+from core.api.home.ownership import AlreadyOwned
 from core.engine.step import Report
 from core.machines.artifacts import Artifacts
 from core.machines.observed import HostFacts
@@ -19,7 +20,6 @@ from core.model.schema.providers import Inventory
 from core.model.schema.strings import is_address
 from core.providers.base import CloudMachine, InspectHost, InventoryHost, MachineSpec, Obstacle
 from core.providers.factory import ProviderContext
-from core.providers.ownership import AlreadyOwned
 from core.providers.state_files import assignments_file, write_json
 from core.support.errors import Refusal, Trouble, Unreachable
 

@@ -7,8 +7,9 @@ from collections.abc import Sequence
 
 import msgspec
 
+from core.api.live.selectors import parse_selector, selects
 from core.engine.step import Change, Report
-from core.kube.client.selectors import parse_selector, selector_of, selects
+from core.kube.client.selectors import selector_of
 from core.kube.rows import DIGEST, Selector
 from core.model.schema.container import ClaimVolume
 from core.model.schema.pod import Autoscaled, KubernetesPod

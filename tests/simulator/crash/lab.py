@@ -9,7 +9,7 @@ import signal
 from collections.abc import Sequence
 from pathlib import Path
 
-from core.backend.runs.outcome import Outcome
+from core.api.home.foreground import Outcome
 from core.engine.lock import live_holder
 from core.environment.context import EnvironmentContext
 from core.model.document import parse

@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 import yaml
 
+from core.api.home.maintenance import Retention
 from core.cluster.spec import pki
 from core.cluster.spec.key_rotation import ROTATIONS, activate, begin
 from core.engine.lock import holding
-from core.environment.maintenance import Retention
 from core.machines.artifacts import version_table
 from core.operations.guards import READ_ONLY
 from core.store.keys import keys_directory

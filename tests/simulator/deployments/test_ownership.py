@@ -12,9 +12,9 @@ import asyncssh
 import pytest
 import pytest_asyncio
 
+from core.api.home.ownership import AlreadyOwned
 from core.environment.backups.exporting import export_to
 from core.providers.marks import Mark, read_mark
-from core.providers.ownership import AlreadyOwned
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
 from core.store import sealed

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from core.environment.maintenance import Retention
+from core.api.home.maintenance import Retention
 from core.kube.client.api import Cluster
 from core.store.store import Store
 from core.store.trash import files_below

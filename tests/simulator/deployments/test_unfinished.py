@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
+from core.api.home.maintenance import Retention
 from core.cluster.spec import pki
-from core.environment.maintenance import Retention
 from core.machines.artifacts import version_table
 from core.store.store import Store
 from core.support.errors import Refusal

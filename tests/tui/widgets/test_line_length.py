@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.kube.logs.fields import fields
+from core.api.live.log_fields import fields
 from tests.tui.conftest import Open
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import NOON, X2, record

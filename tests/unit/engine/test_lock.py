@@ -12,7 +12,7 @@ import pytest
 
 from core.engine.lock import SILENCE_SECONDS, acquire, is_stale, live_holder, mark_interrupted
 from core.store import LockRecord, Store
-from core.support.errors import Refusal
+from core.support.errors import NotFound, Refusal
 
 HOLD = """
 import sys
@@ -152,5 +152,5 @@ def test_a_beat_updates_the_heartbeat(store: Store) -> None:
 
 
 def test_an_unknown_environment_is_refused(store: Store) -> None:
-    with pytest.raises(Refusal, match="no environment called other"):
+    with pytest.raises(NotFound, match="there is no environment other"):
         acquire(store, "other", "ann")

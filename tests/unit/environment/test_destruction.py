@@ -7,10 +7,10 @@ from typing import Any, cast
 
 import pytest
 
+from core.api.home.ownership import AlreadyOwned
 from core.environment import machine_ownership as ownership
 from core.environment.access.ownership_marks import EXPORTED
 from core.providers.base import CloudMachine
-from core.providers.ownership import AlreadyOwned
 from core.store.machines import MachineRecord
 from core.store.store import Store
 from core.support.errors import Refusal

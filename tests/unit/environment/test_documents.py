@@ -19,7 +19,7 @@ from core.cli.environments.drafts import tell_drafts
 from core.cli.main import main
 from core.model.document import parse
 from core.store import Store
-from core.support.errors import Refusal, Trouble
+from core.support.errors import NotFound, Refusal, Trouble
 from tests.unit.model.samples import HOST_KEY
 
 
@@ -50,7 +50,7 @@ async def test_a_draft_is_kept_and_dropped_with_an_environment_that_was_never_de
     state = await documents.state("lab")
     assert (state.draft, state.deployed, state.text, state.stale) == (text, None, text, False)
     await documents.discard("lab")
-    with pytest.raises(Refusal, match="no environment called lab"):
+    with pytest.raises(NotFound, match="there is no environment lab"):
         await documents.state("lab")
 
 

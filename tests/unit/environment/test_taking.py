@@ -8,9 +8,9 @@ from typing import Any, cast
 
 import pytest
 
+from core.api.home.ownership import AlreadyOwned
 from core.cli.environments import take_over as taking
 from core.cli.environments.take_over import deploy_asking
-from core.providers.ownership import AlreadyOwned
 
 
 class Foreground:

@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.kube.client.selectors import Requirement, parse_selector, selector_text, selects
-from core.kube.tables.filters import fuzzy, parse_filter
+from core.api.live.filters import fuzzy, parse_filter
+from core.api.live.selectors import Requirement, parse_selector, selector_text, selects
 from core.support.errors import Refusal
 
 _WORDS = st.text(st.characters(codec="ascii", categories=["Ll", "Nd"]), min_size=1, max_size=8)

@@ -9,12 +9,12 @@ from typing import Any
 
 import pytest
 
+from core.api.home.ownership import AlreadyOwned
 from core.engine.step import Level
 from core.machines.observed import HostFacts
 from core.machines.ssh.errors import LoginRefused
 from core.providers.base import InventoryHost, MachineSpec
 from core.providers.inventory.provider import InventoryCloud, renamed_hosts
-from core.providers.ownership import AlreadyOwned
 from core.support.errors import Refusal, Transient, Trouble, Unreachable
 from tests.unit.providers.test_provisioning import host
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from core.store import Store
-from core.support.errors import Refusal
+from core.support.errors import NotFound, Refusal
 
 
 def test_an_environment_without_draft_is_new_and_with_one_pending(store: Store) -> None:
@@ -66,7 +66,7 @@ def test_a_name_is_used_once_and_an_unknown_one_is_refused(store: Store) -> None
     store.environments.create("lab")
     with pytest.raises(Refusal, match="environment lab exists already"):
         store.environments.create("lab")
-    with pytest.raises(Refusal, match="no environment called other"):
+    with pytest.raises(NotFound, match="there is no environment other"):
         store.environments.require("other")
 
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from core.store import EndpointRecord, MachineRecord, Store
-from core.support.errors import Refusal
+from core.support.errors import NotFound
 
 KUBE = MachineRecord(
     environment="lab",
@@ -56,7 +56,7 @@ def test_deleting_a_machine_twice_is_allowed(store: Store) -> None:
 
 
 def test_a_machine_of_an_unknown_environment_is_refused(store: Store) -> None:
-    with pytest.raises(Refusal, match="no environment called other"):
+    with pytest.raises(NotFound, match="there is no environment other"):
         store.machines.upsert(replace(KUBE, environment="other"))
 
 

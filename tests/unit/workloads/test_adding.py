@@ -6,10 +6,11 @@ from typing import Any
 
 import pytest
 
-from core.backend.documents.adding import entry_of, only_cluster, typed, with_entry
+from core.backend.documents.adding import entry_of, only_cluster, with_entry
 from core.catalogue import entries, expand_applications, find_mistakes, library
 from core.model.catalogue.composition import AdditionRequest
 from core.model.catalogue.entry import Parameter
+from core.model.catalogue.parameters import parse_parameter
 from core.model.document import DocumentError, parse
 from core.model.environment import Environment
 from core.model.ports.connections import required_units
@@ -130,11 +131,11 @@ def test_impossible_additions_are_refused() -> None:
 
 def test_parameters_are_converted_to_the_entrys_types() -> None:
     redis = entry_of("redis")
-    assert typed(redis, "password", "env:REDIS") == {"env": "REDIS"}
-    assert SecretReference.model_validate(typed(redis, "password", "file:/etc/redis"))
-    assert typed(redis, "storage", "2Gi") == "2Gi"
+    assert parse_parameter(redis, "password", "env:REDIS") == {"env": "REDIS"}
+    assert SecretReference.model_validate(parse_parameter(redis, "password", "file:/etc/redis"))
+    assert parse_parameter(redis, "storage", "2Gi") == "2Gi"
     with pytest.raises(Refusal, match="redis has no parameter storrage"):
-        typed(redis, "storrage", "2Gi")
+        parse_parameter(redis, "storrage", "2Gi")
 
 
 @pytest.mark.parametrize(
@@ -143,7 +144,7 @@ def test_parameters_are_converted_to_the_entrys_types() -> None:
 def test_numbers_are_parsed_as_in_a_document(text: str, value: int | str) -> None:
     size = Parameter(kind="number", title="Size", help="which")
     entry = entry_of("redis").model_copy(update={"parameters": {"size": size}})
-    assert typed(entry, "size", text) == value
+    assert parse_parameter(entry, "size", text) == value
 
 
 def test_entries_are_found_by_category_tag_and_words() -> None:

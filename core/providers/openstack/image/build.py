@@ -7,29 +7,20 @@ import json
 import shlex
 import shutil
 from collections.abc import Sequence
-from dataclasses import dataclass
 from pathlib import Path
 
+from core.api.home.artifacts import ImageBuild
+from core.api.home.distributions import BUILDER, DISTRIBUTIONS
 from core.machines.artifacts import Artifacts
 from core.machines.artifacts.index import read_entry
 from core.machines.artifacts.table import ARCHITECTURES
 from core.providers.openstack import image as description
-from core.providers.openstack.image.distributions import BUILDER, DISTRIBUTIONS
 from core.support.errors import Refusal, Trouble
 
 ELEMENT = "gondolier"
 
 _DATASOURCES = "ConfigDrive, OpenStack"
 """The data sources of cloud-init in the image: first the servers' config drive, then the network."""
-
-
-@dataclass(frozen=True, slots=True)
-class ImageBuild:
-    """The result: `artifacts` are names with versions, `command` builds the image."""
-
-    directory: Path
-    artifacts: tuple[str, ...]
-    command: str
 
 
 async def bake(artifacts: Artifacts, target: Path, minors: Sequence[str], arch: str, distribution: str) -> ImageBuild:

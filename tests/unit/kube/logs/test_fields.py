@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.kube.logs.fields import fields, json_fields, severity, value_at
+from core.api.live.log_fields import fields, json_fields, severity, value_at
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,7 @@ web           lines that contain the text; a lower-case text ignores case
 !web          lines that do not match
 -f wbx        fuzzy: lines with these letters in this order
 -l app=web    a label selector as in kubectl; may be followed by one of the others
-cpu>500m      comparisons with columns, anywhere among the others (see `core.kube.tables.comparisons`)
+cpu>500m      comparisons with columns, anywhere among the others (see `core.api.live.filter_terms`)
 """
 
 from __future__ import annotations
@@ -15,8 +15,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from core.kube.client.selectors import Selector, parse_selector, selects
-from core.kube.tables.comparisons import FilterColumn, Term, take_terms
+from core.api.live.filter_terms import FilterColumn, Term, take_terms
+from core.api.live.selectors import Selector, parse_selector, selects
 from core.support.errors import Refusal
 
 _SIGNS = frozenset("^$*+?[](){}|\\")

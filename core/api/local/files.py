@@ -1,0 +1,5 @@
+"""The paths of the front end's own files, and of those that the user names."""
+
+from core.store.home import expand_path, home_directory, prepare, private_directory
+
+__all__ = ["expand_path", "home_directory", "prepare", "private_directory"]
