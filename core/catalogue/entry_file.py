@@ -27,24 +27,24 @@ def read_entry(data: bytes, file: str, shared: Mapping[str, Parameter]) -> Entry
     Raises:
         DocumentError: the entry is invalid; it lists every problem with its line.
     """
-    tree = _tree(data, file)
-    written, problems = validate(_EntryFile, tree, file)
-    if written is None or problems:
+    tree = _read_tree(data, file)
+    parsed, problems = validate(_EntryFile, tree, file)
+    if parsed is None or problems:
         raise DocumentError(problems)
-    for index, name in enumerate(written.uses):
+    for index, name in enumerate(parsed.uses):
         if name not in shared:
             allowed = f"one of {', '.join(shared)}{suggestion(name, shared)}"
             raise DocumentError([problem_at(tree, file, ("uses", index), f'"{name}"', allowed)])
-    entry = _complete(written, {name: shared[name] for name in written.uses})
-    if found := [
+    entry = _with_shared_parameters(parsed, {name: shared[name] for name in parsed.uses})
+    if contradictions := [
         problem_at(tree, file, contradiction.path, contradiction.found, contradiction.allowed)
         for contradiction in entry_contradictions(entry)
     ]:
-        raise DocumentError(found)
+        raise DocumentError(contradictions)
     return entry
 
 
-def _tree(data: bytes, file: str) -> Tree:
+def _read_tree(data: bytes, file: str) -> Tree:
     try:
         return read(decode_text(data))
     except EncodingError as error:
@@ -53,10 +53,10 @@ def _tree(data: bytes, file: str) -> Tree:
         raise DocumentError([to_problem(error.mistake, file)]) from None
 
 
-def _complete(written: _EntryFile, shared: Mapping[str, Parameter]) -> Entry:
+def _with_shared_parameters(parsed: _EntryFile, shared: Mapping[str, Parameter]) -> Entry:
     """The entry with the shared parameters and its own, which take precedence."""
-    fields = {name: getattr(written, name) for name in written.model_fields_set - {"uses"}}
-    if written.without_login and "scope" in shared:
+    fields = {name: getattr(parsed, name) for name in parsed.model_fields_set - {"uses"}}
+    if parsed.without_login and "scope" in shared:
         help_text = "who can connect; it has no login, so all of them can read and delete its data"
         shared = {**shared, "scope": shared["scope"].model_copy(update={"default": "internal", "help": help_text})}
-    return Entry.model_validate(fields | {"parameters": {**shared, **written.parameters}})
+    return Entry.model_validate(fields | {"parameters": {**shared, **parsed.parameters}})

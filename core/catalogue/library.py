@@ -31,7 +31,7 @@ from core.model.schema.pod import KubernetesPod
 from core.store.settings import settings_file
 from core.support.errors import Refusal
 
-_HERE = files("core.catalogue")
+_PACKAGE = files("core.catalogue")
 
 ENTRY_POINTS = "gondolier.applications"
 """The group of entry points with which packages add applications: each is an `Entry`, its data, or a
@@ -48,7 +48,7 @@ class Library:
     def add(self, source: str, data: object) -> None:
         """Add an entry; it replaces one with the same id, so that the user's own entries take precedence."""
         try:
-            entry = _entry(data)
+            entry = _to_entry(data)
         except ValidationError as error:
             self.troubles.append(f"{source}: {_explain(error)}")
             return
@@ -72,7 +72,7 @@ class Library:
             self.entries[entry.id] = entry
 
 
-def _entry(data: object) -> Entry:
+def _to_entry(data: object) -> Entry:
     if isinstance(data, type) and issubclass(data, DockerApplication):
         return ClassEntry.of(data)
     return data if isinstance(data, Entry) else Entry.model_validate(data)
@@ -92,29 +92,29 @@ def _explain(error: ValidationError) -> str:
 @cache
 def library() -> Library:
     """All entries: first Gondolier's, then those of packages, then the user's own."""
-    found, shared = Library(), _shared()
-    for file in sorted((_HERE / "entries").iterdir(), key=lambda file: file.name):
+    loaded, shared = Library(), _shared_parameters()
+    for file in sorted((_PACKAGE / "entries").iterdir(), key=lambda file: file.name):
         if file.name.endswith(".yaml"):
-            found.add_file(file, shared)
-    for source, data in _load_installed(found):
-        found.add(source, data)
-    for file in _user_files(settings_file().parent / "catalogue", found):
-        found.add_file(file, shared)
-    return found
+            loaded.add_file(file, shared)
+    for source, data in _load_installed(loaded):
+        loaded.add(source, data)
+    for file in _user_files(settings_file().parent / "catalogue", loaded):
+        loaded.add_file(file, shared)
+    return loaded
 
 
 def entries(category: str | None = None, tag: str | None = None, text: str | None = None) -> list[Entry]:
     """The listed entries that match, sorted by category and title; the search ignores case."""
-    found = [entry for entry in library().entries.values() if entry.listed and _matches(entry, category, tag, text)]
-    return sorted(found, key=lambda entry: (entry.category, entry.title))
+    matching = [entry for entry in library().entries.values() if entry.listed and _matches(entry, category, tag, text)]
+    return sorted(matching, key=lambda entry: (entry.category, entry.title))
 
 
 def _matches(entry: Entry, category: str | None, tag: str | None, text: str | None) -> bool:
-    words = " ".join((entry.id, entry.title, entry.description, *entry.tags)).lower()
+    searchable = " ".join((entry.id, entry.title, entry.description, *entry.tags)).lower()
     return (
         (category is None or category.lower() == entry.category.lower())
-        and (tag is None or tag.lower() in (known.lower() for known in entry.tags))
-        and (text is None or all(word in words for word in text.lower().split()))
+        and (tag is None or tag.lower() in (entry_tag.lower() for entry_tag in entry.tags))
+        and (text is None or all(word in searchable for word in text.lower().split()))
     )
 
 
@@ -124,18 +124,18 @@ def expand_applications(environment: Environment) -> Environment:
     Raises:
         Refusal: the document no longer matches the catalogue, which has changed since the document was checked.
     """
-    found = find_mistakes(environment)
-    if found:
+    mistakes = find_mistakes(environment)
+    if mistakes:
         problems = "; ".join(
             f"{dotted_path(contradiction.path)}: {contradiction.found}; allowed: {contradiction.allowed}"
-            for contradiction in found
+            for contradiction in mistakes
         )
         raise Refusal(f"the document does not match the catalogue: {problems}", where=environment.name)
     return expand(environment, library().entries)
 
 
 def with_known_replicas(pod: KubernetesPod) -> KubernetesPod:
-    """A pod of a document with the number of replicas that it gets; unchanged if it no longer matches the catalogue."""
+    """The pod with its effective number of replicas; unchanged if it no longer matches the catalogue."""
     if "replicas" in pod.model_fields_set or not any(application.catalogue for application in pod.applications):
         return pod.with_default_replicas()
     try:
@@ -146,39 +146,39 @@ def with_known_replicas(pod: KubernetesPod) -> KubernetesPod:
 
 def find_mistakes(declaration: Declaration) -> list[Contradiction]:
     """The problems of a document's catalogue applications and, if there are none, of their connections."""
-    found = list(expansion_contradictions(declaration, library().entries))
-    if found:
-        return found
-    complete = expand(declaration, library().entries)
-    known = {contradiction.path for contradiction in contradictions(declaration)}
-    new = [contradiction for contradiction in contradictions(complete) if contradiction.path not in known]
-    return [*new, *connection_contradictions(complete)]
+    entry_mistakes = list(expansion_contradictions(declaration, library().entries))
+    if entry_mistakes:
+        return entry_mistakes
+    expanded = expand(declaration, library().entries)
+    reported_paths = {contradiction.path for contradiction in contradictions(declaration)}
+    new = [contradiction for contradiction in contradictions(expanded) if contradiction.path not in reported_paths]
+    return [*new, *connection_contradictions(expanded)]
 
 
-def _shared() -> dict[str, Parameter]:
+def _shared_parameters() -> dict[str, Parameter]:
     """The shared parameters, which entries name in `uses`."""
-    data = read((_HERE / "common.yaml").read_text(encoding="utf-8")).data
+    data = read((_PACKAGE / "common.yaml").read_text(encoding="utf-8")).data
     return {name: Parameter.model_validate(parameter) for name, parameter in data.items()}
 
 
-def _load_installed(found: Library) -> Iterator[tuple[str, object]]:
+def _load_installed(loaded: Library) -> Iterator[tuple[str, object]]:
     for point in sorted(entry_points(group=ENTRY_POINTS), key=lambda point: point.name):
-        yield from _load(point, found)
+        yield from _load(point, loaded)
 
 
-def _load(point: EntryPoint, found: Library) -> Iterator[tuple[str, object]]:
+def _load(point: EntryPoint, loaded: Library) -> Iterator[tuple[str, object]]:
     try:
         yield f"entry point {point.name}", point.load()
     except Exception as error:
-        found.troubles.append(f"entry point {point.name} ({point.value}): {type(error).__name__}: {error}")
+        loaded.troubles.append(f"entry point {point.name} ({point.value}): {type(error).__name__}: {error}")
 
 
-def _user_files(folder: Path, found: Library) -> list[Path]:
+def _user_files(folder: Path, loaded: Library) -> list[Path]:
     """The files of the user's own entries."""
     try:
         return sorted(file for file in folder.iterdir() if file.suffix.lower() in (".yaml", ".yml"))
     except FileNotFoundError:
         return []
     except OSError as error:
-        found.troubles.append(f"{folder}: cannot be read: {error.strerror}")
+        loaded.troubles.append(f"{folder}: cannot be read: {error.strerror}")
         return []

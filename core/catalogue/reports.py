@@ -16,12 +16,12 @@ def application_lines(application: Application, endpoints: Iterable[Endpoint]) -
     entry = library().entries.get(application.catalogue or "")
     if entry is None or not entry.reports:
         return []
-    mine = [
+    own_endpoints = [
         endpoint
         for endpoint in endpoints
         if endpoint.application == application.name and endpoint.scope is endpoint.port_scope
     ]
-    lines = list(_lines(entry, application.name, mine))
+    lines = list(_lines(entry, application.name, own_endpoints))
     return lines or [f"{entry.title} {application.name} is not reachable from outside"]
 
 

@@ -1,4 +1,4 @@
-"""What a valid document allows, but its author should know."""
+"""Warnings about settings that are valid but risky."""
 
 from __future__ import annotations
 
@@ -12,16 +12,18 @@ from core.model.schema.scope import Scope
 
 def find_warnings(expanded: Declaration) -> list[str]:
     """The warnings about a document whose applications are expanded."""
-    return [warning for holder in application_hosts(expanded).values() for warning in component_warnings(holder)]
+    return [warning for component in application_hosts(expanded).values() for warning in component_warnings(component)]
 
 
-def component_warnings(holder: ApplicationHost) -> list[str]:
+def component_warnings(component: ApplicationHost) -> list[str]:
     """The warnings about a pod or a Docker host."""
-    shared = _shared_claims(holder) if isinstance(holder, KubernetesPod) else []
-    return shared + [warning for application in holder.applications for warning in _no_login(holder, application)]
+    shared = _shared_claim_warnings(component) if isinstance(component, KubernetesPod) else []
+    return shared + [
+        warning for application in component.applications for warning in _missing_login_warnings(component, application)
+    ]
 
 
-def _shared_claims(pod: KubernetesPod) -> list[str]:
+def _shared_claim_warnings(pod: KubernetesPod) -> list[str]:
     if not pod.writable_claims or pod.max_replicas < 2:
         return []
     return [
@@ -31,7 +33,7 @@ def _shared_claims(pod: KubernetesPod) -> list[str]:
     ]
 
 
-def _no_login(holder: ApplicationHost, application: Application) -> list[str]:
+def _missing_login_warnings(component: ApplicationHost, application: Application) -> list[str]:
     entry = library().entries.get(application.catalogue) if application.catalogue else None
     scope = max((port.scope for port in application.ports), default=Scope.HOST)
     if entry is None or not entry.without_login or scope < Scope.CLOUD:
@@ -39,10 +41,10 @@ def _no_login(holder: ApplicationHost, application: Application) -> list[str]:
     if scope is Scope.CLOUD:
         # Machines publish such a port on all their addresses; only OpenStack's security groups narrow that.
         return [
-            f"{holder.name}/{application.name} has the scope `cloud`, and {entry.title} has no login: everybody "
+            f"{component.name}/{application.name} has the scope `cloud`, and {entry.title} has no login: everybody "
             "who can reach its port on the machines can read and delete its data – keep others out with a firewall"
         ]
     return [
-        f"{holder.name}/{application.name} is public, and {entry.title} has no login: "
+        f"{component.name}/{application.name} is public, and {entry.title} has no login: "
         "everybody who can reach it can read and delete its data – set its `scope` to `internal`"
     ]

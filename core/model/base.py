@@ -66,7 +66,7 @@ def dotted_path(path: Path) -> str:
     return text.removeprefix(".")
 
 
-def suggestion(wanted: str, known: Iterable[str]) -> str:
+def suggestion(word: str, candidates: Iterable[str]) -> str:
     """` – did you mean …?` if one of the known words is similar, otherwise ""."""
-    near = get_close_matches(wanted, list(known), n=1)
-    return f" – did you mean `{near[0]}`?" if near else ""
+    matches = get_close_matches(word, list(candidates), n=1)
+    return f" – did you mean `{matches[0]}`?" if matches else ""

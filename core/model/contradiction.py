@@ -21,10 +21,10 @@ class Contradiction:
     about: tuple[Path, ...] = ()
 
 
-def repeated(named: Iterable[tuple[Path, str]], what: str) -> Iterator[Contradiction]:
+def repeated(named: Iterable[tuple[Path, str]], noun: str) -> Iterator[Contradiction]:
     """Find duplicate names; each contradiction refers to the first occurrence."""
     first: dict[str, Path] = {}
     for path, name in named:
         if name in first:
-            yield Contradiction(path, f'"{name}" again', f"each {what} once", (first[name],))
+            yield Contradiction(path, f'"{name}" again', f"each {noun} once", (first[name],))
         first.setdefault(name, path)

@@ -12,7 +12,7 @@ from core.model.checks.declaration import contradictions
 from core.model.contradiction import Contradiction
 from core.model.environment import Environment
 from core.model.error_recovery import remaining_contradictions
-from core.model.parsing.foreign_formats import identify_wrong_file
+from core.model.parsing.foreign_formats import identify_foreign_format
 from core.model.parsing.validation import problem_at, to_problem, validate
 from core.model.parsing.yaml_reader import Tree, UnreadableYaml, read
 from core.model.parsing.yaml_writer import to_plain_data, to_yaml
@@ -38,8 +38,8 @@ def parse(text: str, file: str = "<document>", *, extra_check: ExtraCheck = lamb
     """
     tree = _read(text, file)
     declaration, problems = validate(Declaration, tree, file)
-    found = remaining_contradictions(tree) if declaration is None else contradictions(declaration)
-    problems += _problems(found, tree, file)
+    conflicts = remaining_contradictions(tree) if declaration is None else contradictions(declaration)
+    problems += _problems(conflicts, tree, file)
     if declaration is not None and not problems:
         problems = _problems(extra_check(declaration), tree, file)
     if problems or declaration is None:
@@ -70,12 +70,12 @@ def _read(text: str, file: str) -> Tree:
 
 
 def _identify(data: Any, file: str) -> Problem | None:
-    named = identify_wrong_file(data)
-    return Problem(file, 1, "document", *named) if named else None
+    description = identify_foreign_format(data)
+    return Problem(file, 1, "document", *description) if description else None
 
 
-def _problems(found: Iterable[Contradiction], tree: Tree, file: str) -> list[Problem]:
+def _problems(conflicts: Iterable[Contradiction], tree: Tree, file: str) -> list[Problem]:
     return [
         problem_at(tree, file, contradiction.path, contradiction.found, contradiction.allowed)
-        for contradiction in found
+        for contradiction in conflicts
     ]

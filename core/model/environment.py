@@ -16,12 +16,12 @@ class Environment(Declaration):
 
     @model_validator(mode="after")
     def _check_contradictions(self) -> Self:
-        found = contradictions(self)
-        if found:
+        conflicts = contradictions(self)
+        if conflicts:
             raise ValueError(
                 "; ".join(
                     f"{dotted_path(contradiction.path)}: found {contradiction.found}; allowed: {contradiction.allowed}"
-                    for contradiction in found
+                    for contradiction in conflicts
                 )
             )
         return self

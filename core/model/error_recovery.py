@@ -17,11 +17,11 @@ from core.model.parsing.yaml_reader import Tree
 from core.model.schema.declaration import Declaration
 from core.model.schema.versions import VERSIONS
 
-_ROUNDS = 4
-_MOST_MISTAKES = 100
+_MAX_PASSES = 4
+_MAX_MISTAKES = 100
 """With more mistakes than this, the remaining parts are not checked."""
 
-_STAND_INS: dict[str, Any] = {
+_PLACEHOLDERS: dict[str, Any] = {
     "environment": "unread",
     "provider": {"kind": "simulated"},
     "version": VERSIONS[-1],
@@ -35,21 +35,21 @@ _STAND_INS: dict[str, Any] = {
 def remaining_contradictions(tree: Tree) -> list[Contradiction]:
     """Find the contradictions between the valid parts of a document, except for those that involve a mistake."""
     data, replaced = copy.deepcopy(tree.data), []
-    for _ in range(_ROUNDS):
+    for _ in range(_MAX_PASSES):
         try:
-            found = contradictions(Declaration.model_validate(data))
+            conflicts = contradictions(Declaration.model_validate(data))
         except ValidationError as error:
             for details in causes(error):
                 path = document_path(details["loc"], tree, missing=details["type"] == "missing")
-                replaced.append(_mend(data, path))
-                if len(replaced) > _MOST_MISTAKES:
+                replaced.append(_repair(data, path))
+                if len(replaced) > _MAX_MISTAKES:
                     return []
         else:
-            return [contradiction for contradiction in found if not _is_affected(contradiction, replaced)]
+            return [contradiction for contradiction in conflicts if not _is_affected(contradiction, replaced)]
     return []
 
 
-def _mend(data: Any, path: Path) -> Path:
+def _repair(data: Any, path: Path) -> Path:
     """Remove or replace the smallest part around the path so that the model accepts it; return the part's path."""
     while path:
         parent, part = _value_at(data, path[:-1]), path[-1]
@@ -58,25 +58,25 @@ def _mend(data: Any, path: Path) -> Path:
             if field is None or not field.is_required():
                 parent.pop(part, None)
                 return path
-            if part == "name" or part in _STAND_INS:
-                parent[part] = _STAND_INS.get(str(part)) or _label(parent.get(part), path)
+            if part == "name" or part in _PLACEHOLDERS:
+                parent[part] = _PLACEHOLDERS.get(str(part)) or _placeholder_name(parent.get(part), path)
                 return path
         elif len(path) == 2 and path[0] == "components":
-            parent[part] = _component(parent[part], path)
+            parent[part] = _placeholder_component(parent[part], path)
             return path
         path = path[:-1]
     return path
 
 
-def _component(unread: Any, path: Path) -> dict[str, Any]:
+def _placeholder_component(invalid: Any, path: Path) -> dict[str, Any]:
     """A replacement for a component of an unknown kind."""
-    name = unread.get("name") if isinstance(unread, dict) else None
-    return {"kind": "KubernetesPod", "name": _label(name, path), "cluster": "unread"}
+    name = invalid.get("name") if isinstance(invalid, dict) else None
+    return {"kind": "KubernetesPod", "name": _placeholder_name(name, path), "cluster": "unread"}
 
 
-def _label(unread: Any, path: Path) -> str:
+def _placeholder_name(invalid: Any, path: Path) -> str:
     """A valid name similar to the original, so that messages about the component are understandable."""
-    label = re.sub(r"[^a-z0-9]+", "-", unread.lower())[:63].strip("-") if isinstance(unread, str) else ""
+    label = re.sub(r"[^a-z0-9]+", "-", invalid.lower())[:63].strip("-") if isinstance(invalid, str) else ""
     return label or "nameless-" + "-".join(str(part) for part in path if isinstance(part, int))
 
 

@@ -22,7 +22,7 @@ def with_worker_count(environment: Environment, cluster: str, count: int, pool: 
     """Return the environment with a new number of workers in a cluster, or in one of its pools.
 
     Raises:
-        ScalingLimit: fewer than one, or than none in a pool, or more than the maximum.
+        ScalingLimit: fewer than one (in a pool: fewer than zero) or more than the maximum.
         KeyError: there is no such cluster or pool.
     """
     return _resize(environment, _cluster(environment, cluster), "worker", pool, count=count)
@@ -39,14 +39,14 @@ def with_gateway_count(environment: Environment, cluster: str, count: int) -> En
 
 
 def without_machine(environment: Environment, cluster: str, name: str) -> Environment:
-    """Return the environment with a smaller group, without the machine of this name; the others keep theirs.
+    """Return the environment without the named machine; the other machines of its group keep their names.
 
     Raises:
         ScalingLimit: the group must not get smaller.
         KeyError: there is no such cluster or machine.
     """
     old = _cluster(environment, cluster)
-    machine = next((one for one in machines(old) if one.name == name), None)
+    machine = next((candidate for candidate in machines(old) if candidate.name == name), None)
     if machine is None:
         raise KeyError(name)
     if machine.role == "control-plane":
@@ -54,7 +54,7 @@ def without_machine(environment: Environment, cluster: str, name: str) -> Enviro
     group = old.group(machine.role, machine.pool)
     count = group.count - 1
     smaller = _resize(environment, old, machine.role, machine.pool, count=count)
-    if name not in [one.name for one in machines(_cluster(smaller, cluster))]:
+    if name not in [remaining.name for remaining in machines(_cluster(smaller, cluster))]:
         return smaller
     return _resize(environment, old, machine.role, machine.pool, count=count, without=(*group.without, name))
 
@@ -97,10 +97,10 @@ def with_replicas(environment: Environment, pod: str, replicas: int) -> Environm
 
 
 def _cluster(environment: Environment, name: str) -> KubernetesCluster:
-    found = environment.component(name)
-    if not isinstance(found, KubernetesCluster):
+    component = environment.component(name)
+    if not isinstance(component, KubernetesCluster):
         raise KeyError(name)
-    return found
+    return component
 
 
 def _resize(
@@ -113,21 +113,23 @@ def _resize(
         KeyError: there is no such pool.
     """
     group = cluster.sized_group(role, pool)
-    place = f"{cluster.name}/{pool}" if pool else cluster.name
-    count, least = fields["count"], 0 if pool else 1
-    if count < least:
-        raise ScalingLimit(f"{place} has no worker" if pool else f"{place}: at least one {role} must stay")
+    label = f"{cluster.name}/{pool}" if pool else cluster.name
+    count, minimum = fields["count"], 0 if pool else 1
+    if count < minimum:
+        raise ScalingLimit(f"{label} has no worker" if pool else f"{label}: at least one {role} must stay")
     if count > group.max:
         field = "the pool's `max`" if pool else f"{role}s.max"
-        raise ScalingLimit(f"{place}: maximum of {group.max} {role}{'s' * (group.max > 1)} reached – raise {field}")
+        raise ScalingLimit(f"{label}: maximum of {group.max} {role}{'s' * (group.max > 1)} reached – raise {field}")
     new = group.model_copy(update=fields)
     if isinstance(group, Pool):
-        return _replace(environment, cluster, pools=tuple(new if one is group else one for one in cluster.pools))
+        return _replace(
+            environment, cluster, pools=tuple(new if existing is group else existing for existing in cluster.pools)
+        )
     return _replace(environment, cluster, **{f"{role}s": new})
 
 
 def _replace(environment: Environment, old: Declared, **fields: object) -> Environment:
     """Replace one component. The counts have been checked, so the environment stays valid."""
     new = old.model_copy(update=fields)
-    components = tuple(new if part is old else part for part in environment.components)
+    components = tuple(new if component is old else component for component in environment.components)
     return environment.model_copy(update={"components": components})

@@ -35,7 +35,7 @@ class CloudMachine:
 
     `status` is "running", "stopped", "building" or "error"; `fault` is the provider's error message. The cluster's
     other machines reach it at `address`; `floating` is its public address. `provider_id`, `zone` and `flavor` are
-    what its node in Kubernetes says of it, if it is in a cloud.
+    recorded on its Kubernetes node if it runs in a cloud.
     """
 
     name: str

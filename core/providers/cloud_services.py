@@ -1,4 +1,4 @@
-"""The interface of providers whose cloud gives volumes and load balancers to the software in a cluster."""
+"""The interface of providers whose cloud offers volumes and load balancers to a cluster's add-ons."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from core.engine.step import Report
 from core.machines.state import File
 
 FOLDER = "/etc/kubernetes/cloud"
-"""Where control planes have the cloud's settings, and where the pods that use them see them."""
+"""The directory with the cloud's settings, on control planes and in the pods that use them."""
 
 SETTINGS = f"{FOLDER}/cloud.conf"
 
@@ -18,7 +18,8 @@ SETTINGS = f"{FOLDER}/cloud.conf"
 class CloudClient:
     """What a cluster's pods need to use the cloud.
 
-    `name` is in the marks of what they create. `zoned_volumes` is whether each zone of machines is one of volumes.
+    `name` is part of the marks of the objects that they create. With `zoned_volumes`, every compute zone is also a
+    volume zone.
     """
 
     name: str = "unknown"
@@ -28,7 +29,7 @@ class CloudClient:
 
 
 class CloudServices(Protocol):
-    """A cloud as the clusters of one environment use it; each has a login of its own where the cloud can give one."""
+    """The cloud services for an environment's clusters; each cluster has its own login if the cloud can issue one."""
 
     async def offered(self) -> frozenset[str]:
         """The names of the add-ons whose service the cloud has."""
@@ -49,7 +50,7 @@ class CloudServices(Protocol):
 
 @runtime_checkable
 class ServesClusters(Protocol):
-    """A provider with such a cloud."""
+    """A provider that offers `CloudServices`."""
 
     @property
     def services(self) -> CloudServices: ...

@@ -1,4 +1,4 @@
-"""An HTTP proxy for what a machine downloads: packages and images."""
+"""Configures an HTTP proxy for a machine's downloads of packages and images."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def apt_proxy(proxy: str, exceptions: Sequence[str]) -> File:
 def behind_proxy(
     context: MachineContext, node: Node, packages: Step, proxy: str | None, exceptions: Sequence[str]
 ) -> list[Step]:
-    """The step that installs a machine's first packages, after one that tells apt of the proxy."""
+    """The step that installs a machine's first packages, preceded by one that configures apt's proxy."""
     if proxy is None:
         return [packages]
     state = DesiredState(files=(apt_proxy(proxy, exceptions),))

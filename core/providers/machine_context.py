@@ -56,13 +56,13 @@ class MachineContext:
 
     def exists(self, node: Node) -> bool:
         """Whether the machine exists and is running."""
-        found = self.machines.get(node.name)
-        return found is not None and found.status == "running"
+        machine = self.machines.get(node.name)
+        return machine is not None and machine.status == "running"
 
     def display_name(self, node: Node) -> str:
         """The name that users know the machine by: for a host of an inventory, the one in the inventory."""
-        found = self.machines.get(node.name)
-        return found.id if found is not None and self.cloud.keeps_machines else node.name
+        machine = self.machines.get(node.name)
+        return machine.id if machine is not None and self.cloud.keeps_machines else node.name
 
     async def connect(self, node: Node) -> Connection:
         """The shared connection to a machine. Raises `Trouble` if it is not running."""
@@ -72,30 +72,30 @@ class MachineContext:
 
     def is_recorded(self, node: Node) -> bool:
         """Whether the machine's record matches its provider; a killed run may have left it incomplete."""
-        found, known = self.machines[node.name], self.store.machines.get(self.environment, node.name)
-        if known is None or known.host_key is None:
+        machine, stored = self.machines[node.name], self.store.machines.get(self.environment, node.name)
+        if stored is None or stored.host_key is None:
             return False
-        ours = (known.address, known.floating, known.user, known.port, known.cloud_id, known.jump)
-        theirs = (found.address, found.floating, found.user, found.port, found.id, found.jump)
-        return ours == theirs and known.host_key == self.identity(node).host_key
+        recorded = (stored.address, stored.floating, stored.user, stored.port, stored.cloud_id, stored.jump)
+        actual = (machine.address, machine.floating, machine.user, machine.port, machine.id, machine.jump)
+        return recorded == actual and stored.host_key == self.identity(node).host_key
 
     def record(self, node: Node, machine: CloudMachine) -> None:
         """Store the record of a machine that the cloud created."""
         self.machines[node.name] = machine
-        known = self.identity(node)
+        stored = self.identity(node)
         record = MachineRecord(
             environment=self.environment,
             component=self.component,
             name=node.name,
             role=node.role,
             index=node.index,
-            generation=known.generation,
+            generation=stored.generation,
             address=machine.address,
             floating=machine.floating,
             user=machine.user,
             port=machine.port,
             cloud_id=machine.id,
-            host_key=known.host_key,
+            host_key=stored.host_key,
             jump=machine.jump,
         )
         self.store.machines.upsert(record)

@@ -50,10 +50,10 @@ def read_mark(content: bytes) -> Mark | None:
     """The mark in a file's content, None if it is empty; keys added by later versions are ignored."""
     if not content:
         return None
-    known = {field.name for field in fields(Mark)}
+    field_names = {field.name for field in fields(Mark)}
     try:
-        found = Mark(**{key: value for key, value in json.loads(content).items() if key in known})
-        return replace(found, term=int(found.term))
+        mark = Mark(**{key: value for key, value in json.loads(content).items() if key in field_names})
+        return replace(mark, term=int(mark.term))
     except (ValueError, TypeError, AttributeError):
         return UNREADABLE
 
@@ -64,42 +64,42 @@ OF_THIS_HOME = "of this home"
 
 def fingerprint(certificate: bytes) -> str:
     """The SHA-256 fingerprint of the first certificate in a PEM text."""
-    found = _CERTIFICATE.search(certificate)
+    match = _CERTIFICATE.search(certificate)
     try:
-        return hashlib.sha256(base64.b64decode(found[1]) if found else certificate).hexdigest()
+        return hashlib.sha256(base64.b64decode(match[1]) if match else certificate).hexdigest()
     except binascii.Error:
         return hashlib.sha256(certificate).hexdigest()
 
 
-def describe_owner(ours: Mark, facts: HostFacts, *, known: bool) -> str:
-    """The owner of a machine in words; empty if we may use it.
+def describe_owner(own_mark: Mark, facts: HostFacts, *, is_recorded: bool) -> str:
+    """A description of a machine's owner; empty if we may use it.
 
     A machine that was set up by a version without marks has none. Then its certificate authority decides or, for a
-    Docker host, which has no authority, whether the machine is `known` to us already.
+    Docker host, which has no authority, whether the machine `is_recorded` in this home.
     """
-    found = read_mark(facts.mark)
-    if found is None:
-        return _owner_of_unmarked(ours, facts, known)
-    if found == UNREADABLE:
+    current = read_mark(facts.mark)
+    if current is None:
+        return _owner_of_unmarked(own_mark, facts, is_recorded)
+    if current == UNREADABLE:
         return "somebody whose mark cannot be read"
-    if not found.is_same_component(ours) or (found.home != ours.home and found.term >= ours.term):
-        return _describe_other(ours, found)
-    return "" if found.machine == ours.machine else f"this {_kind(found)} already, as {found.machine}"
+    if not current.is_same_component(own_mark) or (current.home != own_mark.home and current.term >= own_mark.term):
+        return _describe_other(own_mark, current)
+    return "" if current.machine == own_mark.machine else f"this {_kind(current)} already, as {current.machine}"
 
 
-def _owner_of_unmarked(ours: Mark, facts: HostFacts, known: bool) -> str:
-    if facts.authority and fingerprint(facts.authority) != ours.authority:
+def _owner_of_unmarked(own_mark: Mark, facts: HostFacts, is_recorded: bool) -> str:
+    if facts.authority and fingerprint(facts.authority) != own_mark.authority:
         return "a cluster that carries no mark and whose keys are not in this home"
-    if facts.hosts and not known:
+    if facts.hosts and not is_recorded:
         return "a Docker host that carries no mark and is not known to this home"
     return ""
 
 
-def _describe_other(ours: Mark, found: Mark) -> str:
-    name = f"{_kind(found)} {found.component} of environment {found.environment}"
-    if found.home != ours.home:
-        return f"{name}, which is operated from {found.place}"
-    if (found.environment, found.component) == (ours.environment, ours.component):
+def _describe_other(own_mark: Mark, current: Mark) -> str:
+    name = f"{_kind(current)} {current.component} of environment {current.environment}"
+    if current.home != own_mark.home:
+        return f"{name}, which is operated from {current.place}"
+    if (current.environment, current.component) == (own_mark.environment, own_mark.component):
         return f"an earlier {name}, whose keys are gone"
     return f"{name} {OF_THIS_HOME}"
 
@@ -108,17 +108,17 @@ def _kind(mark: Mark) -> str:
     return "cluster" if mark.authority else "Docker host"
 
 
-def is_same_machine(ours: Mark, facts: HostFacts) -> bool:
+def is_same_machine(own_mark: Mark, facts: HostFacts) -> bool:
     """Whether the machine's mark names the same machine of the same component, so that its workloads can stay."""
-    found = read_mark(facts.mark)
-    return found is not None and found.is_same_component(ours) and found.machine == ours.machine
+    current = read_mark(facts.mark)
+    return current is not None and current.is_same_component(own_mark) and current.machine == own_mark.machine
 
 
-def desired_mark(ours: Mark, facts: HostFacts) -> Mark:
+def desired_mark(own_mark: Mark, facts: HostFacts) -> Mark:
     """The desired mark; a higher term tells the previous home that the environment has moved."""
-    found = read_mark(facts.mark)
-    if found is None:
-        return ours
-    if found.home == ours.home:
-        return replace(ours, place=found.place, term=max(ours.term, found.term))
-    return replace(ours, term=max(ours.term, found.term + 1))
+    current = read_mark(facts.mark)
+    if current is None:
+        return own_mark
+    if current.home == own_mark.home:
+        return replace(own_mark, place=current.place, term=max(own_mark.term, current.term))
+    return replace(own_mark, term=max(own_mark.term, current.term + 1))

@@ -27,7 +27,7 @@ OWNER_TIMEOUT = 15.0
 
 @dataclass(frozen=True, slots=True)
 class Ownership:
-    """Tells the machines of an environment from those of others.
+    """Distinguishes the machines of an environment from those of others.
 
     `own_mark` gives our mark for a machine of a component, `is_known` says whether our records have the machine.
     `taken` are the names that the user typed to take machines over. `remove_workloads` stops and removes what an
@@ -40,8 +40,8 @@ class Ownership:
     taken: frozenset[str] = frozenset()
 
     def owner(self, component: str, machine: str, facts: HostFacts) -> str:
-        """The machine's owner in words; empty if it is ours or has no owner."""
-        return describe_owner(self.own_mark(component, machine), facts, known=self.is_known(machine))
+        """A description of the machine's owner; empty if it is ours or has no owner."""
+        return describe_owner(self.own_mark(component, machine), facts, is_recorded=self.is_known(machine))
 
     async def current_owner(self, connections: Connections, component: str, machine: str) -> str | None:
         """The owner that a recorded machine reports now: empty if it is ours, None if it does not answer."""
@@ -54,42 +54,42 @@ class Ownership:
 
     def require_ownership(self, component: str, machine: str, name: str, facts: HostFacts) -> None:
         """Raises `AlreadyOwned` if somebody else owns the machine and the user did not name it to take it over."""
-        if name not in self.taken and (whose := self.owner(component, machine, facts)):
-            raise AlreadyOwned({name: whose})
+        if name not in self.taken and (owner := self.owner(component, machine, facts)):
+            raise AlreadyOwned({name: owner})
 
     def changes(self, component: str, machine: str, facts: HostFacts) -> Sequence[Change]:
         """The change of the machine's mark that makes it ours."""
-        found, wanted = read_mark(facts.mark), desired_mark(self.own_mark(component, machine), facts)
-        if found == wanted:
+        current, desired = read_mark(facts.mark), desired_mark(self.own_mark(component, machine), facts)
+        if current == desired:
             return []
         before = facts.mark.decode(errors="replace")
-        return [Change("update" if found else "create", f"mark of {machine}", before, wanted.text.decode())]
+        return [Change("update" if current else "create", f"mark of {machine}", before, desired.text.decode())]
 
     async def claim(
         self, connection: Connection, component: str, machine: str, facts: HostFacts, report: Report
     ) -> None:
         """Mark the machine as ours; if it is taken over, first remove what somebody else runs there."""
-        ours = self.own_mark(component, machine)
-        wanted, seen = desired_mark(ours, facts), facts.mark
-        if (whose := self.owner(component, machine, facts)) and not is_same_machine(ours, facts):
-            report(f"taking over {machine} from {whose}: its workloads are removed", "warning")
-            theirs = read_mark(seen)
-            await self.remove_workloads((theirs and theirs.environment) or ours.environment, machine, report)
-            seen = b""
-        if read_mark(seen) != wanted:
-            await change_mark(connection, seen, wanted.text)
+        own_mark = self.own_mark(component, machine)
+        desired, observed = desired_mark(own_mark, facts), facts.mark
+        if (owner := self.owner(component, machine, facts)) and not is_same_machine(own_mark, facts):
+            report(f"taking over {machine} from {owner}: its workloads are removed", "warning")
+            previous = read_mark(observed)
+            await self.remove_workloads((previous and previous.environment) or own_mark.environment, machine, report)
+            observed = b""
+        if read_mark(observed) != desired:
+            await change_mark(connection, observed, desired.text)
 
 
-async def change_mark(connection: Connection, seen: bytes, wanted: bytes) -> None:
-    """Replace a machine's mark, provided it is still the one that was `seen`.
+async def change_mark(connection: Connection, observed: bytes, desired: bytes) -> None:
+    """Replace a machine's mark, provided it is still the `observed` one.
 
     Raises:
         Refusal: somebody else changed the mark in the meantime.
         Trouble: the mark cannot be written.
     """
-    lines = "".join(f"{base64.b64encode(content).decode()}\n" for content in (seen, wanted))
-    done = await connection.run(_CHANGE, stdin=lines, check=False)
-    if done.status == _MARK_CHANGED:
+    lines = "".join(f"{base64.b64encode(content).decode()}\n" for content in (observed, desired))
+    outcome = await connection.run(_CHANGE, stdin=lines, check=False)
+    if outcome.status == _MARK_CHANGED:
         raise Refusal("somebody else has just taken this machine", where=connection.name, fix="check the plan again")
-    if done.status:
-        raise command_error(connection.name, _CHANGE, done)
+    if outcome.status:
+        raise command_error(connection.name, _CHANGE, outcome)

@@ -74,8 +74,8 @@ def ssh_step(context: MachineContext, node: Node, before: Sequence[str] = ()) ->
                 report(f"waiting for {node.name} to answer over SSH: {change.after}")
         try:
             await connection.wait(_BOOT_TIMEOUT)
-        except (Unreachable, LoginRefused) as silent:
-            raise await _error_with_console(context, node, silent) from silent
+        except (Unreachable, LoginRefused) as no_ssh:
+            raise await _error_with_console(context, node, no_ssh) from no_ssh
         await connection.run(_WAIT_FOR_FIRST_BOOT, check=False, timeout=200)
         facts = await _gather_facts(context, node)
         report(f"{node.name} answers: {facts.os}, {facts.arch}, kernel {facts.kernel}")
@@ -85,17 +85,17 @@ def ssh_step(context: MachineContext, node: Node, before: Sequence[str] = ()) ->
     return context.step("ssh", f"reach {node.name}", probe, apply, node=node, requires=requires)
 
 
-async def _error_with_console(context: MachineContext, node: Node, silent: Trouble) -> Trouble:
+async def _error_with_console(context: MachineContext, node: Node, no_ssh: Trouble) -> Trouble:
     """The error for a machine without SSH, with the end of its console if the provider offers one."""
     try:
-        said = await context.cloud.console(node.name) if isinstance(context.cloud, ManagesNetwork) else ""
+        console = await context.cloud.console(node.name) if isinstance(context.cloud, ManagesNetwork) else ""
     except Trouble as trouble:
-        said = f"the console cannot be read: {trouble}"
-    if not said.strip():
-        return silent
-    lines = "\n".join(said.rstrip().splitlines()[-CONSOLE_LINES:])
+        console = f"the console cannot be read: {trouble}"
+    if not console.strip():
+        return no_ssh
+    lines = "\n".join(console.rstrip().splitlines()[-CONSOLE_LINES:])
     fix = "check the console, the security groups and the routes; destroy the machine to replace it"
-    return Trouble(f"{silent.what}; the console ends with:\n{lines}\n", where=node.name, fix=fix)
+    return Trouble(f"{no_ssh.what}; the console ends with:\n{lines}\n", where=node.name, fix=fix)
 
 
 async def _gather_facts(context: MachineContext, node: Node) -> HostFacts:
@@ -107,9 +107,9 @@ async def _gather_facts(context: MachineContext, node: Node) -> HostFacts:
 
 async def inspect_host(name: str, connection: Connection) -> HostFacts:
     """Gather a machine's facts. Raises `Refusal` if it cannot be used."""
-    asked = time.time()
+    started = time.time()
     facts = await gather_host(connection)
-    check_host(name, facts, (asked + time.time()) / 2)
+    check_host(name, facts, (started + time.time()) / 2)
     return facts
 
 

@@ -69,7 +69,7 @@ def test_an_api_that_stays_away_is_told_at_last(standing: Project, proxy: Proxy)
 
         assert isinstance(cloud, OpenStackCloud)
         await cloud._calls.execute(lambda connection: connection.auth_token)
-        cloud._calls._patience = 3
+        cloud._calls._retry_timeout = 3
         with pytest.raises(Transient) as caught:
             await cloud.machines()
         return str(caught.value)

@@ -31,7 +31,7 @@ async def cloud_choices(cloud: str, region: str | None = None, project: str | No
     from core.providers.openstack.objects.offerings import Offerings
     from core.providers.openstack.preflight.quotas import quotas
 
-    calls = Calls(Login(cloud, region, project, TIMEOUT), patience=PATIENCE)
+    calls = Calls(Login(cloud, region, project, TIMEOUT), retry_timeout=PATIENCE)
     catalogue = Offerings(calls)
     try:
         flavors, images, key_pairs, zones, networks, limits = await asyncio.gather(

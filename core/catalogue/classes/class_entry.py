@@ -15,30 +15,32 @@ from core.model.catalogue.template import Values
 class ClassEntry(Entry):
     """An entry whose applications are defined by a class."""
 
-    _made_by: type[DockerApplication] = PrivateAttr()
+    _application_class: type[DockerApplication] = PrivateAttr()
 
     @classmethod
-    def of(cls, made_by: type[DockerApplication]) -> ClassEntry:
+    def of(cls, application_class: type[DockerApplication]) -> ClassEntry:
         """The catalogue entry of a class.
 
         Raises:
             ValidationError: the class's `entry` is invalid.
         """
-        found = cls.model_validate(dict(getattr(made_by, "entry", {})))
-        found._made_by = made_by
-        return found
+        entry = cls.model_validate(dict(getattr(application_class, "entry", {})))
+        entry._application_class = application_class
+        return entry
 
     def application_class(self) -> type[DockerApplication]:
         """The class that defines the application."""
-        return self._made_by
+        return self._application_class
 
     def template(self, values: Values) -> dict[str, Any]:
         parameters = {name: values[name] for name in self.parameters}
         description = Description(values["name"], values["component"], parameters)
         try:
-            container = self._made_by().container(description)
+            container = self._application_class().container(description)
         except Exception as error:
-            raise EntryFailed(f"{self._made_by.__name__}.container: {type(error).__name__}: {error}") from error
+            raise EntryFailed(
+                f"{self._application_class.__name__}.container: {type(error).__name__}: {error}"
+            ) from error
         if not isinstance(container, DockerContainer):
-            raise EntryFailed(f"{self._made_by.__name__}.container returned a {type(container).__name__}")
+            raise EntryFailed(f"{self._application_class.__name__}.container returned a {type(container).__name__}")
         return container.said()

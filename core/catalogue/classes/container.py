@@ -44,5 +44,5 @@ class DockerContainer:
 
     def said(self) -> dict[str, Any]:
         """The non-empty fields, as in a document's application."""
-        values = {each.name: getattr(self, each.name) for each in fields(self)}
+        values = {attribute.name: getattr(self, attribute.name) for attribute in fields(self)}
         return {name: value for name, value in values.items() if value}

@@ -45,48 +45,48 @@ class Addition:
     applications: tuple[Component, ...] = ()
 
 
-def build_addition(order: AdditionRequest, entries: Mapping[str, Entry]) -> Addition:
-    """Build the additions for an order.
+def build_addition(request: AdditionRequest, entries: Mapping[str, Entry]) -> Addition:
+    """Build the additions for a request.
 
     Raises:
         NotSupported: an entry with several pods cannot run on a Docker host.
     """
-    if order.host is not None:
-        if order.entry.pods:
-            raise NotSupported(f"{order.entry.id} consists of {len(order.entry.pods)} pods, which need a cluster")
-        return Addition(applications=tuple(_host_applications(order, entries)))
-    if order.entry.pods:
-        return Addition(components=tuple(_bundle(order)))
-    return Addition(components=tuple(_pods(order, entries)))
+    if request.host is not None:
+        if request.entry.pods:
+            raise NotSupported(f"{request.entry.id} consists of {len(request.entry.pods)} pods, which need a cluster")
+        return Addition(applications=tuple(_host_applications(request, entries)))
+    if request.entry.pods:
+        return Addition(components=tuple(_bundled_pods(request)))
+    return Addition(components=tuple(_pods(request, entries)))
 
 
-def _pods(order: AdditionRequest, entries: Mapping[str, Entry]) -> Iterator[Component]:
-    given = dict(order.parameters)
-    for parameter, entry in _required_applications(order):
-        companion = f"{order.name}-{parameter}"
-        inside = AdditionRequest(
-            entries[entry], companion, cluster=order.cluster, parameters=_companion_parameters(entries[entry])
+def _pods(request: AdditionRequest, entries: Mapping[str, Entry]) -> Iterator[Component]:
+    parameters = dict(request.parameters)
+    for parameter, entry in _required_applications(request):
+        companion = f"{request.name}-{parameter}"
+        companion_request = AdditionRequest(
+            entries[entry], companion, cluster=request.cluster, parameters=_companion_parameters(entries[entry])
         )
-        yield from _pods(inside, entries)
-        given[parameter] = f"{companion}/{companion}"
-    yield _pod(order.name, order, _application(order.entry.id, order.name, given))
+        yield from _pods(companion_request, entries)
+        parameters[parameter] = f"{companion}/{companion}"
+    yield _pod(request.name, request, _application(request.entry.id, request.name, parameters))
 
 
-def _host_applications(order: AdditionRequest, entries: Mapping[str, Entry]) -> Iterator[Component]:
-    given = dict(order.parameters)
-    for parameter, entry in _required_applications(order):
-        companion = f"{order.name}-{parameter}"
-        inside = AdditionRequest(
-            entries[entry], companion, host=order.host, parameters=_companion_parameters(entries[entry])
+def _host_applications(request: AdditionRequest, entries: Mapping[str, Entry]) -> Iterator[Component]:
+    parameters = dict(request.parameters)
+    for parameter, entry in _required_applications(request):
+        companion = f"{request.name}-{parameter}"
+        companion_request = AdditionRequest(
+            entries[entry], companion, host=request.host, parameters=_companion_parameters(entries[entry])
         )
-        yield from _host_applications(inside, entries)
-        given[parameter] = companion
-    yield _application(order.entry.id, order.name, given)
+        yield from _host_applications(companion_request, entries)
+        parameters[parameter] = companion
+    yield _application(request.entry.id, request.name, parameters)
 
 
-def _required_applications(order: AdditionRequest) -> list[tuple[str, str]]:
+def _required_applications(request: AdditionRequest) -> list[tuple[str, str]]:
     """The unset parameters that refer to another application, with the entries that they require."""
-    return [(name, entry) for name, entry in order.entry.required_entries.items() if name not in order.parameters]
+    return [(name, entry) for name, entry in request.entry.required_entries.items() if name not in request.parameters]
 
 
 def _companion_parameters(entry: Entry) -> dict[str, str]:
@@ -94,22 +94,22 @@ def _companion_parameters(entry: Entry) -> dict[str, str]:
     return {"scope": "internal"} if "scope" in entry.parameters else {}
 
 
-def _bundle(order: AdditionRequest) -> Iterator[Component]:
-    defaults = {name: parameter.default for name, parameter in order.entry.parameters.items()}
-    siblings = {pod.name: f"{order.name}-{pod.name}/{pod.name}" for pod in order.entry.pods}
-    values = {**defaults, **order.parameters, **siblings}
-    for pod in order.entry.pods:
+def _bundled_pods(request: AdditionRequest) -> Iterator[Component]:
+    defaults = {name: parameter.default for name, parameter in request.entry.parameters.items()}
+    siblings = {pod.name: f"{request.name}-{pod.name}/{pod.name}" for pod in request.entry.pods}
+    values = {**defaults, **request.parameters, **siblings}
+    for pod in request.entry.pods:
         parameters = {name: fill_template(value, values) for name, value in pod.parameters.items()}
-        component = _pod(f"{order.name}-{pod.name}", order, _application(pod.entry, pod.name, parameters))
+        component = _pod(f"{request.name}-{pod.name}", request, _application(pod.entry, pod.name, parameters))
         yield component | {"replicas": pod.replicas} | ({"labels": pod.labels} if pod.labels else {})
 
 
-def _pod(name: str, order: AdditionRequest, application: Component) -> Component:
+def _pod(name: str, request: AdditionRequest, application: Component) -> Component:
     return {
         "kind": "KubernetesPod",
         "name": name,
-        **({"cluster": order.cluster} if order.cluster else {}),
-        "replicas": order.replicas,
+        **({"cluster": request.cluster} if request.cluster else {}),
+        "replicas": request.replicas,
         "applications": [application],
     }
 

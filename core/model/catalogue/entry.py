@@ -103,8 +103,8 @@ class Entry(Declared):
         Raises:
             EntryFailed: the entry is a program, and it failed.
         """
-        found: dict[str, Any] = fill_template(self.application, values)
-        return found
+        fields: dict[str, Any] = fill_template(self.application, values)
+        return fields
 
     @property
     def required_entries(self) -> dict[str, str]:

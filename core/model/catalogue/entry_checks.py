@@ -20,26 +20,26 @@ def entry_contradictions(entry: Entry) -> Iterator[Contradiction]:
     for index, pod in enumerate(entry.pods):
         yield from _unknown_placeholders(pod.parameters, ("pods", index, "parameters"), siblings)
     for index, report in enumerate(entry.reports):
-        if not _is_report(report.text):
+        if not _is_valid_report(report.text):
             yield Contradiction(
                 ("reports", index, "text"), f'"{report.text}"', "a text whose only braces are `{address}`"
             )
     for name, parameter in entry.parameters.items():
-        yield from _parameter(parameter, ("parameters", name))
+        yield from _check_parameter(parameter, ("parameters", name))
 
 
-def _unknown_placeholders(template: Any, here: Path, names: Collection[str]) -> Iterator[Contradiction]:
+def _unknown_placeholders(template: Any, base_path: Path, names: Collection[str]) -> Iterator[Contradiction]:
     """Find placeholders without a parameter."""
-    known = [f"${{{name}}}" for name in sorted(names)]
-    for path, name in placeholders(template, here):
+    valid = [f"${{{name}}}" for name in sorted(names)]
+    for path, name in placeholders(template, base_path):
         if name not in names:
-            found = f"${{{name}}}"
+            placeholder = f"${{{name}}}"
             yield Contradiction(
-                path, f"the placeholder `{found}`", f"one of {', '.join(known)}{suggestion(found, known)}"
+                path, f"the placeholder `{placeholder}`", f"one of {', '.join(valid)}{suggestion(placeholder, valid)}"
             )
 
 
-def _is_report(text: str) -> bool:
+def _is_valid_report(text: str) -> bool:
     try:
         text.format(address="")
     except (LookupError, ValueError, AttributeError):
@@ -47,11 +47,11 @@ def _is_report(text: str) -> bool:
     return True
 
 
-def _parameter(parameter: Parameter, here: Path) -> Iterator[Contradiction]:
+def _check_parameter(parameter: Parameter, base_path: Path) -> Iterator[Contradiction]:
     try:
         re.compile(parameter.pattern or "")
     except re.error as error:
-        yield Contradiction((*here, "pattern"), f"an invalid pattern ({error})", "a Python regular expression")
+        yield Contradiction((*base_path, "pattern"), f"an invalid pattern ({error})", "a Python regular expression")
     default = parameter.default if parameter.kind in ("flag", "number") else None
     if default is not None and not accepts(parameter, default):
-        yield Contradiction((*here, "default"), f'"{default}"', describe_allowed(parameter))
+        yield Contradiction((*base_path, "default"), f'"{default}"', describe_allowed(parameter))

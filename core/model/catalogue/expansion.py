@@ -25,11 +25,11 @@ from core.model.schema.secret import SecretReference
 
 _MERGED = ("env", "volumes")
 
-Declared = TypeVar("Declared", bound=Declaration)
-Holder = TypeVar("Holder", KubernetesPod, DockerStandaloneHost)
+AnyDeclaration = TypeVar("AnyDeclaration", bound=Declaration)
+Host = TypeVar("Host", KubernetesPod, DockerStandaloneHost)
 
 
-def expand(declaration: Declared, entries: Mapping[str, Entry]) -> Declared:
+def expand(declaration: AnyDeclaration, entries: Mapping[str, Entry]) -> AnyDeclaration:
     """Return the declaration with all applications from the catalogue expanded.
 
     Raises:
@@ -37,36 +37,40 @@ def expand(declaration: Declared, entries: Mapping[str, Entry]) -> Declared:
     """
     expanded = _expand_components(declaration, entries)
     widened = declaration
-    for holder, application in _needed_from_outside(declaration, expanded, entries):
+    for component, application in _externally_used(declaration, expanded, entries):
         parameters = application.parameters | {"scope": str(Scope.CLOUD)}
-        widened = with_application(widened, holder.name, application.model_copy(update={"parameters": parameters}))
+        widened = with_application(widened, component.name, application.model_copy(update={"parameters": parameters}))
     return expanded if widened is declaration else _expand_components(widened, entries)
 
 
-def _expand_components(declaration: Declared, entries: Mapping[str, Entry]) -> Declared:
-    components = tuple(_expand_component(part, entries) for part in declaration.components)
+def _expand_components(declaration: AnyDeclaration, entries: Mapping[str, Entry]) -> AnyDeclaration:
+    components = tuple(_expand_component(component, entries) for component in declaration.components)
     return declaration.model_copy(update={"components": components})
 
 
-def _needed_from_outside(
+def _externally_used(
     declaration: Declaration, expanded: Declaration, entries: Mapping[str, Entry]
 ) -> Iterator[tuple[ApplicationHost, Application]]:
     """Applications without a login and without a given scope, to which another cluster or host connects."""
-    for need in find_dependencies(expanded):
-        target = find_target(declaration, need.holder, need.value)
-        if target is None or not isinstance(need.value, ConnectionValue):
+    for dependency in find_dependencies(expanded):
+        target = find_target(declaration, dependency.component, dependency.value)
+        if target is None or not isinstance(dependency.value, ConnectionValue):
             continue
         owner, application = target
         entry = entries.get(application.catalogue or "")
         by_default = entry and entry.without_login and "scope" in entry.parameters.keys() - application.parameters
-        if by_default and required_scope(need.holder, owner) is Scope.CLOUD:
+        if by_default and required_scope(dependency.component, owner) is Scope.CLOUD:
             yield target
 
 
-def _expand_component(part: Component, entries: Mapping[str, Entry]) -> Component:
-    if not isinstance(part, KubernetesPod | DockerStandaloneHost):
-        return part
-    return expand_pod(part, entries) if isinstance(part, KubernetesPod) else _expand_applications(part, entries)
+def _expand_component(component: Component, entries: Mapping[str, Entry]) -> Component:
+    if not isinstance(component, KubernetesPod | DockerStandaloneHost):
+        return component
+    return (
+        expand_pod(component, entries)
+        if isinstance(component, KubernetesPod)
+        else _expand_applications(component, entries)
+    )
 
 
 def expand_pod(pod: KubernetesPod, entries: Mapping[str, Entry]) -> KubernetesPod:
@@ -74,18 +78,20 @@ def expand_pod(pod: KubernetesPod, entries: Mapping[str, Entry]) -> KubernetesPo
     return _expand_applications(pod, entries).with_default_replicas()
 
 
-def _expand_applications(holder: Holder, entries: Mapping[str, Entry]) -> Holder:
-    applications = tuple(expand_application(application, entries, holder.name) for application in holder.applications)
-    return holder.model_copy(update={"applications": applications})
+def _expand_applications(component: Host, entries: Mapping[str, Entry]) -> Host:
+    applications = tuple(
+        expand_application(application, entries, component.name) for application in component.applications
+    )
+    return component.model_copy(update={"applications": applications})
 
 
 def expansion_contradictions(declaration: Declaration, entries: Mapping[str, Entry]) -> Iterator[Contradiction]:
     """Find unknown entries, and missing, unknown or invalid parameters."""
-    for index, part in enumerate(declaration.components):
-        if isinstance(part, KubernetesPod | DockerStandaloneHost):
-            for place, application in enumerate(part.applications):
-                here: Path = ("components", index, "applications", place)
-                yield from _application(application, entries, part.name, here)
+    for index, component in enumerate(declaration.components):
+        if isinstance(component, KubernetesPod | DockerStandaloneHost):
+            for position, application in enumerate(component.applications):
+                base_path: Path = ("components", index, "applications", position)
+                yield from _check_application(application, entries, component.name, base_path)
 
 
 def expand_application(application: Application, entries: Mapping[str, Entry], component: str) -> Application:
@@ -103,25 +109,28 @@ def expand_application(application: Application, entries: Mapping[str, Entry], c
     entry = entries.get(application.catalogue)
     if entry is None:
         raise ValueError(f"the catalogue has no entry {application.catalogue}")
-    values = _values(application, entry) | {"name": application.name, "component": component}
+    values = _parameter_values(application, entry) | {"name": application.name, "component": component}
     template = entry.template(values)
-    said = {name: getattr(application, name) for name in application.model_fields_set}
-    merged = {name: {**template.get(name, {}), **said.get(name, {})} for name in _MERGED}
-    data = {"image": entry.image, **template, **said, **merged}
-    return Application.model_validate(data)
+    overrides = {name: getattr(application, name) for name in application.model_fields_set}
+    merged = {name: {**template.get(name, {}), **overrides.get(name, {})} for name in _MERGED}
+    fields = {"image": entry.image, **template, **overrides, **merged}
+    return Application.model_validate(fields)
 
 
-def _values(application: Application, entry: Entry) -> Values:
-    return {name: _value(parameter, application.parameters.get(name)) for name, parameter in entry.parameters.items()}
+def _parameter_values(application: Application, entry: Entry) -> Values:
+    return {
+        name: _parameter_value(parameter, application.parameters.get(name))
+        for name, parameter in entry.parameters.items()
+    }
 
 
-def _value(parameter: Parameter, given: ParameterValue | None) -> Any:
-    chosen = parameter.default if given is None else given
+def _parameter_value(parameter: Parameter, argument: ParameterValue | None) -> Any:
+    effective = parameter.default if argument is None else argument
     if parameter.kind == "secret":
-        return {"kind": "generated"} if chosen is None else {"kind": "secret", **_secret_location(chosen)}
-    if isinstance(chosen, bool):
-        return str(chosen).lower()
-    return chosen
+        return {"kind": "generated"} if effective is None else {"kind": "secret", **_secret_location(effective)}
+    if isinstance(effective, bool):
+        return str(effective).lower()
+    return effective
 
 
 def _secret_location(reference: Any) -> dict[str, str]:
@@ -130,48 +139,54 @@ def _secret_location(reference: Any) -> dict[str, str]:
     return reference.model_dump(exclude_none=True)
 
 
-def _application(
-    application: Application, entries: Mapping[str, Entry], component: str, here: Path
+def _check_application(
+    application: Application, entries: Mapping[str, Entry], component: str, base_path: Path
 ) -> Iterator[Contradiction]:
     if application.catalogue is None:
         return
     entry = entries.get(application.catalogue)
     if entry is None or entry.pods:
-        known = [name for name, candidate in entries.items() if not candidate.pods]
-        close = suggestion(application.catalogue, known)
-        allowed = f"an entry of the catalogue (`gondolier catalogue` lists them){close}"
-        yield Contradiction((*here, "catalogue"), f'"{application.catalogue}"', allowed)
+        entry_ids = [name for name, candidate in entries.items() if not candidate.pods]
+        hint = suggestion(application.catalogue, entry_ids)
+        allowed = f"an entry of the catalogue (`gondolier catalogue` lists them){hint}"
+        yield Contradiction((*base_path, "catalogue"), f'"{application.catalogue}"', allowed)
         return
-    found = list(_parameters(application, entry, (*here, "parameters")))
-    yield from found or _check_result(application, entries, component, here)
+    mistakes = list(_check_parameters(application, entry, (*base_path, "parameters")))
+    yield from mistakes or _check_result(application, entries, component, base_path)
 
 
-def _parameters(application: Application, entry: Entry, here: Path) -> Iterator[Contradiction]:
+def _check_parameters(application: Application, entry: Entry, base_path: Path) -> Iterator[Contradiction]:
     for name in application.parameters.keys() - entry.parameters.keys():
         allowed = f"a parameter of {entry.id}: {', '.join(entry.parameters)}{suggestion(name, entry.parameters)}"
-        yield Contradiction((*here, name), f"the unknown parameter `{name}`", allowed)
+        yield Contradiction((*base_path, name), f"the unknown parameter `{name}`", allowed)
     for name, parameter in entry.parameters.items():
-        given = application.parameters.get(name)
-        if given is None and parameter.required:
-            yield Contradiction((*here, name), "nothing", f"{parameter.title}: {describe_allowed(parameter)}")
-        elif given is not None and not accepts(parameter, given):
+        argument = application.parameters.get(name)
+        if argument is None and parameter.required:
+            yield Contradiction((*base_path, name), "nothing", f"{parameter.title}: {describe_allowed(parameter)}")
+        elif argument is not None and not accepts(parameter, argument):
             # Do not repeat a secret that was written into the document.
-            found = "a value (not shown)" if parameter.kind == "secret" else f'"{given}"'
-            yield Contradiction((*here, name), found, describe_allowed(parameter))
+            actual = "a value (not shown)" if parameter.kind == "secret" else f'"{argument}"'
+            yield Contradiction((*base_path, name), actual, describe_allowed(parameter))
 
 
-def accepts(parameter: Parameter, given: ParameterValue) -> bool:
+def accepts(parameter: Parameter, argument: ParameterValue) -> bool:
     """Whether the parameter accepts a value."""
     match parameter.kind:
         case "flag":
-            return isinstance(given, bool)
+            return isinstance(argument, bool)
         case "number":
-            return isinstance(given, int) and not isinstance(given, bool) and parameter.least <= given <= parameter.most
+            return (
+                isinstance(argument, int)
+                and not isinstance(argument, bool)
+                and parameter.least <= argument <= parameter.most
+            )
         case "secret":
-            return isinstance(given, SecretReference)
+            return isinstance(argument, SecretReference)
         case "choice":
-            return given in parameter.choices
-    return isinstance(given, str) and (parameter.pattern is None or re.fullmatch(parameter.pattern, given) is not None)
+            return argument in parameter.choices
+    return isinstance(argument, str) and (
+        parameter.pattern is None or re.fullmatch(parameter.pattern, argument) is not None
+    )
 
 
 def describe_allowed(parameter: Parameter) -> str:
@@ -191,16 +206,16 @@ def describe_allowed(parameter: Parameter) -> str:
 
 
 def _check_result(
-    application: Application, entries: Mapping[str, Entry], component: str, here: Path
+    application: Application, entries: Mapping[str, Entry], component: str, base_path: Path
 ) -> Iterator[Contradiction]:
     """Find parameters that are valid one by one, but result in an invalid application."""
     try:
         expand_application(application, entries, component)
     except EntryFailed as error:
-        found = f"{application.catalogue}, which fails: {error}"
-        yield Contradiction((*here, "catalogue"), found, "an entry that can describe its container")
+        actual = f"{application.catalogue}, which fails: {error}"
+        yield Contradiction((*base_path, "catalogue"), actual, "an entry that can describe its container")
     except ValidationError as error:
         first = error.errors(include_url=False, include_input=False)[0]
         allowed = str(first["ctx"]["allowed"]) if first["type"] == CUSTOM_ERROR else first["msg"]
         where = ".".join(str(part) for part in first["loc"])
-        yield Contradiction((*here, "parameters"), f"parameters that result in an invalid {where}", allowed)
+        yield Contradiction((*base_path, "parameters"), f"parameters that result in an invalid {where}", allowed)

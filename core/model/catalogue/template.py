@@ -8,7 +8,7 @@ from typing import Any
 
 from core.model.base import Path
 
-_WHOLE = re.compile(r"\$\{([a-z0-9-]+)\}")
+_PLACEHOLDER = re.compile(r"\$\{([a-z0-9-]+)\}")
 
 Values = dict[str, Any]
 
@@ -21,17 +21,17 @@ def fill_template(template: Any, values: Values) -> Any:
         return [fill_template(item, values) for item in template]
     if not isinstance(template, str):
         return template
-    whole = _WHOLE.fullmatch(template)
-    return values[whole[1]] if whole else _WHOLE.sub(lambda found: str(values[found[1]]), template)
+    whole = _PLACEHOLDER.fullmatch(template)
+    return values[whole[1]] if whole else _PLACEHOLDER.sub(lambda match: str(values[match[1]]), template)
 
 
-def placeholders(template: Any, here: Path = ()) -> Iterator[tuple[Path, str]]:
+def placeholders(template: Any, base_path: Path = ()) -> Iterator[tuple[Path, str]]:
     """The names of all placeholders in a template, with their paths."""
     if isinstance(template, dict | list | tuple):
         for key, item in template.items() if isinstance(template, dict) else enumerate(template):
-            yield from placeholders(item, (*here, key))
+            yield from placeholders(item, (*base_path, key))
     elif isinstance(template, str):
-        yield from ((here, name) for name in _WHOLE.findall(template))
+        yield from ((base_path, name) for name in _PLACEHOLDER.findall(template))
 
 
 def _split_reference(data: Values) -> Values:

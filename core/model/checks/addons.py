@@ -1,4 +1,4 @@
-"""Which add-ons a cluster gets."""
+"""Determines which add-ons are enabled in a cluster."""
 
 from __future__ import annotations
 
@@ -17,22 +17,24 @@ CLOUD_SERVICES = frozenset({"cinder", "octavia"})
 def enabled_addons(declaration: Declaration, cluster: str, offered: Collection[str] = CLOUD_SERVICES) -> frozenset[str]:
     """The names of a cluster's add-ons in a cloud with the `offered` services.
 
-    By default, a port's host name brings the ingress controller, and storage brings Cinder where there is one.
+    By default, a port's host name enables the ingress controller, and storage enables Cinder if the cloud has it.
     """
-    [chosen] = (one.addons for one in declaration.clusters() if one.name == cluster)
-    ports = (port for pod in declaration.pods(cluster) for one in pod.applications for port in one.ports)
-    ingress = any(port.host for port in ports) if chosen.ingress is None else chosen.ingress
+    [addons] = (declared.addons for declared in declaration.clusters() if declared.name == cluster)
+    ports = (
+        port for pod in declaration.pods(cluster) for application in pod.applications for port in application.ports
+    )
+    ingress = any(port.host for port in ports) if addons.ingress is None else addons.ingress
     has_volumes = declaration.provider.SERVES_CLUSTERS and "cinder" in offered
-    cinder = chosen.storage and has_volumes if chosen.cinder is None else chosen.cinder
-    switches = chosen.model_dump() | {"ingress": ingress, "cinder": cinder, "snapshots": cinder}
-    return frozenset(name for name, wanted in switches.items() if wanted)
+    cinder = addons.storage and has_volumes if addons.cinder is None else addons.cinder
+    switches = addons.model_dump() | {"ingress": ingress, "cinder": cinder, "snapshots": cinder}
+    return frozenset(name for name, enabled in switches.items() if enabled)
 
 
 def addon_contradictions(declaration: Declaration) -> Iterator[Contradiction]:
-    """Add-ons for a cloud's services, without a cloud."""
-    for index, part in enumerate(declaration.components):
-        if isinstance(part, KubernetesCluster) and not declaration.provider.SERVES_CLUSTERS:
-            for name in (name for name in sorted(CLOUD_SERVICES) if getattr(part.addons, name)):
+    """Find add-ons that need a cloud's services although the provider is not a cloud."""
+    for index, component in enumerate(declaration.components):
+        if isinstance(component, KubernetesCluster) and not declaration.provider.SERVES_CLUSTERS:
+            for name in (name for name in sorted(CLOUD_SERVICES) if getattr(component.addons, name)):
                 path, allowed = ("components", index, "addons", name), "false: only the provider openstack has it"
                 yield Contradiction(path, "true", allowed, (("provider", "kind"),))
 

@@ -35,11 +35,11 @@ def misleading_addresses(declaration: Declaration) -> Iterator[Contradiction]:
 def _hosts(declaration: Declaration) -> Iterator[tuple[Path, str]]:
     for path, login in declaration.provider.logins.items():
         yield (*path, "address"), _host_of(login)
-    for index, part in enumerate(declaration.components):
-        if isinstance(part, KubernetesCluster | DockerStandaloneHost):
-            here: Path = ("components", index, "registry")
-            yield (*here, "host"), (part.registry.host or "").partition(":")[0]
-            yield (*here, "mirror"), urlsplit(part.registry.mirror or "").hostname or ""
+    for index, component in enumerate(declaration.components):
+        if isinstance(component, KubernetesCluster | DockerStandaloneHost):
+            base_path: Path = ("components", index, "registry")
+            yield (*base_path, "host"), (component.registry.host or "").partition(":")[0]
+            yield (*base_path, "mirror"), urlsplit(component.registry.mirror or "").hostname or ""
 
 
 def _host_of(login: Login) -> str:
@@ -50,6 +50,6 @@ def _host_of(login: Login) -> str:
 def _describe_allowed(host: str) -> str:
     parts = host.split(".")
     if len(parts) == 4 and all(part.isdecimal() and int(part) < 256 for part in parts):
-        meant = IPv4Address(bytes(map(int, parts)))
-        return f"{meant}: a number with a leading zero is read as octal"
+        intended = IPv4Address(bytes(map(int, parts)))
+        return f"{intended}: a number with a leading zero is read as octal"
     return "an IP address with four numbers from 0 to 255, or a host name that does not end in a number"

@@ -15,64 +15,71 @@ from core.model.schema.registry import registry_contradictions
 from core.model.schema.scope import Protocol
 
 
-def pod_contradictions(pod: KubernetesPod, here: Path) -> Iterator[Contradiction]:
-    """Find all contradictions of a pod; `here` is its path in the document."""
-    yield from _names(pod.applications, here)
-    yield from _images(pod.applications, here)
-    yield from _ports(pod, here)
-    yield from _workload(pod, here)
+def pod_contradictions(pod: KubernetesPod, base_path: Path) -> Iterator[Contradiction]:
+    """Find all contradictions of a pod; `base_path` is its path in the document."""
+    yield from _check_names(pod.applications, base_path)
+    yield from _check_images(pod.applications, base_path)
+    yield from _check_pod_ports(pod, base_path)
+    yield from _check_workload(pod, base_path)
     if isinstance(pod.replicas, Autoscaled):
-        yield from _autoscaling(pod, pod.replicas, here)
+        yield from _check_autoscaling(pod, pod.replicas, base_path)
 
 
-def host_contradictions(host: DockerStandaloneHost, here: Path, provider: ProviderModel) -> Iterator[Contradiction]:
+def host_contradictions(
+    host: DockerStandaloneHost, base_path: Path, provider: ProviderModel
+) -> Iterator[Contradiction]:
     """Find all contradictions of a Docker host. Its applications may use the same container port."""
-    yield from _names(host.applications, here)
-    yield from _images(host.applications, here)
-    yield from docker_contradictions(host, here, provider)
-    yield from registry_contradictions(host.registry, here)
+    yield from _check_names(host.applications, base_path)
+    yield from _check_images(host.applications, base_path)
+    yield from docker_contradictions(host, base_path, provider)
+    yield from registry_contradictions(host.registry, base_path)
     for index, application in enumerate(host.applications):
-        yield from _own_ports(application, (*here, "applications", index))
+        yield from _check_application_ports(application, (*base_path, "applications", index))
 
 
-def _names(applications: tuple[Application, ...], here: Path) -> Iterator[Contradiction]:
+def _check_names(applications: tuple[Application, ...], base_path: Path) -> Iterator[Contradiction]:
     named = (
-        ((*here, "applications", index, "name"), application.name) for index, application in enumerate(applications)
+        ((*base_path, "applications", index, "name"), application.name)
+        for index, application in enumerate(applications)
     )
     yield from repeated(named, "application name in a component")
 
 
-def _images(applications: tuple[Application, ...], here: Path) -> Iterator[Contradiction]:
+def _check_images(applications: tuple[Application, ...], base_path: Path) -> Iterator[Contradiction]:
     for index, application in enumerate(applications):
-        where = (*here, "applications", index)
+        application_path = (*base_path, "applications", index)
         if not application.image and application.catalogue is None:
             yield Contradiction(
-                (*where, "image"), "nothing", "an image reference, such as nginx:1.29, or an entry in `catalogue`"
+                (*application_path, "image"),
+                "nothing",
+                "an image reference, such as nginx:1.29, or an entry in `catalogue`",
             )
         if application.parameters and application.catalogue is None:
-            found = f"parameters of application {application.name}, which is not from the catalogue"
-            yield Contradiction((*where, "parameters"), found, "no parameters, or an entry in `catalogue`")
+            actual = f"parameters of application {application.name}, which is not from the catalogue"
+            yield Contradiction((*application_path, "parameters"), actual, "no parameters, or an entry in `catalogue`")
 
 
-def _ports(pod: KubernetesPod, here: Path) -> Iterator[Contradiction]:
-    taken: dict[tuple[int, Protocol], tuple[str, Path]] = {}
+def _check_pod_ports(pod: KubernetesPod, base_path: Path) -> Iterator[Contradiction]:
+    first_use: dict[tuple[int, Protocol], tuple[str, Path]] = {}
     for index, application in enumerate(pod.applications):
-        for place, port in enumerate(application.ports):
-            path = (*here, "applications", index, "ports", place, "port")
-            owner, where = taken.setdefault((port.port, port.protocol), (application.name, path))
-            if where != path:
-                found = f"port {port.port}/{port.protocol} in pod {pod.name}, where application {owner} has it already"
-                yield Contradiction(path, found, "each port and protocol once in a pod", _port_paths(where, path))
+        for position, port in enumerate(application.ports):
+            path = (*base_path, "applications", index, "ports", position, "port")
+            owner, first_path = first_use.setdefault((port.port, port.protocol), (application.name, path))
+            if first_path != path:
+                actual = f"port {port.port}/{port.protocol} in pod {pod.name}, where application {owner} has it already"
+                yield Contradiction(path, actual, "each port and protocol once in a pod", _port_paths(first_path, path))
 
 
-def _own_ports(application: Application, here: Path) -> Iterator[Contradiction]:
-    taken: dict[tuple[int, Protocol], Path] = {}
-    for place, port in enumerate(application.ports):
-        path = (*here, "ports", place, "port")
-        where = taken.setdefault((port.port, port.protocol), path)
-        if where != path:
-            found = f"port {port.port}/{port.protocol} twice in application {application.name}"
-            yield Contradiction(path, found, "each port and protocol once in an application", _port_paths(where, path))
+def _check_application_ports(application: Application, base_path: Path) -> Iterator[Contradiction]:
+    first_use: dict[tuple[int, Protocol], Path] = {}
+    for position, port in enumerate(application.ports):
+        path = (*base_path, "ports", position, "port")
+        first_path = first_use.setdefault((port.port, port.protocol), path)
+        if first_path != path:
+            actual = f"port {port.port}/{port.protocol} twice in application {application.name}"
+            yield Contradiction(
+                path, actual, "each port and protocol once in an application", _port_paths(first_path, path)
+            )
 
 
 def _port_paths(first: Path, second: Path) -> tuple[Path, ...]:
@@ -80,26 +87,28 @@ def _port_paths(first: Path, second: Path) -> tuple[Path, ...]:
     return (first, (*first[:-1], "protocol"), (*second[:-1], "protocol"))
 
 
-def _workload(pod: KubernetesPod, here: Path) -> Iterator[Contradiction]:
-    path, about = (*here, "workload"), ((*here, "replicas"),)
+def _check_workload(pod: KubernetesPod, base_path: Path) -> Iterator[Contradiction]:
+    path, about = (*base_path, "workload"), ((*base_path, "replicas"),)
     if pod.workload == "Pod" and pod.min_replicas > 0:
-        found = f"Pod with {pod.min_replicas} replicas"
-        yield Contradiction(path, found, "Deployment or ReplicationController; a bare Pod has replicas: 0", about)
+        actual = f"Pod with {pod.min_replicas} replicas"
+        yield Contradiction(path, actual, "Deployment or ReplicationController; a bare Pod has replicas: 0", about)
     if pod.workload not in (None, "Pod") and pod.replicas == 0:
         yield Contradiction(path, f"{pod.workload} with replicas: 0", "Pod, the only workload for 0 replicas", about)
 
 
-def _autoscaling(pod: KubernetesPod, replicas: Autoscaled, here: Path) -> Iterator[Contradiction]:
-    path = (*here, "replicas")
+def _check_autoscaling(pod: KubernetesPod, replicas: Autoscaled, base_path: Path) -> Iterator[Contradiction]:
+    path = (*base_path, "replicas")
     if replicas.max < replicas.min:
         yield Contradiction(
             (*path, "max"), str(replicas.max), f"at least {replicas.min}, which is replicas.min", (path,)
         )
     if pod.workload == "ReplicationController":
         yield Contradiction(
-            (*here, "workload"), "ReplicationController", "Deployment, as the pod is autoscaled", (path,)
+            (*base_path, "workload"), "ReplicationController", "Deployment, as the pod is autoscaled", (path,)
         )
     for index, application in enumerate(pod.applications):
         if not (application.resources.requests.cpu or application.resources.limits.cpu):
             allowed = "a request such as `{requests: {cpu: 100m}}`, of which replicas.cpu is a percentage"
-            yield Contradiction((*here, "applications", index, "resources"), "no request for cpu", allowed, (path,))
+            yield Contradiction(
+                (*base_path, "applications", index, "resources"), "no request for cpu", allowed, (path,)
+            )

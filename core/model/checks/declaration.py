@@ -25,10 +25,10 @@ def contradictions(declaration: Declaration) -> list[Contradiction]:
     """Find all contradictions, in the document's order."""
     return [
         *declaration.provider.contradictions(declaration.components),
-        *_bundle(declaration),
+        *_check_bundle(declaration),
         *machine_name_contradictions(declaration),
-        *_component_names(declaration),
-        *_components(declaration),
+        *_check_component_names(declaration),
+        *_check_components(declaration),
         *repeated_objects(_manifests(declaration)),
         *port_host_contradictions(declaration),
         *shared_address_contradictions(declaration),
@@ -36,34 +36,36 @@ def contradictions(declaration: Declaration) -> list[Contradiction]:
     ]
 
 
-def _bundle(declaration: Declaration) -> Iterator[Contradiction]:
+def _check_bundle(declaration: Declaration) -> Iterator[Contradiction]:
     provider = declaration.provider
     if declaration.bundle and (provider.SIMULATED or provider.HAS_CLUSTER):
         allowed = f"no bundle: the provider {provider.kind} has no real machines"
         yield Contradiction(("bundle",), f'"{declaration.bundle}"', allowed, (("provider", "kind"),))
 
 
-def _component_names(declaration: Declaration) -> Iterator[Contradiction]:
-    named = ((_name_path(index), part.name) for index, part in enumerate(declaration.components))
+def _check_component_names(declaration: Declaration) -> Iterator[Contradiction]:
+    named = ((_name_path(index), component.name) for index, component in enumerate(declaration.components))
     yield from repeated(named, "component name")
 
 
-def _components(declaration: Declaration) -> Iterator[Contradiction]:
-    for index, part in enumerate(declaration.components):
-        here: Path = ("components", index)
-        if isinstance(part, KubernetesCluster):
-            yield from cluster_contradictions(part, here, declaration.provider, _services(declaration, part.name))
-        elif isinstance(part, KubernetesPod):
-            yield from _reference(declaration, part, here)
-            yield from pod_contradictions(part, here)
-        elif isinstance(part, DockerStandaloneHost):
-            yield from host_contradictions(part, here, declaration.provider)
+def _check_components(declaration: Declaration) -> Iterator[Contradiction]:
+    for index, component in enumerate(declaration.components):
+        base_path: Path = ("components", index)
+        if isinstance(component, KubernetesCluster):
+            yield from cluster_contradictions(
+                component, base_path, declaration.provider, _count_services(declaration, component.name)
+            )
+        elif isinstance(component, KubernetesPod):
+            yield from _check_cluster_reference(declaration, component, base_path)
+            yield from pod_contradictions(component, base_path)
+        elif isinstance(component, DockerStandaloneHost):
+            yield from host_contradictions(component, base_path, declaration.provider)
         else:
-            yield from _reference(declaration, part, here)
-            yield from manifest_contradictions(part, here)
+            yield from _check_cluster_reference(declaration, component, base_path)
+            yield from manifest_contradictions(component, base_path)
 
 
-def _services(declaration: Declaration, cluster: str) -> int:
+def _count_services(declaration: Declaration, cluster: str) -> int:
     """The number of applications in a cluster's pods with a port that is visible outside their pod."""
     applications = (application for pod in declaration.pods(cluster) for application in pod.applications)
     return sum(any(port.scope is not Scope.HOST for port in application.ports) for application in applications)
@@ -71,34 +73,38 @@ def _services(declaration: Declaration, cluster: str) -> int:
 
 def _manifests(declaration: Declaration) -> list[tuple[Path, KubernetesManifest]]:
     parts = enumerate(declaration.components)
-    return [(("components", index), part) for index, part in parts if isinstance(part, KubernetesManifest)]
+    return [
+        (("components", index), component) for index, component in parts if isinstance(component, KubernetesManifest)
+    ]
 
 
-def _reference(
-    declaration: Declaration, pod: KubernetesPod | KubernetesManifest, here: Path
+def _check_cluster_reference(
+    declaration: Declaration, pod: KubernetesPod | KubernetesManifest, base_path: Path
 ) -> Iterator[Contradiction]:
-    known = [cluster.name for cluster in declaration.clusters()]
+    cluster_names = [cluster.name for cluster in declaration.clusters()]
     provider: Path = ("provider", "kind")
     if declaration.provider.HAS_CLUSTER:
         if pod.cluster:
             allowed = f"no cluster: the provider {declaration.provider.kind} has only one"
-            yield Contradiction((*here, "cluster"), f'"{pod.cluster}"', allowed, (provider,))
+            yield Contradiction((*base_path, "cluster"), f'"{pod.cluster}"', allowed, (provider,))
     elif not pod.cluster:
-        yield Contradiction((*here, "cluster"), "nothing", _known_clusters("", known), (provider,))
-    elif pod.cluster not in known:
-        meant = (
+        yield Contradiction((*base_path, "cluster"), "nothing", _known_clusters("", cluster_names), (provider,))
+    elif pod.cluster not in cluster_names:
+        candidates = (
             index
-            for index, part in enumerate(declaration.components)
-            if part.name == pod.cluster or isinstance(part, KubernetesCluster)
+            for index, component in enumerate(declaration.components)
+            if component.name == pod.cluster or isinstance(component, KubernetesCluster)
         )
-        about = tuple(_name_path(index) for index in meant)
-        yield Contradiction((*here, "cluster"), f'"{pod.cluster}"', _known_clusters(pod.cluster, known), about)
+        about = tuple(_name_path(index) for index in candidates)
+        yield Contradiction(
+            (*base_path, "cluster"), f'"{pod.cluster}"', _known_clusters(pod.cluster, cluster_names), about
+        )
 
 
-def _known_clusters(wanted: str, known: list[str]) -> str:
-    if not known:
+def _known_clusters(name: str, cluster_names: list[str]) -> str:
+    if not cluster_names:
         return "the name of a KubernetesCluster of this document: there is none"
-    return f"a KubernetesCluster of this document: {', '.join(known)}{suggestion(wanted, known)}"
+    return f"a KubernetesCluster of this document: {', '.join(cluster_names)}{suggestion(name, cluster_names)}"
 
 
 def _name_path(index: int) -> Path:

@@ -15,11 +15,11 @@ _SPARE = range(2, 11)
 
 
 def shared_address_contradictions(declaration: Declaration) -> Iterator[Contradiction]:
-    """Addresses that no gateway could take, or that something else has."""
+    """Find shared addresses that gateways cannot use, or that are already in use."""
     shared = [
-        (("components", index, "gateways", "address"), part.gateways.address)
-        for index, part in enumerate(declaration.components)
-        if isinstance(part, KubernetesCluster) and part.gateways.address
+        (("components", index, "gateways", "address"), component.gateways.address)
+        for index, component in enumerate(declaration.components)
+        if isinstance(component, KubernetesCluster) and component.gateways.address
     ]
     yield from repeated(shared, "address of gateways")
     for path, address in shared:
@@ -33,6 +33,6 @@ def _allowed_instead(address: IPv4Address, provider: ProviderModel) -> str:
     if provider.assigned_subnet:
         spare = [IPv4Network(provider.assigned_subnet).network_address + number for number in _SPARE]
         return "" if address in spare else f"an address from {spare[0]} to {spare[-1]}, which no machine gets"
-    taken = any(address in network for _, network in provider.machine_networks())
+    in_use = any(address in network for _, network in provider.machine_networks())
     special = address.is_loopback or address.is_multicast or address.is_unspecified
-    return "an address in the gateways' network that no machine has" if taken or special else ""
+    return "an address in the gateways' network that no machine has" if in_use or special else ""

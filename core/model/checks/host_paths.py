@@ -17,38 +17,38 @@ from core.model.schema.pod import KubernetesPod
 
 def host_path_contradictions(declaration: Declaration, allowed: Sequence[str]) -> Iterator[Contradiction]:
     """Find all mounted directories of machines that are not inside an allowed one."""
-    for path, wanted in _mounted_paths(declaration):
-        if not is_permitted(wanted, allowed):
+    for path, host_path in _mounted_paths(declaration):
+        if not is_permitted(host_path, allowed):
             listed = ", ".join(allowed) or "none"
             yield Contradiction(
-                path, f'"{wanted}"', f"a path inside one of `host_paths` in the settings file: {listed}"
+                path, f'"{host_path}"', f"a path inside one of `host_paths` in the settings file: {listed}"
             )
 
 
-def is_permitted(wanted: str, allowed: Sequence[str]) -> bool:
+def is_permitted(host_path: str, allowed: Sequence[str]) -> bool:
     """Whether a path is an allowed one or below one, after normalisation."""
-    path = posixpath.normpath(f"/{wanted}").lstrip("/")
+    path = posixpath.normpath(f"/{host_path}").lstrip("/")
     roots = (posixpath.normpath(f"/{root}").lstrip("/") for root in allowed)
     return any(not root or path == root or path.startswith(f"{root}/") for root in roots)
 
 
 def _mounted_paths(declaration: Declaration) -> Iterator[tuple[Path, str]]:
-    for index, part in enumerate(declaration.components):
-        here: Path = ("components", index)
-        if isinstance(part, KubernetesPod | DockerStandaloneHost):
-            for place, application in enumerate(part.applications):
+    for index, component in enumerate(declaration.components):
+        base_path: Path = ("components", index)
+        if isinstance(component, KubernetesPod | DockerStandaloneHost):
+            for position, application in enumerate(component.applications):
                 for mount, volume in application.volumes.items():
                     if isinstance(volume, HostPathVolume):
-                        yield (*here, "applications", place, "volumes", mount, "path"), volume.path
-        elif isinstance(part, KubernetesManifest):
-            yield from _manifest_paths(part.manifests, (*here, "manifests"))
+                        yield (*base_path, "applications", position, "volumes", mount, "path"), volume.path
+        elif isinstance(component, KubernetesManifest):
+            yield from _manifest_paths(component.manifests, (*base_path, "manifests"))
 
 
-def _manifest_paths(data: Any, here: Path) -> Iterator[tuple[Path, str]]:
+def _manifest_paths(data: Any, base_path: Path) -> Iterator[tuple[Path, str]]:
     """Find the `hostPath.path` of all volumes in raw objects, at any depth."""
     items = data.items() if isinstance(data, dict) else enumerate(data) if isinstance(data, list | tuple) else ()
     for key, value in items:
         if key == "hostPath" and isinstance(value, dict) and isinstance(value.get("path"), str):
-            yield (*here, key, "path"), value["path"]
+            yield (*base_path, key, "path"), value["path"]
         else:
-            yield from _manifest_paths(value, (*here, key))
+            yield from _manifest_paths(value, (*base_path, key))

@@ -20,15 +20,17 @@ def port_host_contradictions(declaration: Declaration) -> Iterator[Contradiction
             allowed = "no host name: Docker hosts and simulated clusters have no ingress controller"
             yield Contradiction((*path, "host"), f'"{port.host}"', allowed, (("provider", "kind"),))
         elif port.scope is not Scope.PUBLIC or port.protocol is not Protocol.TCP:
-            found = f"port {port.port}/{port.protocol} of scope {port.scope}"
+            actual = f"port {port.port}/{port.protocol} of scope {port.scope}"
             about = ((*path, "scope"), (*path, "protocol"))
-            yield Contradiction((*path, "host"), found, "a host name for a TCP port of scope public", about)
+            yield Contradiction((*path, "host"), actual, "a host name for a TCP port of scope public", about)
     yield from repeated((((*path, "host"), str(port.host)) for path, port in hosted), "host name of a port")
 
 
 def _hosted_ports(declaration: Declaration) -> Iterator[tuple[Path, ApplicationPort]]:
-    for index, part in enumerate(declaration.components):
-        for place, application in enumerate(part.applications if isinstance(part, ApplicationHost) else ()):
+    for index, component in enumerate(declaration.components):
+        for position, application in enumerate(
+            component.applications if isinstance(component, ApplicationHost) else ()
+        ):
             for number, port in enumerate(application.ports):
                 if port.host:
-                    yield ("components", index, "applications", place, "ports", number), port
+                    yield ("components", index, "applications", position, "ports", number), port

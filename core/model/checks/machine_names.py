@@ -12,13 +12,13 @@ from core.model.schema.declaration import Declaration
 
 def machine_name_contradictions(declaration: Declaration) -> Iterator[Contradiction]:
     """Machine names must be unique, as machines share one network; clusters count with their maximum size."""
-    first: dict[str, tuple[Path, str]] = {}
+    first_use: dict[str, tuple[Path, str]] = {}
     for path, owner, names in potential_machine_names(declaration.components):
-        taken = next((name for name in names if name in first), None)
-        if taken is not None:
-            where, other = first[taken]
-            found = f"machine name {taken}, which {other} already uses"
+        duplicate = next((name for name in names if name in first_use), None)
+        if duplicate is not None:
+            first_path, first_owner = first_use[duplicate]
+            actual = f"machine name {duplicate}, which {first_owner} already uses"
             allowed = "unique machine names: change the pattern or hostname of one of them"
-            yield Contradiction(path, found, allowed, pattern_paths(path, where))
+            yield Contradiction(path, actual, allowed, pattern_paths(path, first_path))
         for name in names:
-            first.setdefault(name, (path, owner))
+            first_use.setdefault(name, (path, owner))

@@ -30,25 +30,25 @@ _FIELDS: tuple[tuple[Path, str, str], ...] = (
 _NAMESPACE = re.compile(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?")
 
 
-def manifest_contradictions(component: KubernetesManifest, here: Path) -> Iterator[Contradiction]:
-    """Find all contradictions of a component; `here` is its path in the document."""
+def manifest_contradictions(component: KubernetesManifest, base_path: Path) -> Iterator[Contradiction]:
+    """Find all contradictions of a component; `base_path` is its path in the document."""
     for index, manifest in enumerate(component.manifests):
-        yield from _object(manifest, (*here, "manifests", index))
+        yield from _check_object(manifest, (*base_path, "manifests", index))
 
 
 def repeated_objects(components: list[tuple[Path, KubernetesManifest]]) -> Iterator[Contradiction]:
     """Find objects that occur twice in a cluster, in the same or in different components."""
     first: dict[tuple[str, Reference], Path] = {}
-    for here, component in components:
+    for base_path, component in components:
         for index, manifest in enumerate(component.manifests):
-            path: Path = (*here, "manifests", index)
-            if any(_object(manifest, path)):
+            path: Path = (*base_path, "manifests", index)
+            if any(_check_object(manifest, path)):
                 continue
             key = (component.cluster, reference(manifest))
-            where = first.setdefault(key, path)
-            if where != path:
-                found = f"{manifest['kind']} {manifest['metadata']['name']} again"
-                yield Contradiction((*path, "metadata", "name"), found, "each object of a cluster once", (where,))
+            first_path = first.setdefault(key, path)
+            if first_path != path:
+                actual = f"{manifest['kind']} {manifest['metadata']['name']} again"
+                yield Contradiction((*path, "metadata", "name"), actual, "each object of a cluster once", (first_path,))
 
 
 def reference(manifest: Data) -> Reference:
@@ -57,30 +57,30 @@ def reference(manifest: Data) -> Reference:
     return group, manifest["kind"], manifest["metadata"].get("namespace", "default"), manifest["metadata"]["name"]
 
 
-def _object(manifest: Data, here: Path) -> Iterator[Contradiction]:
+def _check_object(manifest: Data, base_path: Path) -> Iterator[Contradiction]:
     for path, pattern, allowed in _FIELDS:
         value = _value_at(manifest, path)
         if not isinstance(value, str) or re.fullmatch(pattern, value) is None:
-            yield Contradiction((*here, *path), _describe(value), allowed)
+            yield Contradiction((*base_path, *path), _describe(value), allowed)
     metadata = manifest.get("metadata")
     if isinstance(metadata, dict):
-        yield from _namespace(metadata, (*here, "metadata", "namespace"))
-        yield from _labels(metadata, (*here, "metadata", "labels"))
+        yield from _check_namespace(metadata, (*base_path, "metadata", "namespace"))
+        yield from _check_labels(metadata, (*base_path, "metadata", "labels"))
 
 
-def _namespace(metadata: Data, here: Path) -> Iterator[Contradiction]:
+def _check_namespace(metadata: Data, base_path: Path) -> Iterator[Contradiction]:
     value = metadata.get("namespace", "default")
     if not isinstance(value, str) or not _NAMESPACE.fullmatch(value):
-        yield Contradiction(here, _describe(value), "the name of a namespace, or none for `default`")
+        yield Contradiction(base_path, _describe(value), "the name of a namespace, or none for `default`")
 
 
-def _labels(metadata: Data, here: Path) -> Iterator[Contradiction]:
+def _check_labels(metadata: Data, base_path: Path) -> Iterator[Contradiction]:
     for part in ("labels", "annotations"):
-        marks, path = metadata.get(part, {}), (*here[:-1], part)
-        if not isinstance(marks, dict) or not all(isinstance(value, str) for value in marks.values()):
+        entries, path = metadata.get(part, {}), (*base_path[:-1], part)
+        if not isinstance(entries, dict) or not all(isinstance(value, str) for value in entries.values()):
             yield Contradiction(path, "something else", "a mapping of texts to texts, with numbers in quotes")
         elif part == "labels":
-            for key in filter(is_reserved_label, marks):
+            for key in filter(is_reserved_label, entries):
                 yield Contradiction((*path, key), f"the label {key}", "other labels: this one is set automatically")
 
 

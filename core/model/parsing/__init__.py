@@ -1,4 +1,4 @@
 """Reads and writes YAML and TOML in any usual encoding, merges documents, and explains mistakes with their lines.
 
-It knows no field of a document.
+It works with any pydantic model and does not import the schema.
 """

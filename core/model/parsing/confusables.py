@@ -9,12 +9,12 @@ _BLANKS = "\u00a0\u1680\u2000-\u200b\u202f\u205f\u2060\u3000\ufeff"
 _DASHES = "‐‑‒–—―−•‣◦▪●·"
 _DOUBLE, _SINGLE = "“”„‟«»＂", "‘’‚‛‹›＇"
 
-_LONGEST = 1000
+_MAX_LINE_LENGTH = 1000
 """Maximum number of checked characters per line; typed lines are shorter."""
 
 _COMMENT = re.compile(r"(^|\s)#.*")
 
-_MEANT: tuple[tuple[re.Pattern[str], str], ...] = (
+_CONFUSABLES: tuple[tuple[re.Pattern[str], str], ...] = (
     # In the indentation, and on both sides of separators.
     (re.compile(rf"(?:^|[-:,?])[ \t]*(?P<odd>[{_BLANKS}])|(?P<before>[{_BLANKS}])[ \t]*:"), "an ordinary space"),
     (re.compile(rf"^\s*(?P<odd>[{_DASHES}])(?=\s)"), "`-` before an item of a list"),
@@ -25,7 +25,7 @@ _MEANT: tuple[tuple[re.Pattern[str], str], ...] = (
 )
 """Patterns for wrong characters at places where YAML expects its own syntax, with the intended characters."""
 
-_WRAPPINGS: tuple[tuple[re.Pattern[str], str, str], ...] = (
+_FOREIGN_LINES: tuple[tuple[re.Pattern[str], str, str], ...] = (
     (
         re.compile(r"\s*(```|~~~)"),
         "a line of Markdown, ``` or ~~~",
@@ -38,31 +38,31 @@ _WRAPPINGS: tuple[tuple[re.Pattern[str], str, str], ...] = (
 """Lines that do not belong to a document."""
 
 
-def look_alike(line: str, within: str | None = None) -> tuple[str, str] | None:
+def find_confusable(line: str, within: str | None = None) -> tuple[str, str] | None:
     """Find a character that only looks like YAML syntax; returns its description and what is allowed instead, or None.
 
     With `within`, only characters that also occur in that text count; elsewhere they may be intended.
     """
-    line = _COMMENT.sub("", line[:_LONGEST])
-    for pattern, meant in _MEANT:
-        if found := pattern.search(line):
-            group = "odd" if found["odd"] else "before"
-            odd = found[group]
-            if within is None or odd in within:
-                return f"{describe_character(odd)} in column {found.start(group) + 1}", meant
+    line = _COMMENT.sub("", line[:_MAX_LINE_LENGTH])
+    for pattern, intended in _CONFUSABLES:
+        if match := pattern.search(line):
+            group = "odd" if match["odd"] else "before"
+            character = match[group]
+            if within is None or character in within:
+                return f"{describe_character(character)} in column {match.start(group) + 1}", intended
     return None
 
 
-def foreign_line(line: str) -> tuple[str, str] | None:
+def describe_foreign_line(line: str) -> tuple[str, str] | None:
     """Describe a line that does not belong to a document, and what is allowed instead."""
-    line = _COMMENT.sub("", line[:_LONGEST])
-    return next(((found, allowed) for pattern, found, allowed in _WRAPPINGS if pattern.match(line)), None)
+    line = _COMMENT.sub("", line[:_MAX_LINE_LENGTH])
+    return next(((actual, allowed) for pattern, actual, allowed in _FOREIGN_LINES if pattern.match(line)), None)
 
 
-def describe_character(odd: str) -> str:
+def describe_character(character: str) -> str:
     """Describe a character by its name and, if it is visible, by itself."""
-    name = f"{unicodedata.name(odd, 'control character').lower()}, U+{ord(odd):04X}"
-    if odd.isprintable():
-        return f"`{odd}` ({name})"
-    looks = "looks like a space" if unicodedata.category(odd) == "Zs" else "cannot be seen"
-    return f"a character that {looks} ({name})"
+    name = f"{unicodedata.name(character, 'control character').lower()}, U+{ord(character):04X}"
+    if character.isprintable():
+        return f"`{character}` ({name})"
+    appearance = "looks like a space" if unicodedata.category(character) == "Zs" else "cannot be seen"
+    return f"a character that {appearance} ({name})"

@@ -27,13 +27,13 @@ def merge_documents(base: str, mine: str, theirs: str) -> MergedDocument:
     If a text is not valid YAML, the result is mine, with one collision for the whole document.
     """
     try:
-        before, ours, others = (_data(text) for text in (base, mine, theirs))
+        base_data, my_data, their_data = (_data(text) for text in (base, mine, theirs))
     except UnreadableYaml:
         return MergedDocument(mine, ("the whole document: one of the versions is not valid YAML",))
-    found = merge(before, ours, others, _IDENTITIES)
-    collisions = tuple(map(_describe_collision, found.collisions))
-    same = (text for text, data in ((mine, ours), (theirs, others)) if data == found.data)
-    return MergedDocument(next(same, "") or to_yaml(found.data), collisions)
+    merged = merge(base_data, my_data, their_data, _IDENTITIES)
+    collisions = tuple(map(_describe_collision, merged.collisions))
+    same = (text for text, data in ((mine, my_data), (theirs, their_data)) if data == merged.data)
+    return MergedDocument(next(same, "") or to_yaml(merged.data), collisions)
 
 
 def _data(text: str) -> Any:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-_OWN = frozenset({"environment", "provider", "components"})
+_DOCUMENT_FIELDS = frozenset({"environment", "provider", "components"})
 _DOCUMENT = "a document with environment, provider, components"
 
-_FILES: tuple[tuple[frozenset[str], str, str], ...] = (
+_FORMATS: tuple[tuple[frozenset[str], str, str], ...] = (
     (frozenset({"clusters", "users"}), "a kubeconfig", "; existing clusters cannot be added"),
     (
         frozenset({"apiVersion", "kind"}),
@@ -28,12 +28,14 @@ _FILES: tuple[tuple[frozenset[str], str, str], ...] = (
 """Fields that identify a type of file, its name, and how to use its content here; the first match applies."""
 
 
-def identify_wrong_file(data: Any) -> tuple[str, str] | None:
+def identify_foreign_format(data: Any) -> tuple[str, str] | None:
     """Identify a file that is not a document; returns its type and what is allowed instead, or None for a document."""
     if data is None:
         return "an empty document", _DOCUMENT
     if isinstance(data, list) and data and all(isinstance(item, Mapping) and "hosts" in item for item in data):
         return "an Ansible playbook", _DOCUMENT
-    if not isinstance(data, Mapping) or not _OWN.isdisjoint(data):
+    if not isinstance(data, Mapping) or not _DOCUMENT_FIELDS.isdisjoint(data):
         return None
-    return next(((found, f"{_DOCUMENT}{way}") for fields, found, way in _FILES if fields <= data.keys()), None)
+    return next(
+        ((file_type, f"{_DOCUMENT}{hint}") for fields, file_type, hint in _FORMATS if fields <= data.keys()), None
+    )

@@ -29,15 +29,15 @@ class SchemaPosition:
 
 def look_up(root: type[BaseModel], data: Any, path: Path) -> SchemaPosition:
     """Follow a path through the models; the data's `kind` selects the member of a union."""
-    here = SchemaPosition(None, None, "a mapping")
+    position = SchemaPosition(None, None, "a mapping")
     hint: Any = root
     for part in path:
-        hint, here = _follow(hint, here, part)
+        hint, position = _follow(hint, position, part)
         data = _item(data, part)
         hint, described = _resolve(hint, data)
-        allowed = (here.field.description if here.field else None) or described or here.allowed
-        here = SchemaPosition(here.owner, here.field, allowed, _key_allowed(hint))
-    return here
+        allowed = (position.field.description if position.field else None) or described or position.allowed
+        position = SchemaPosition(position.owner, position.field, allowed, _key_allowed(hint))
+    return position
 
 
 def known_kinds(root: type[BaseModel], data: Any, path: Path) -> list[str]:
@@ -49,13 +49,13 @@ def known_kinds(root: type[BaseModel], data: Any, path: Path) -> list[str]:
     return [kind for member in _members(hint) if (kind := _kind(member)) is not None]
 
 
-def _follow(hint: Any, here: SchemaPosition, part: str | int) -> tuple[Any, SchemaPosition]:
+def _follow(hint: Any, position: SchemaPosition, part: str | int) -> tuple[Any, SchemaPosition]:
     """The type hint of the next part."""
     if model := _model(hint):
         field = model.model_fields.get(str(part))
-        return (field.annotation if field else None), SchemaPosition(model, field, here.allowed)
+        return (field.annotation if field else None), SchemaPosition(model, field, position.allowed)
     inner = [argument for argument in get_args(hint) if argument is not Ellipsis]
-    return (inner[-1] if inner else None), SchemaPosition(None, None, here.allowed)
+    return (inner[-1] if inner else None), SchemaPosition(None, None, position.allowed)
 
 
 def _resolve(hint: Any, data: Any) -> tuple[Any, str]:
@@ -70,12 +70,12 @@ def _resolve(hint: Any, data: Any) -> tuple[Any, str]:
         return hint, described
     members = [argument for argument in get_args(hint) if argument is not NoneType]
     if len(members) == 1:
-        inner, more = _resolve(members[0], data)
-        return inner, described or more
+        inner, inner_description = _resolve(members[0], data)
+        return inner, described or inner_description
     if isinstance(data, dict) and not any(map(_kind, _members(hint))):
         return next(filter(_model, _members(hint)), None), described
-    wanted = data.get("kind") if isinstance(data, dict) else None
-    return next((member for member in members if _kind(member) == wanted), None), described
+    kind = data.get("kind") if isinstance(data, dict) else None
+    return next((member for member in members if _kind(member) == kind), None), described
 
 
 def _key_allowed(hint: Any) -> str:
@@ -86,7 +86,7 @@ def _members(hint: Any) -> list[Any]:
     if get_origin(hint) is Annotated:
         return _members(hint.__origin__)
     if get_origin(hint) in (Union, UnionType):
-        return [found for argument in get_args(hint) for found in _members(argument)]
+        return [member for argument in get_args(hint) for member in _members(argument)]
     return [hint]
 
 

@@ -1,4 +1,4 @@
-"""Mistakes in the text of a document, independent of its content."""
+"""Problems with the YAML syntax of a document, independent of its schema."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ class UnreadableYaml(Exception):
     `data` is the data before the mistake.
     """
 
-    def __init__(self, line: int, found: str, allowed: str, data: Any = None) -> None:
-        super().__init__(found)
-        self.mistake = SyntaxProblem(line, (), found, allowed)
+    def __init__(self, line: int, actual: str, allowed: str, data: Any = None) -> None:
+        super().__init__(actual)
+        self.mistake = SyntaxProblem(line, (), actual, allowed)
         self.data = data

@@ -75,13 +75,13 @@ class _Merging:
     def _fields(self, path: str, sides: Sequence[Mapping[Any, Any]], form: str) -> dict[Any, Any]:
         """Merge each field separately; a missing field is treated like a value."""
         base, mine, theirs = sides
-        found: dict[Any, Any] = {}
+        merged: dict[Any, Any] = {}
         for key in (*theirs, *(key for key in mine if key not in theirs)):
             inner = path + form.format(key)
             value = self.value(inner, base.get(key, ABSENT), mine.get(key, ABSENT), theirs.get(key, ABSENT))
             if value is not ABSENT:
-                found[key] = value
-        return found
+                merged[key] = value
+        return merged
 
 
 def _has_identity(value: Any, identity: str) -> bool:

@@ -34,12 +34,12 @@ def parse_toml(data: bytes) -> dict[str, Any]:
 
 
 def _suggest_fix(error: str, text: str) -> str:
-    place = _LINE.search(error)
-    line = text.split("\n")[int(place[1]) - 1] if place else ""
+    location = _LINE.search(error)
+    line = text.split("\n")[int(location[1]) - 1] if location else ""
     if curly := _CURLY.search(line):
         return f': use straight quotes instead of "{curly[0]}"'
     if blank := _BLANK.search(line):
         return f": use an ordinary space instead of the one in column {blank.start() + 1} (U+{ord(blank[0]):04X})"
     if line.startswith("```"):
         return ": remove the lines with three backticks"
-    return next((f": {cure}" for start, cure in _FIXES.items() if error.startswith(start)), "")
+    return next((f": {fix}" for start, fix in _FIXES.items() if error.startswith(start)), "")

@@ -14,27 +14,29 @@ from core.model.problem import Problem
 
 Model = TypeVar("Model", bound=BaseModel)
 
-_MOST = 1000
+_MAX_ERRORS = 1000
 """Maximum number of reported errors."""
 
 
 def validate(model: type[Model], tree: Tree, file: str) -> tuple[Model | None, list[Problem]]:
     """Validate the data; returns the instance, or None if it is invalid, and all problems of the text and the data."""
     problems = [to_problem(mistake, file) for mistake in tree.mistakes]
-    spoilt = {mistake.path for mistake in tree.mistakes}
+    reported_paths = {mistake.path for mistake in tree.mistakes}
     try:
         return model.model_validate(tree.data), problems
     except ValidationError as error:
-        explained = [explain(item, tree, model) for item in causes(error)[:_MOST]]
+        explained = [explain(item, tree, model) for item in causes(error)[:_MAX_ERRORS]]
     problems += [
-        problem_at(tree, file, item.path, item.found, item.allowed) for item in explained if item.path not in spoilt
+        problem_at(tree, file, item.path, item.found, item.allowed)
+        for item in explained
+        if item.path not in reported_paths
     ]
     return None, problems
 
 
-def problem_at(tree: Tree, file: str, path: Path, found: str, allowed: str) -> Problem:
+def problem_at(tree: Tree, file: str, path: Path, actual: str, allowed: str) -> Problem:
     """Create the problem for a path of the data."""
-    return Problem(file, tree.line(path), _field(path), found, allowed)
+    return Problem(file, tree.line(path), _field(path), actual, allowed)
 
 
 def to_problem(mistake: SyntaxProblem, file: str) -> Problem:

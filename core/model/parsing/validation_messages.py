@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from core.model.base import CUSTOM_ERROR, Path, invisible_character, suggestion
-from core.model.parsing.confusables import describe_character, look_alike
+from core.model.parsing.confusables import describe_character, find_confusable
 from core.model.parsing.schema_lookup import known_kinds, look_up
-from core.model.parsing.yaml_reader import Place, Tree
+from core.model.parsing.yaml_reader import Position, Tree
 from core.support.redact import may_be_secret
 
 if TYPE_CHECKING:
@@ -21,8 +21,8 @@ _SECRETS = frozenset({"credentials", "passphrase", "sudo_password"})
 _HIDDEN = _SECRETS | {"env"}
 """Fields that may contain a secret, intentionally or by mistake."""
 
-_LONGEST = 60
-_CONSEQUENCES = ("default_factory_not_called",)
+_MAX_LENGTH = 60
+_FOLLOW_UP_ERRORS = ("default_factory_not_called",)
 """Errors caused by another invalid field, which is reported separately."""
 
 _PATTERN = "string_pattern_mismatch"
@@ -43,7 +43,7 @@ class Explained:
 def causes(error: ValidationError) -> list[ErrorDetails]:
     """The errors that are not caused by other errors."""
     details = error.errors(include_url=False, include_input=False)
-    return [item for item in details if item["type"] not in _CONSEQUENCES]
+    return [item for item in details if item["type"] not in _FOLLOW_UP_ERRORS]
 
 
 def explain(error: ErrorDetails, tree: Tree, model: type[BaseModel]) -> Explained:
@@ -51,11 +51,13 @@ def explain(error: ErrorDetails, tree: Tree, model: type[BaseModel]) -> Explaine
 
     A character that only looks like YAML syntax is reported instead, because it is the cause.
     """
-    found = _explain(error, tree, model)
-    place = tree.places.get(found.path)
-    written = f"{found.path[-1] if found.path else ''}{place.raw if place else ''}"
-    odd = None if written.isascii() else look_alike(tree.source(tree.line(found.path)), within=written)
-    return Explained(found.path, *odd) if odd else found
+    explained = _explain(error, tree, model)
+    position = tree.positions.get(explained.path)
+    source_text = f"{explained.path[-1] if explained.path else ''}{position.raw if position else ''}"
+    confusable = (
+        None if source_text.isascii() else find_confusable(tree.source(tree.line(explained.path)), within=source_text)
+    )
+    return Explained(explained.path, *confusable) if confusable else explained
 
 
 def _explain(error: ErrorDetails, tree: Tree, model: type[BaseModel]) -> Explained:
@@ -68,34 +70,40 @@ def _explain(error: ErrorDetails, tree: Tree, model: type[BaseModel]) -> Explain
     if error["loc"][-1:] == ("[key]",):
         name = shorten(str(path[-1]).partition("=")[0])
         return Explained(path[:-1], f"`{name}` as a name", _allowed_key(error, path, tree, model))
-    place = tree.places.get(path)
-    found = "nothing" if kind == "missing" or place is None else describe_value(path, place, plain=kind == _PATTERN)
-    return Explained(path, found, _allowed(error, path, tree, model))
+    position = tree.positions.get(path)
+    actual = (
+        "nothing"
+        if kind == "missing" or position is None
+        else describe_value(path, position, ascii_only=kind == _PATTERN)
+    )
+    return Explained(path, actual, _allowed(error, path, tree, model))
 
 
 def document_path(loc: tuple[int | str, ...], tree: Tree, *, missing: bool = False) -> Path:
     """Convert a pydantic location to a path in the document; for a `missing` field the last part is kept."""
     path: Path = ()
     for index, part in enumerate(loc):
-        if (*path, part) in tree.places or (missing and index == len(loc) - 1):
+        if (*path, part) in tree.positions or (missing and index == len(loc) - 1):
             path = (*path, part)
     return path
 
 
-def describe_value(path: Path, place: Place, *, plain: bool = False) -> str:
+def describe_value(path: Path, position: Position, *, ascii_only: bool = False) -> str:
     """Describe a value; for one that may be a secret, only its type is shown.
 
-    If only `plain` (ASCII) letters are allowed, the first other letter is named, because it may look like one of them.
+    With `ascii_only`, the first non-ASCII letter is named, because it may look like an ASCII one.
     """
-    if place.sort in ("mapping", "list"):
-        return f"a {place.sort}"
-    if place.sort == "nothing":
+    if position.value_type in ("mapping", "list"):
+        return f"a {position.value_type}"
+    if position.value_type == "nothing":
         return "nothing"
-    if _may_be_secret(path, place.raw):
-        return f"a {place.sort} (not shown)"
-    found = f'"{shorten(place.raw)}"' if place.sort == "text" else shorten(place.raw)
-    odd = invisible_character(place.raw) or next((letter for letter in place.raw if plain and not letter.isascii()), "")
-    return f"{found} with {describe_character(odd)}" if odd else found
+    if _may_be_secret(path, position.raw):
+        return f"a {position.value_type} (not shown)"
+    actual = f'"{shorten(position.raw)}"' if position.value_type == "text" else shorten(position.raw)
+    character = invisible_character(position.raw) or next(
+        (letter for letter in position.raw if ascii_only and not letter.isascii()), ""
+    )
+    return f"{actual} with {describe_character(character)}" if character else actual
 
 
 def _may_be_secret(path: Path, raw: str) -> bool:
@@ -111,17 +119,17 @@ def secret_part(path: Path) -> Path | None:
 
 def shorten(text: str) -> str:
     """Shorten a text, and replace invisible characters."""
-    safe = "".join("�" if invisible_character(letter) else letter for letter in text[: _LONGEST + 1])
-    return safe if len(text) <= _LONGEST else f"{safe[:_LONGEST]}…"
+    safe = "".join("�" if invisible_character(letter) else letter for letter in text[: _MAX_LENGTH + 1])
+    return safe if len(text) <= _MAX_LENGTH else f"{safe[:_MAX_LENGTH]}…"
 
 
 def _allowed(error: ErrorDetails, path: Path, tree: Tree, model: type[BaseModel]) -> str:
     if error["type"] == CUSTOM_ERROR:
         return str(error["ctx"]["allowed"])
     allowed = look_up(model, tree.data, path).allowed
-    place = tree.places.get(path)
-    if error["type"] == "string_type" and place and place.sort in ("number", "truth value"):
-        example = "" if _may_be_secret(path, place.raw) else f': "{shorten(place.raw)}"'
+    position = tree.positions.get(path)
+    if error["type"] == "string_type" and position and position.value_type in ("number", "truth value"):
+        example = "" if _may_be_secret(path, position.raw) else f': "{shorten(position.raw)}"'
         return f"{allowed} – in quotes{example}"
     return allowed
 
@@ -135,18 +143,18 @@ def _allowed_key(error: ErrorDetails, path: Path, tree: Tree, model: type[BaseMo
 def _unknown_field(path: Path, tree: Tree, model: type[BaseModel]) -> Explained:
     """Explain an unknown field. Its name is hidden inside a reference to a secret, because it may be the secret."""
     owner = look_up(model, tree.data, path).owner
-    known = list(owner.model_fields) if owner else []
-    allowed = f"one of {', '.join(known)}"
+    valid_names = list(owner.model_fields) if owner else []
+    allowed = f"one of {', '.join(valid_names)}"
     if secret_part(path) is not None:
         return Explained(path[:-1], "an unknown field (not shown)", allowed)
     name = str(path[-1])
-    return Explained(path, f"the unknown field `{shorten(name)}`", f"{allowed}{suggestion(name, known)}")
+    return Explained(path, f"the unknown field `{shorten(name)}`", f"{allowed}{suggestion(name, valid_names)}")
 
 
 def _unknown_kind(path: Path, tree: Tree, model: type[BaseModel]) -> Explained:
-    known = known_kinds(model, tree.data, path)
+    valid_names = known_kinds(model, tree.data, path)
     path = (*path, "kind")
-    place = tree.places.get(path)
-    close = suggestion(place.raw, known) if place else ""
-    found = describe_value(path, place, plain=True) if place else "nothing"
-    return Explained(path, found, f"one of {', '.join(known)}{close}")
+    position = tree.positions.get(path)
+    hint = suggestion(position.raw, valid_names) if position else ""
+    actual = describe_value(path, position, ascii_only=True) if position else "nothing"
+    return Explained(path, actual, f"one of {', '.join(valid_names)}{hint}")

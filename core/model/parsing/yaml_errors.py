@@ -7,7 +7,7 @@ from typing import Any
 
 from yaml.error import MarkedYAMLError
 
-from core.model.parsing.confusables import foreign_line, look_alike
+from core.model.parsing.confusables import describe_foreign_line, find_confusable
 from core.model.parsing.syntax_problems import UnreadableYaml, split_lines
 
 _INDENTED = (
@@ -79,10 +79,10 @@ def explain_yaml_error(error: MarkedYAMLError, text: str) -> UnreadableYaml:
     lines = split_lines(text)
     line = min(mark.line, len(lines) - 1)
     for number in _suspicious_lines(error, line):
-        if odd := foreign_line(lines[number]) or look_alike(lines[number]):
-            return UnreadableYaml(number + 1, *odd)
-    if odd := foreign_line(lines[0]):
-        return UnreadableYaml(1, *odd)
+        if description := describe_foreign_line(lines[number]) or find_confusable(lines[number]):
+            return UnreadableYaml(number + 1, *description)
+    if description := describe_foreign_line(lines[0]):
+        return UnreadableYaml(1, *description)
     if "mapping values" in str(error.problem) and line and _MISSING_SPACE.match(lines[line - 1]):
         return UnreadableYaml(line, "a `:` without a space after it", "`field: value`")
     return UnreadableYaml(line + 1, *_explain(f"{error.context} {error.problem}", lines[line], mark.column))
@@ -103,7 +103,7 @@ def _explain(problem: str, line: str, column: int) -> tuple[str, str]:
             "text after a closing quote",
             "a quote inside quotes written twice, or the other kind of quotes around the text",
         )
-    for words, found, allowed in _EXPLANATIONS:
-        if words in problem:
-            return found, allowed
+    for fragment, actual, allowed in _EXPLANATIONS:
+        if fragment in problem:
+            return actual, allowed
     return f"text that is not YAML ({problem})", "YAML; text with special characters in quotes"

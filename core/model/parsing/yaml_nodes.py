@@ -47,7 +47,7 @@ def compose(text: str) -> tuple[Node | None, int]:
     try:
         composer = _Composer(_join_surrogate_pairs(text))
         node = composer.get_node() if composer.check_node() else None
-        return node, composer.second()
+        return node, composer.second_document_line()
     except ReaderError as error:
         raise _unprintable(text, chr(error.character)) from None
     except UnicodeEncodeError as error:
@@ -69,7 +69,7 @@ def _join_surrogate_pairs(text: str) -> str:
         json.loads(text)
     except (ValueError, RecursionError):
         return text
-    return _ESCAPE.sub(lambda found: _join_surrogates(found[1], found[2]) if found[1] else found[0], text)
+    return _ESCAPE.sub(lambda match: _join_surrogates(match[1], match[2]) if match[1] else match[0], text)
 
 
 def _join_surrogates(high: str, low: str) -> str:
@@ -100,7 +100,7 @@ class _Composer(Composer, Parser, BaseResolver):
         self._depth -= 1
         return node
 
-    def second(self) -> int:
+    def second_document_line(self) -> int:
         """The line of the next document, or 0 if there is none."""
         return 0 if self.check_event(StreamEndEvent) else self._line()
 

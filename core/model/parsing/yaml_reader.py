@@ -14,16 +14,16 @@ from typing import Any, Literal
 from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
 from core.model.base import Path
-from core.model.parsing.confusables import foreign_line
+from core.model.parsing.confusables import describe_foreign_line
 from core.model.parsing.syntax_problems import SyntaxProblem, UnreadableYaml, split_lines
 from core.model.parsing.yaml_nodes import MAX_DEPTH, MAX_VALUES, PLAIN, TAG, compose
-from core.model.parsing.yaml_scalars import Reading, document_scalar
+from core.model.parsing.yaml_scalars import ScalarResolver, document_scalar
 
-__all__ = ["Place", "SyntaxProblem", "Tree", "UnreadableYaml", "read"]
+__all__ = ["Position", "SyntaxProblem", "Tree", "UnreadableYaml", "read"]
 
-Sort = Literal["text", "number", "truth value", "nothing", "mapping", "list"]
+ValueType = Literal["text", "number", "truth value", "nothing", "mapping", "list"]
 
-_SORTS: dict[type, Sort] = {
+_VALUE_TYPES: dict[type, ValueType] = {
     str: "text",
     int: "number",
     float: "number",
@@ -32,7 +32,7 @@ _SORTS: dict[type, Sort] = {
     dict: "mapping",
     list: "list",
 }
-_TAGS: dict[str, Sort] = {
+_TAGS: dict[str, ValueType] = {
     f"{TAG}int": "number",
     f"{TAG}float": "number",
     f"{TAG}bool": "truth value",
@@ -41,15 +41,15 @@ _TAGS: dict[str, Sort] = {
 """Allowed tags, with the type that the value must have."""
 
 _TEXT = f"{TAG}str"
-_CORE = {_TEXT, f"{TAG}map", f"{TAG}seq", PLAIN, *_TAGS}
+_KNOWN_TAGS = {_TEXT, f"{TAG}map", f"{TAG}seq", PLAIN, *_TAGS}
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class Position:
     """The position of a value: its line (that of its key, if any), its type, and the original text of a scalar."""
 
     line: int
-    sort: Sort
+    value_type: ValueType
     raw: str = ""
 
 
@@ -59,14 +59,14 @@ class Tree:
 
     text: str
     data: Any = None
-    places: dict[Path, Place] = field(default_factory=dict)
+    positions: dict[Path, Position] = field(default_factory=dict)
     mistakes: list[SyntaxProblem] = field(default_factory=list)
 
     def line(self, path: Path) -> int:
         """The line of a value or, if it is missing, of the nearest value that contains it."""
-        while path and path not in self.places:
+        while path and path not in self.positions:
             path = path[:-1]
-        return self.places[path].line
+        return self.positions[path].line
 
     def source(self, line: int) -> str:
         """The original text of a line."""
@@ -77,40 +77,40 @@ class Tree:
         return split_lines(self.text)
 
 
-def read(text: str, reading: Reading = document_scalar) -> Tree:
+def read(text: str, resolve_scalar: ScalarResolver = document_scalar) -> Tree:
     """Parse one document; the data of an empty text is None.
 
     Raises:
         UnreadableYaml: the text is not valid YAML, contains several documents, is too long or nested too deeply.
     """
-    node, second = compose(text)
-    tree = Tree(text, places={(): Place(1, "nothing")})
+    node, second_document_line = compose(text)
+    tree = Tree(text, positions={(): Position(1, "nothing")})
     if node is not None:
-        tree.data = _Reader(tree, reading).value(node, (), None)
-    if second:
-        raise UnreadableYaml(second, "a second document", "one document in a file", tree.data)
+        tree.data = _Reader(tree, resolve_scalar).value(node, (), None)
+    if second_document_line:
+        raise UnreadableYaml(second_document_line, "a second document", "one document in a file", tree.data)
     return tree
 
 
 class _Reader:
     """Converts nodes to data. Aliases are expanded, and their expanded size counts."""
 
-    def __init__(self, tree: Tree, reading: Reading) -> None:
+    def __init__(self, tree: Tree, resolve_scalar: ScalarResolver) -> None:
         self._tree = tree
-        self._reading = reading
+        self._resolve_scalar = resolve_scalar
         self._count = 0
 
     def value(self, node: Node, path: Path, key: Node | None) -> Any:
         line = _line(key or node)
         self._check_limits(line, len(path))
-        if node.tag not in _CORE:
-            self._mistake(line, path, "a tag `!…`", "plain values without tags")
+        if node.tag not in _KNOWN_TAGS:
+            self._report(line, path, "a tag `!…`", "plain values without tags")
             node = ScalarNode(PLAIN, "", node.start_mark, node.end_mark)
         if isinstance(node, ScalarNode):
             data = self._scalar(node, path)
-            self._tree.places[path] = Place(line, _SORTS[type(data)], node.value)
+            self._tree.positions[path] = Position(line, _VALUE_TYPES[type(data)], node.value)
             return data
-        self._tree.places[path] = Place(line, "mapping" if isinstance(node, MappingNode) else "list")
+        self._tree.positions[path] = Position(line, "mapping" if isinstance(node, MappingNode) else "list")
         if isinstance(node, MappingNode):
             return self._mapping(node, path)
         return [self.value(item, (*path, index), None) for index, item in enumerate(node.value)]
@@ -122,15 +122,15 @@ class _Reader:
             line = _line(key)
             if _is_merge_key(key):
                 continue
-            if not isinstance(key, ScalarNode) or key.tag not in _CORE:
-                odd = foreign_line(self._tree.source(line)) or (
+            if not isinstance(key, ScalarNode) or key.tag not in _KNOWN_TAGS:
+                description = describe_foreign_line(self._tree.source(line)) or (
                     "a field's name that is not text",
                     "text as a field's name",
                 )
-                self._mistake(line, path, *odd)
+                self._report(line, path, *description)
             elif key.value in lines:
-                found = f"the duplicate field `{_shorten(key.value)}`, already in line {lines[key.value]}"
-                self._mistake(line, (*path, key.value), found, "each field once")
+                actual = f"the duplicate field `{_shorten(key.value)}`, already in line {lines[key.value]}"
+                self._report(line, (*path, key.value), actual, "each field once")
             else:
                 lines[key.value] = line
                 data[key.value] = self.value(item, (*path, key.value), key)
@@ -147,7 +147,7 @@ class _Reader:
             for source in item.value if isinstance(item, SequenceNode) else [item]:
                 self._check_limits(_line(key), depth, len(source.value))
                 if not isinstance(source, MappingNode):
-                    self._mistake(_line(key), path, "`<<` without a mapping", "`<<: *NAME`, where `&NAME` is a mapping")
+                    self._report(_line(key), path, "`<<` without a mapping", "`<<: *NAME`, where `&NAME` is a mapping")
                     continue
                 yield from (
                     pair for pair in source.value if isinstance(pair[0], ScalarNode) and not _is_merge_key(pair[0])
@@ -158,12 +158,12 @@ class _Reader:
         text: str = node.value
         if node.tag == _TEXT:
             return text
-        value, wanted = self._reading(text, path), _TAGS.get(node.tag)
-        if wanted and _SORTS[type(value)] != wanted:
-            self._mistake(_line(node), path, "a value that does not fit its tag", "plain values without tags")
+        value, tagged_type = self._resolve_scalar(text, path), _TAGS.get(node.tag)
+        if tagged_type and _VALUE_TYPES[type(value)] != tagged_type:
+            self._report(_line(node), path, "a value that does not fit its tag", "plain values without tags")
             return None
         if isinstance(value, float) and not isfinite(value):
-            self._mistake(_line(node), path, "a number that is not finite", "a number, or a text in quotes")
+            self._report(_line(node), path, "a number that is not finite", "a number, or a text in quotes")
             return None
         return value
 
@@ -178,8 +178,8 @@ class _Reader:
                 line, "an alias that contains itself, or values nested too deeply", f"at most {MAX_DEPTH} levels"
             )
 
-    def _mistake(self, line: int, path: Path, found: str, allowed: str) -> None:
-        self._tree.mistakes.append(SyntaxProblem(line, path, found, allowed))
+    def _report(self, line: int, path: Path, actual: str, allowed: str) -> None:
+        self._tree.mistakes.append(SyntaxProblem(line, path, actual, allowed))
 
 
 def _line(node: Node) -> int:

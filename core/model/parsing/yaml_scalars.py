@@ -9,15 +9,15 @@ from core.model.base import Path
 
 Scalar = str | int | float | bool | None
 
-Reading = Callable[[str, Path], Scalar]
+ScalarResolver = Callable[[str, Path], Scalar]
 """Converts an unquoted text at a path of the data to its value."""
 
-_NOTHING: Mapping[str, Scalar] = dict.fromkeys(("", "~", "null", "Null", "NULL"))
+_NULL: Mapping[str, Scalar] = dict.fromkeys(("", "~", "null", "Null", "NULL"))
 _TRUE: Mapping[str, Scalar] = dict.fromkeys(("true", "True", "TRUE"), True)
 _FALSE: Mapping[str, Scalar] = dict.fromkeys(("false", "False", "FALSE"), False)
-_WORDS = {**_NOTHING, **_TRUE, **_FALSE}
+_KEYWORDS = {**_NULL, **_TRUE, **_FALSE}
 
-_WHOLE = re.compile(r"[-+]?(0|[1-9][0-9]{0,999})")
+_INTEGER = re.compile(r"[-+]?(0|[1-9][0-9]{0,999})")
 """An integer with at most 1000 digits; Python does not convert more than 4300."""
 
 _DECIMAL = re.compile(r"[-+]?[0-9]+\.[0-9]+")
@@ -30,9 +30,9 @@ def document_scalar(text: str, path: Path) -> Scalar:
     """
     if _is_object(path):
         return object_scalar(text, path[4:])
-    if text in _WORDS:
-        return _WORDS[text]
-    if _WHOLE.fullmatch(text):
+    if text in _KEYWORDS:
+        return _KEYWORDS[text]
+    if _INTEGER.fullmatch(text):
         return int(text)
     return float(text) if _DECIMAL.fullmatch(text) else text
 
@@ -44,8 +44,8 @@ def _is_object(path: Path) -> bool:
 
 # Kubernetes tools parse YAML with sigs.k8s.io/yaml, which is based on goyaml.v2. Its words and numbers are defined in
 # https://github.com/kubernetes-sigs/yaml/blob/v1.6.0/goyaml.v2/resolve.go
-_OBJECT_WORDS = {
-    **_WORDS,
+_OBJECT_KEYWORDS = {
+    **_KEYWORDS,
     **dict.fromkeys(("y", "Y", "yes", "Yes", "YES", "on", "On", "ON"), True),
     **dict.fromkeys(("n", "N", "no", "No", "NO", "off", "Off", "OFF"), False),
     **dict.fromkeys((".inf", ".Inf", ".INF", "+.inf", "+.Inf", "+.INF"), float("inf")),
@@ -61,7 +61,7 @@ _BASES = (
 _FLOAT = re.compile(r"[-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?")
 _LARGEST = 2**64
 
-_TEXTS = frozenset(("labels", "annotations", "matchLabels", "nodeSelector", "command", "args"))
+_STRING_FIELDS = frozenset(("labels", "annotations", "matchLabels", "nodeSelector", "command", "args"))
 """Fields of objects that only contain texts, at any depth."""
 
 
@@ -72,8 +72,8 @@ def object_scalar(text: str, path: Path) -> Scalar:
     """
     if _is_text(path):
         return document_scalar(text, ())
-    if text in _OBJECT_WORDS:
-        return _OBJECT_WORDS[text]
+    if text in _OBJECT_KEYWORDS:
+        return _OBJECT_KEYWORDS[text]
     if text[0] not in "+-.0123456789":
         return text
     return _number(text.replace("_", ""), text)
@@ -82,7 +82,7 @@ def object_scalar(text: str, path: Path) -> Scalar:
 def _is_text(path: Path) -> bool:
     """Whether a path is a variable's value, the data of a ConfigMap or Secret, or one of the fields above."""
     variable = path[-3:-2] == ("env",) and path[-1] == "value"
-    return variable or path[:-1] in (("data",), ("stringData",)) or not _TEXTS.isdisjoint(path[-2:-1])
+    return variable or path[:-1] in (("data",), ("stringData",)) or not _STRING_FIELDS.isdisjoint(path[-2:-1])
 
 
 def needs_quotes(text: str) -> bool:
@@ -92,10 +92,10 @@ def needs_quotes(text: str) -> bool:
 
 def _number(digits: str, text: str) -> Scalar:
     for pattern, base in _BASES:
-        if found := pattern.fullmatch(digits):
-            whole = int(found[1] + found[2], base)
-            if -_LARGEST // 2 <= whole < _LARGEST:
-                return whole
+        if match := pattern.fullmatch(digits):
+            integer = int(match[1] + match[2], base)
+            if -_LARGEST // 2 <= integer < _LARGEST:
+                return integer
     if not _FLOAT.fullmatch(digits):
         return text
     number = float(digits)

@@ -13,7 +13,7 @@ from core.model.parsing.yaml_scalars import needs_quotes
 _ALWAYS_WRITTEN = frozenset({"kind", "workers", "gateways", "count", "max"})
 """Fields that are written even with their default: those that identify parts, and those that scaling changes."""
 
-_WRITTEN_IF_GIVEN = frozenset({"replicas"})
+_WRITTEN_IF_SET = frozenset({"replicas"})
 """Fields whose real default depends on the catalogue, so that writing or omitting the model's would change them."""
 
 
@@ -76,14 +76,14 @@ _LineDumper.add_representer(str, lambda dumper, text: represent_text(dumper, tex
 
 
 def _fields(model: BaseModel) -> dict[str, Any]:
-    said: dict[str, Any] = {}
-    known: dict[str, Any] = {}
+    output: dict[str, Any] = {}
+    values: dict[str, Any] = {}
     # What an application sets overrides its entry, also if that is the model's default, as `ports: []` is.
     overriding = model.model_fields_set if getattr(model, "catalogue", None) else set()
-    given = overriding | _WRITTEN_IF_GIVEN & model.model_fields_set
+    explicit = overriding | _WRITTEN_IF_SET & model.model_fields_set
     for name, field in type(model).model_fields.items():
-        value = known[name] = getattr(model, name)
-        always = field.is_required() or name in _ALWAYS_WRITTEN or name in given
-        if always or value != field.get_default(call_default_factory=True, validated_data=known):
-            said[name] = to_plain_data(value)
-    return said
+        value = values[name] = getattr(model, name)
+        always = field.is_required() or name in _ALWAYS_WRITTEN or name in explicit
+        if always or value != field.get_default(call_default_factory=True, validated_data=values):
+            output[name] = to_plain_data(value)
+    return output

@@ -85,39 +85,41 @@ def published_ports(declaration: Declaration, cluster: str) -> tuple[PortKey, ..
 
 
 def allocate(
-    wanted: Iterable[PortKey], held: Mapping[PortKey, int], room: AvailablePorts = ALL_PORTS
+    requested: Iterable[PortKey], previous: Mapping[PortKey, int], available: AvailablePorts = ALL_PORTS
 ) -> dict[PortKey, int]:
-    """Allocate a port to each key: the one that it holds, else its container port, else the first free one from 1025.
+    """Allocate a port to each key: its previous one, else its container port, else the first free one from 1025.
 
-    A held port is kept unless it is not available or also held by another key. Ports of other keys are released.
+    A previous port is kept unless it is unavailable or another key also had it. Ports of other keys are released.
 
     Raises:
         NoFreePort: no port is left for a protocol.
     """
-    keys = list(dict.fromkeys(wanted))
-    allocated = _keep_held(keys, held, room)
-    taken = {(port, key.protocol) for key, port in allocated.items()}
-    spare = {protocol: _free_ports(protocol, taken, room) for protocol in Protocol}
+    keys = list(dict.fromkeys(requested))
+    allocated = _retain_previous(keys, previous, available)
+    in_use = {(port, key.protocol) for key, port in allocated.items()}
+    spare = {protocol: _free_ports(protocol, in_use, available) for protocol in Protocol}
     for key in keys:
         if key not in allocated:
-            allocated[key] = _pick(key, taken, spare[key.protocol], room)
-            taken.add((allocated[key], key.protocol))
+            allocated[key] = _pick(key, in_use, spare[key.protocol], available)
+            in_use.add((allocated[key], key.protocol))
     return {key: allocated[key] for key in keys}
 
 
-def _keep_held(keys: Iterable[PortKey], held: Mapping[PortKey, int], room: AvailablePorts) -> dict[PortKey, int]:
-    kept: dict[PortKey, int] = {}
-    taken: set[tuple[int, Protocol]] = set()
+def _retain_previous(
+    keys: Iterable[PortKey], previous: Mapping[PortKey, int], available: AvailablePorts
+) -> dict[PortKey, int]:
+    retained: dict[PortKey, int] = {}
+    in_use: set[tuple[int, Protocol]] = set()
     for key in keys:
-        port = held.get(key)
-        if port is not None and _usable(port, key.protocol, taken, room):
-            kept[key] = port
-            taken.add((port, key.protocol))
-    return kept
+        port = previous.get(key)
+        if port is not None and _is_usable(port, key.protocol, in_use, available):
+            retained[key] = port
+            in_use.add((port, key.protocol))
+    return retained
 
 
-def _pick(key: PortKey, taken: set[tuple[int, Protocol]], spare: Iterator[int], room: AvailablePorts) -> int:
-    if _usable(key.container_port, key.protocol, taken, room):
+def _pick(key: PortKey, in_use: set[tuple[int, Protocol]], spare: Iterator[int], available: AvailablePorts) -> int:
+    if _is_usable(key.container_port, key.protocol, in_use, available):
         return key.container_port
     port = next(spare, None)
     if port is None:
@@ -128,10 +130,10 @@ def _pick(key: PortKey, taken: set[tuple[int, Protocol]], spare: Iterator[int], 
     return port
 
 
-def _free_ports(protocol: Protocol, taken: set[tuple[int, Protocol]], room: AvailablePorts) -> Iterator[int]:
-    """Yield the usable ports from 1025 on. `taken` may grow during the iteration."""
-    return (port for port in range(FIRST_FREE, LAST + 1) if _usable(port, protocol, taken, room))
+def _free_ports(protocol: Protocol, in_use: set[tuple[int, Protocol]], available: AvailablePorts) -> Iterator[int]:
+    """Yield the usable ports from 1025 on. `in_use` may grow during the iteration."""
+    return (port for port in range(FIRST_FREE, LAST + 1) if _is_usable(port, protocol, in_use, available))
 
 
-def _usable(port: int, protocol: Protocol, taken: set[tuple[int, Protocol]], room: AvailablePorts) -> bool:
-    return room.has(port, protocol) and (port, protocol) not in taken
+def _is_usable(port: int, protocol: Protocol, in_use: set[tuple[int, Protocol]], available: AvailablePorts) -> bool:
+    return available.has(port, protocol) and (port, protocol) not in in_use

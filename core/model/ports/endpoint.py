@@ -83,43 +83,43 @@ def endpoints(
     Raises:
         ValueError: a port with a wider scope than host has no allocated port or no cluster IP.
     """
-    found: list[Endpoint] = []
+    all_endpoints: list[Endpoint] = []
     for port in ports:
         declared = port.declared
-        for scope, address, number in _places(port, cluster_ip, gateways):
-            found.append(
+        for scope, address, number in _addresses(port, cluster_ip, gateways):
+            all_endpoints.append(
                 Endpoint(
                     component, application, address, number, scope, declared.scope, declared.port, declared.protocol
                 )
             )
-    return found
+    return all_endpoints
 
 
-def _places(
+def _addresses(
     port: PublishedPort, cluster_ip: str | None, gateways: Sequence[GatewayAddress]
 ) -> list[tuple[Scope, str, int]]:
-    declared, places = port.declared, []
+    declared, addresses = port.declared, []
     if declared.scope is not Scope.HOST:
         if port.allocated is None or cluster_ip is None:
             raise ValueError(f"port {declared.port}/{declared.protocol} of scope {declared.scope} has no service yet")
-        places.append((Scope.INTERNAL, cluster_ip, port.allocated))
-        for scope, address in _gateway_places(declared.scope, () if declared.host else gateways):
-            places.append((scope, address, port.allocated))
-    places.append((Scope.HOST, LOOPBACK, declared.port))
-    return places
+        addresses.append((Scope.INTERNAL, cluster_ip, port.allocated))
+        for scope, address in _gateway_addresses(declared.scope, () if declared.host else gateways):
+            addresses.append((scope, address, port.allocated))
+    addresses.append((Scope.HOST, LOOPBACK, declared.port))
+    return addresses
 
 
-def _gateway_places(scope: Scope, gateways: Sequence[GatewayAddress]) -> list[tuple[Scope, str]]:
+def _gateway_addresses(scope: Scope, gateways: Sequence[GatewayAddress]) -> list[tuple[Scope, str]]:
     if not scope.includes(Scope.CLOUD):
         return []
     floating = any(gateway.floating for gateway in gateways)
-    places: list[tuple[Scope, str]] = []
+    addresses: list[tuple[Scope, str]] = []
     for gateway in gateways:
         public = gateway.floating if floating else gateway.fixed
-        places.append((Scope.CLOUD, gateway.fixed))
+        addresses.append((Scope.CLOUD, gateway.fixed))
         if scope is Scope.PUBLIC and public:
-            places.append((Scope.PUBLIC, public))
-    return places
+            addresses.append((Scope.PUBLIC, public))
+    return addresses
 
 
 def closest_scope(*, same_pod: bool, same_cluster: bool) -> Scope:
@@ -142,7 +142,7 @@ def nearest(
     Of several in the same scope, the one `kept` from an earlier choice is preferred, then the one with the smallest
     address. So the result is stable, and a new gateway does not affect existing connections.
     """
-    fitting = [
+    matching = [
         endpoint
         for endpoint in candidates
         if endpoint.container_port == container_port
@@ -150,7 +150,9 @@ def nearest(
         and endpoint.scope.includes(closest)
     ]
     return min(
-        fitting, key=lambda endpoint: (endpoint.scope.width, endpoint.place != kept, *_sort_key(endpoint)), default=None
+        matching,
+        key=lambda endpoint: (endpoint.scope.width, endpoint.place != kept, *_sort_key(endpoint)),
+        default=None,
     )
 
 

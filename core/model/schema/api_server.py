@@ -53,7 +53,7 @@ class Oidc(Declared):
 
 
 class Api(Declared):
-    """What a document says about a cluster's API.
+    """The settings of a cluster's API server.
 
     `names` are further names in the servers' certificates; kubeconfigs contain the first one. `pod_security` is the
     level for namespaces without a label of their own. `admission` maps further admission plug-ins to their

@@ -73,14 +73,14 @@ class Drain(Declared):
 
 
 class Updates(Declared):
-    """How many of the workers that serve may be changed at once, and how nodes are drained."""
+    """How many running workers may be updated at once, and how nodes are drained."""
 
     max_unavailable: Integer = Field(1, ge=1, description="a whole number of at least 1")
     drain: Drain = Field(Drain(), description="a mapping with force, timeout")
 
 
 class Addons(Declared):
-    """What a cluster runs for its workloads."""
+    """The optional components that a cluster runs for its workloads."""
 
     metrics: Boolean = Field(True, description=_FLAG)
     storage: Boolean = Field(True, description=_FLAG)
@@ -120,7 +120,7 @@ class KubernetesCluster(Declared):
     daemons: Daemons = Field(Daemons(), description="a mapping of daemon to further flags or settings")
     updates: Updates = Field(Updates(), description="a mapping with max_unavailable, drain")
     addons: Addons = Field(Addons(), description="a mapping with metrics, storage, ingress, cinder, octavia")
-    pod_cidr: PodNetwork = Field(default_factory=lambda known: POD_NETWORKS[known["network"]])
+    pod_cidr: PodNetwork = Field(default_factory=lambda fields: POD_NETWORKS[fields["network"]])
     service_cidr: ServiceNetwork = SERVICE_NETWORKS[0]
     instance: Instance = Field(Instance(), description="a mapping with flavor, image, key_pair, availability_zone")
     dashboard: Annotated[Literal[False], BeforeValidator(_no_dashboard)] = Field(False, description="false")
@@ -139,5 +139,5 @@ class KubernetesCluster(Declared):
     def sized_group(self, role: Role, pool: str = "") -> Workers | Gateways | Pool:
         """A group that can grow up to a maximum. Raises KeyError."""
         if pool:
-            return {one.name: one for one in self.pools}[pool]
+            return {candidate.name: candidate for candidate in self.pools}[pool]
         return self.gateways if role == "gateway" else self.workers

@@ -36,15 +36,18 @@ def pattern_paths(*paths: Path) -> tuple[Path, ...]:
 
 def potential_machine_names(components: Components) -> Iterator[tuple[Path, str, tuple[str, ...]]]:
     """The machine names at maximum size, grouped by the field that produces them: its path, component and names."""
-    for index, part in enumerate(components):
-        here: Path = ("components", index)
-        if isinstance(part, KubernetesCluster):
+    for index, component in enumerate(components):
+        base_path: Path = ("components", index)
+        if isinstance(component, KubernetesCluster):
             # Collisions between a cluster's own patterns are reported by the cluster's checks.
-            names = {machine.name: (*here, *_pattern_field(part, machine)) for machine in potential_machines(part)}
-            for path, found in groupby(names, names.__getitem__):
-                yield path, part.name, tuple(found)
-        elif isinstance(part, DockerStandaloneHost):
-            yield (*here, "hostname"), part.name, (part.machine,)
+            names = {
+                machine.name: (*base_path, *_pattern_field(component, machine))
+                for machine in potential_machines(component)
+            }
+            for path, group in groupby(names, names.__getitem__):
+                yield path, component.name, tuple(group)
+        elif isinstance(component, DockerStandaloneHost):
+            yield (*base_path, "hostname"), component.name, (component.machine,)
 
 
 def _pattern_field(cluster: KubernetesCluster, machine: MachineName) -> Path:

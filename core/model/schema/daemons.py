@@ -10,7 +10,7 @@ from core.model.base import Boolean, Declared, invalid_value, invisible_characte
 
 
 def _flag_text(value: Any) -> Any:
-    """A number, `true` or `false` as a command line has it."""
+    """Convert a number or a boolean to its command-line form."""
     if isinstance(value, bool):
         return str(value).lower()
     return str(value) if isinstance(value, int | float) else value
@@ -32,7 +32,7 @@ _FIELDS = "a mapping with fields of its configuration file"
 
 
 class Daemons(Declared):
-    """What the daemons of all machines are told in addition; `core.model.checks.daemons` compares it with the version.
+    """Extra options for the daemons of all machines; `core.model.checks.daemons` checks them against the version.
 
     The kubelet and kube-proxy have configuration files, the others have flags.
     """

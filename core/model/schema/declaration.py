@@ -42,20 +42,20 @@ class Declaration(Declared):
         return self.environment
 
     def clusters(self) -> tuple[KubernetesCluster, ...]:
-        return tuple(part for part in self.components if isinstance(part, KubernetesCluster))
+        return tuple(component for component in self.components if isinstance(component, KubernetesCluster))
 
     def pods(self, cluster: str | None = None) -> tuple[KubernetesPod, ...]:
         """The pods, or those of one cluster, in the document's order."""
-        pods = (part for part in self.components if isinstance(part, KubernetesPod))
+        pods = (component for component in self.components if isinstance(component, KubernetesPod))
         return tuple(pod for pod in pods if cluster is None or pod.cluster == cluster)
 
     def hosts(self) -> tuple[DockerStandaloneHost, ...]:
-        return tuple(part for part in self.components if isinstance(part, DockerStandaloneHost))
+        return tuple(component for component in self.components if isinstance(component, DockerStandaloneHost))
 
     def manifests(self, cluster: str) -> tuple[KubernetesManifest, ...]:
         """The raw manifests of one cluster, in the document's order."""
-        found = (part for part in self.components if isinstance(part, KubernetesManifest))
-        return tuple(part for part in found if part.cluster == cluster)
+        manifests = (component for component in self.components if isinstance(component, KubernetesManifest))
+        return tuple(component for component in manifests if component.cluster == cluster)
 
     def component(self, name: str) -> KubernetesCluster | KubernetesPod | DockerStandaloneHost | KubernetesManifest:
         """The component with this name.
@@ -63,9 +63,9 @@ class Declaration(Declared):
         Raises:
             KeyError: it does not exist.
         """
-        for part in self.components:
-            if part.name == name:
-                return part
+        for component in self.components:
+            if component.name == name:
+                return component
         raise KeyError(name)
 
 

@@ -54,7 +54,7 @@ class ConnectionValue(ApplicationReference):
     scheme: str = Field("http", pattern=r"^[a-z][a-z0-9+.-]{0,31}$", description="the scheme of the url, such as http")
 
 
-def _sort(value: Any) -> str | None:
+def _discriminator(value: Any) -> str | None:
     if isinstance(value, dict):
         return value.get("kind")
     return str(getattr(value, "kind", TEXT))
@@ -66,7 +66,7 @@ EnvValue = Annotated[
     | Annotated[GeneratedValue, Tag("generated")]
     | Annotated[SharedValue, Tag("shared")]
     | Annotated[ConnectionValue, Tag("connection")],
-    Discriminator(_sort),
+    Discriminator(_discriminator),
     Field(
         description=(
             "a text, `{kind: secret, file: PATH}`, `{kind: generated}`, `{kind: connection, application: NAME, "

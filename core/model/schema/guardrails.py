@@ -1,4 +1,4 @@
-"""Guardrails: rules of the settings file that refuse actions on live clusters, or ask for more before them.
+"""Guardrails: rules of the settings file that refuse actions on live clusters, or require a confirmation.
 
 [[guardrails]]
 clusters = ["*prod*"]
@@ -41,8 +41,8 @@ class Guardrail:
 class Guardrails:
     """All rules; with a `problem` in the settings file, nothing may be changed, because a rule could be missing.
 
-    `aliases` are further names: of a context, the environment's cluster that it leads to, and the reverse for an
-    environment on a cluster that exists.
+    `aliases` map a context to the environment's cluster that it points to, and an environment on an existing
+    cluster to its context.
     """
 
     rules: tuple[Guardrail, ...] = ()
@@ -52,59 +52,59 @@ class Guardrails:
 
 def matches(patterns: Iterable[str], names: Iterable[str]) -> bool:
     """Whether one of the patterns matches one of the names, whatever their case; no patterns match everything."""
-    folded, known = [pattern.casefold() for pattern in patterns], [name.casefold() for name in names]
-    return not folded or any(fnmatchcase(name, pattern) for pattern in folded for name in known)
+    folded, folded_names = [pattern.casefold() for pattern in patterns], [name.casefold() for name in names]
+    return not folded or any(fnmatchcase(name, pattern) for pattern in folded for name in folded_names)
 
 
-def parse_patterns(found: object, field: str) -> tuple[str, ...]:
+def parse_patterns(setting: object, field: str) -> tuple[str, ...]:
     """A pattern or a list of patterns.
 
     Raises:
         ValueError: it is neither; the message names the field.
     """
-    listed = [found] if isinstance(found, str) else found
+    listed = [setting] if isinstance(setting, str) else setting
     if not isinstance(listed, list) or not all(isinstance(pattern, str) and pattern.strip() for pattern in listed):
         raise ValueError(f'{field} must be a list of names or patterns, such as ["*prod*"]')
     return tuple(pattern.strip() for pattern in listed)
 
 
-def parse_guardrails(found: object) -> tuple[Guardrail, ...]:
+def parse_guardrails(setting: object) -> tuple[Guardrail, ...]:
     """The rules of the settings file.
 
     Raises:
         ValueError: one of them is invalid; the message names the rule and its field.
     """
-    if not isinstance(found, list) or not all(isinstance(entry, dict) for entry in found):
+    if not isinstance(setting, list) or not all(isinstance(entry, dict) for entry in setting):
         raise ValueError("guardrails must be tables: begin each rule with [[guardrails]]")
-    return tuple(_rule(entry, f"guardrails[{number}]") for number, entry in enumerate(found, 1))
+    return tuple(_rule(entry, f"guardrails[{number}]") for number, entry in enumerate(setting, 1))
 
 
 _PATTERNS = ("clusters", "namespaces", "kinds", "actions")
 _FIELDS = (*_PATTERNS, "deny", "reason", "confirm", "at_once")
 
 
-def _rule(entry: Mapping[str, object], place: str) -> Guardrail:
+def _rule(entry: Mapping[str, object], location: str) -> Guardrail:
     unknown = sorted(entry.keys() - set(_FIELDS))
     if unknown:
-        raise ValueError(f"{place}.{unknown[0]} is unknown; allowed: {', '.join(_FIELDS)}")
-    clusters, namespaces, kinds, actions = (_given(entry, name, place) for name in _PATTERNS)
+        raise ValueError(f"{location}.{unknown[0]} is unknown; allowed: {', '.join(_FIELDS)}")
+    clusters, namespaces, kinds, actions = (_patterns_of(entry, name, location) for name in _PATTERNS)
     deny, reason, at_once = entry.get("deny", False), entry.get("reason", ""), entry.get("at_once", 0)
     if not isinstance(deny, bool):
-        raise ValueError(f"{place}.deny must be true or false")
+        raise ValueError(f"{location}.deny must be true or false")
     if not isinstance(reason, str):
-        raise ValueError(f"{place}.reason must be a text")
+        raise ValueError(f"{location}.reason must be a text")
     if "confirm" in entry and entry["confirm"] != "name":
-        raise ValueError(f'{place}.confirm must be "name"')
+        raise ValueError(f'{location}.confirm must be "name"')
     if "at_once" in entry and (not isinstance(at_once, int) or isinstance(at_once, bool) or at_once < 1):
-        raise ValueError(f"{place}.at_once must be a whole number from 1")
+        raise ValueError(f"{location}.at_once must be a whole number from 1")
     if not (deny or "confirm" in entry or at_once):
-        raise ValueError(f'{place} has no effect: add deny = true, confirm = "name" or at_once = 1')
+        raise ValueError(f'{location} has no effect: add deny = true, confirm = "name" or at_once = 1')
     return Guardrail(clusters, namespaces, kinds, actions, deny, reason, "confirm" in entry, int(str(at_once)))
 
 
-def _given(entry: Mapping[str, object], name: str, place: str) -> tuple[str, ...]:
-    """The patterns of a field; an empty list would match everything, which nobody means by it."""
-    found: Sequence[str] = parse_patterns(entry[name], f"{place}.{name}") if name in entry else ()
-    if name in entry and not found:
-        raise ValueError(f"{place}.{name} is empty: leave it out to match everything")
-    return tuple(found)
+def _patterns_of(entry: Mapping[str, object], name: str, location: str) -> tuple[str, ...]:
+    """The patterns of a field; an empty list would match everything, which is never intended."""
+    patterns: Sequence[str] = parse_patterns(entry[name], f"{location}.{name}") if name in entry else ()
+    if name in entry and not patterns:
+        raise ValueError(f"{location}.{name} is empty: leave it out to match everything")
+    return tuple(patterns)

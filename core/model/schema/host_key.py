@@ -22,11 +22,11 @@ _ALLOWED = (
 
 def _host_key(text: str) -> str:
     lines = [line.split() for line in text.splitlines() if line.strip() and not line.lstrip().startswith("#")]
-    found = [_parse_line(words) for words in lines]
+    keys = [_parse_line(words) for words in lines]
     for name in _TYPES:
-        same = [words for words in found if words[:1] == [name]]
-        if same and all(found) and len({words[1] for words in same}) == 1:
-            return " ".join(same[0])
+        of_type = [words for words in keys if words[:1] == [name]]
+        if of_type and all(keys) and len({words[1] for words in of_type}) == 1:
+            return " ".join(of_type[0])
     raise invalid_value(_ALLOWED)
 
 

@@ -11,7 +11,7 @@ from core.model.schema.strings import DnsLabel
 
 
 class KubernetesManifest(Declared):
-    """Kubernetes objects for a cluster; `manifest_checks` validates them.
+    """Kubernetes objects for a cluster; `core.model.checks.manifests` validates them.
 
     Namespaced objects without a namespace belong to `default`.
     """

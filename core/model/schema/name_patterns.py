@@ -19,8 +19,8 @@ def expand_pattern(pattern: str, number: int) -> str:
 
 def name_collision(node_pattern: str, gateway_pattern: str) -> str | None:
     """A name that both patterns can produce for any allowed number of machines, or None."""
-    beginnings = [pattern.partition("#")[0] for pattern in (node_pattern, gateway_pattern)]
-    if not any(one.startswith(other) for one, other in (beginnings, reversed(beginnings))):
+    prefixes = [pattern.partition("#")[0] for pattern in (node_pattern, gateway_pattern)]
+    if not any(first.startswith(second) for first, second in (prefixes, reversed(prefixes))):
         # The patterns start differently, as in most documents, so no number produces the same name.
         return None
     nodes = {expand_pattern(node_pattern, n) for n in range(1, MAX_MACHINES + 2)}

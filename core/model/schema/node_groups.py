@@ -23,8 +23,8 @@ _TAINT_FORM = re.compile(r"(?P<key>[^=:\s]+)(=(?P<value>[^=:\s]*))?:(?P<effect>N
 
 
 def _taint(text: str) -> str:
-    found = _TAINT_FORM.fullmatch(text)
-    if found is None or is_reserved_node_label(found["key"]):
+    match = _TAINT_FORM.fullmatch(text)
+    if match is None or is_reserved_node_label(match["key"]):
         raise invalid_value(_TAINT)
     return text
 
@@ -41,13 +41,13 @@ Taint = Annotated[str, AfterValidator(_taint)]
 
 def taint_object(text: str) -> dict[str, str]:
     """The taint as Kubernetes stores it."""
-    found = _TAINT_FORM.fullmatch(text)
-    assert found is not None
-    return {name: value for name, value in found.groupdict().items() if value}
+    match = _TAINT_FORM.fullmatch(text)
+    assert match is not None
+    return {name: value for name, value in match.groupdict().items() if value}
 
 
 class NodeGroup(Declared):
-    """What all groups have.
+    """The fields that all node groups share.
 
     `flavor`, `image` and `availability_zone` are options of clouds; the cluster's `instance` has their defaults.
     `without` are names that the group's machines must not have. `taints` are added to those that control planes and
@@ -75,12 +75,12 @@ class Workers(NodeGroup):
 
     count: Integer = Field(2, ge=1, description=_COUNT)
     max: Integer = Field(
-        default_factory=lambda known: max(3, known.get("count", 0)), ge=1, le=MAX_MACHINES, description=_MAX
+        default_factory=lambda fields: max(3, fields.get("count", 0)), ge=1, le=MAX_MACHINES, description=_MAX
     )
 
 
 class GatewayPort(Declared):
-    """A port that a cloud lets through to the gateways."""
+    """A port that is opened in the cloud's firewall for the gateways."""
 
     port: PortNumber
     protocol: Protocol = Field(Protocol.TCP, description="one of TCP, UDP")
@@ -91,7 +91,7 @@ class Gateways(NodeGroup):
 
     count: Integer = Field(1, ge=1, description=_COUNT)
     max: Integer = Field(
-        default_factory=lambda known: max(2, known.get("count", 0)), ge=1, le=MAX_MACHINES, description=_MAX
+        default_factory=lambda fields: max(2, fields.get("count", 0)), ge=1, le=MAX_MACHINES, description=_MAX
     )
     address: Address | None = Field(None, description="an unused IPv4 address in the gateways' network")
     load_balancers: Boolean = Field(True, description=_FLAG)
@@ -104,6 +104,6 @@ class Pool(NodeGroup):
     name: DnsLabel
     count: Integer = Field(1, ge=0, description="a whole number of at least 0")
     max: Integer = Field(
-        default_factory=lambda known: max(3, known.get("count", 0)), ge=1, le=MAX_MACHINES, description=_MAX
+        default_factory=lambda fields: max(3, fields.get("count", 0)), ge=1, le=MAX_MACHINES, description=_MAX
     )
-    pattern: NamePattern = Field(default_factory=lambda known: f"{known.get('name', 'pool')}-#")
+    pattern: NamePattern = Field(default_factory=lambda fields: f"{fields.get('name', 'pool')}-#")

@@ -14,7 +14,7 @@ from core.model.schema.strings import FilePath, MirrorUrl, RegistryHost
 
 
 class MirrorLogin(Declared):
-    """The login with which machines ask the mirror."""
+    """The credentials with which machines pull from the mirror."""
 
     username: str = Field(min_length=1, max_length=253, description="the user's name")
     password: SecretReference = Field(description=ALLOWED)
@@ -36,14 +36,16 @@ class Registry(Declared):
 
     @property
     def mirror_needs_names(self) -> bool:
-        """Whether Docker cannot be told of the mirror, so that images are pulled under their names there.
+        """Whether the mirror cannot be configured in Docker, so that images are pulled by their names in the mirror.
 
-        Docker sends no login to a mirror, and puts `/v2/` behind its path (moby, registry/service_v2.go).
+        Docker sends no login to a mirror, and appends `/v2/` to its path (moby, registry/service_v2.go).
         """
         return bool(self.mirror_login) or "/v2/" in urlsplit(self.mirror or "").path.rstrip("/")
 
 
-def registry_contradictions(registry: Registry, here: Path) -> Iterator[Contradiction]:
+def registry_contradictions(registry: Registry, base_path: Path) -> Iterator[Contradiction]:
     """Checks of the registry of the component at this path."""
     if registry.mirror_login and not registry.mirror:
-        yield Contradiction((*here, "registry", "mirror"), "nothing", "the URL of the mirror that mirror_login is for")
+        yield Contradiction(
+            (*base_path, "registry", "mirror"), "nothing", "the URL of the mirror that mirror_login is for"
+        )

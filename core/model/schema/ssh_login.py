@@ -15,9 +15,9 @@ from core.model.schema.secret import ALLOWED, SecretReference
 from core.model.schema.strings import FilePath, Host, Line
 
 
-def root_unless_configured(known: dict[str, Any]) -> str | None:
-    """The default user; `known` are the values of the previous fields."""
-    return None if known.get("ssh_config") else "root"
+def root_unless_configured(fields: dict[str, Any]) -> str | None:
+    """The default user; `fields` are the values of the previous fields."""
+    return None if fields.get("ssh_config") else "root"
 
 
 class Login(Declared):
@@ -30,7 +30,7 @@ class Login(Declared):
     address: Host
     ssh_config: Boolean = Field(False, description="true to use the address's entry in ~/.ssh/config")
     port: PortNumber | None = Field(
-        default_factory=lambda known: None if known.get("ssh_config") else 22,
+        default_factory=lambda fields: None if fields.get("ssh_config") else 22,
         description="a whole number from 1 to 65535",
     )
     user: Line | None = Field(default_factory=root_unless_configured, description="the name of the user for the login")
@@ -55,11 +55,11 @@ class Login(Declared):
         return self.address
 
 
-def login_contradictions(login: Login, here: Path) -> Iterator[Contradiction]:
+def login_contradictions(login: Login, base_path: Path) -> Iterator[Contradiction]:
     """Find a missing login key."""
     if login.key_file is None and not (login.agent or login.ssh_config):
         allowed = "the path of the private key for the login, or `agent: true` if the SSH agent has it"
-        yield Contradiction((*here, "key_file"), "nothing", allowed, ((*here, "agent"),))
+        yield Contradiction((*base_path, "key_file"), "nothing", allowed, ((*base_path, "agent"),))
     if login.key_file is None and login.passphrase is not None:
         allowed = "the path of the private key that the passphrase belongs to"
-        yield Contradiction((*here, "key_file"), "nothing", allowed, ((*here, "passphrase"),))
+        yield Contradiction((*base_path, "key_file"), "nothing", allowed, ((*base_path, "passphrase"),))

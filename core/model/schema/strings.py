@@ -119,10 +119,10 @@ def _describe_network(
 ) -> str:
     """Describe what is allowed; for a host address with a prefix length, suggest its network."""
     try:
-        meant = ipaddress.IPv4Network(text, strict=False)
+        network = ipaddress.IPv4Network(text, strict=False)
     except ValueError:
         return otherwise
-    return f"the first address of the network: {meant}"
+    return f"the first address of the network: {network}"
 
 
 def _within(low: int, high: int, text: str) -> str:

@@ -17,8 +17,8 @@ def minor_of(version: str) -> str:
 
 def is_supported(version: str) -> bool:
     """Whether this is a supported minor version, or a patch version of one."""
-    found = _VERSION.fullmatch(version)
-    return found is not None and found[1] in VERSIONS
+    match = _VERSION.fullmatch(version)
+    return match is not None and match[1] in VERSIONS
 
 
 def version_order(version: str) -> tuple[int, ...]:

@@ -36,16 +36,16 @@ def open_provider(context: ProviderContext) -> InventoryCloud:
     hosts = [
         InventoryHost(
             name=machine.label,
-            address=found.address,
+            address=login.address,
             roles=machine.roles,
-            user=found.user,
-            port=found.port,
+            user=login.user,
+            port=login.port,
             jump=machine.jump,
             node_address=machine.node_address,
         )
         for machine in environment.provider.machines
         if machine.roles != ("jump",)
-        for found in (resolve_login(machine),)
+        for login in (resolve_login(machine),)
     ]
     environments = [record.name for record in store.environments.list()]
     renamed = renamed_hosts(
@@ -55,15 +55,15 @@ def open_provider(context: ProviderContext) -> InventoryCloud:
     return InventoryCloud(environment.name, store.home, hosts, context.inspect, environments, renamed=renamed)
 
 
-def renamed_hosts(known: Mapping[str, str | None], declared: Mapping[str, str]) -> dict[str, str]:
+def renamed_hosts(recorded: Mapping[str, str | None], declared: Mapping[str, str]) -> dict[str, str]:
     """The new names of hosts that have another name or, without a name, another address in the document.
 
     A host is recognized by its key, unless others have the same one, such as copies of a virtual machine.
     """
-    keys = [*known.values(), *(key for name, key in declared.items() if name not in known)]
-    new = {key: name for name, key in declared.items() if name not in known}
+    keys = [*recorded.values(), *(key for name, key in declared.items() if name not in recorded)]
+    new = {key: name for name, key in declared.items() if name not in recorded}
     return {
-        name: new[key] for name, key in known.items() if name not in declared and key in new and keys.count(key) == 2
+        name: new[key] for name, key in recorded.items() if name not in declared and key in new and keys.count(key) == 2
     }
 
 
@@ -85,14 +85,14 @@ class InventoryCloud:
         environment: str,
         home: Path,
         hosts: Sequence[InventoryHost],
-        look: InspectHost,
+        inspect: InspectHost,
         environments: Collection[str],
         *,
         renamed: Mapping[str, str] = MappingProxyType({}),
     ) -> None:
         self._file = assignments_file(home, environment)
         self._hosts = {host.name: host for host in hosts}
-        self._inspect = look
+        self._inspect = inspect
         self._renamed = renamed
         self._others = frozenset(environments) - {environment}
         # Hosts reserved in this process. They are adopted only after an inspection, so that an unusable one stays free.
@@ -104,18 +104,23 @@ class InventoryCloud:
         Raises:
             AlreadyOwned: hosts belong to somebody else.
         """
-        chosen, found = list[tuple[InventoryHost, MachineSpec]](), list[Obstacle]()
+        assigned, obstacles = list[tuple[InventoryHost, MachineSpec]](), list[Obstacle]()
         for spec in specs:
             try:
-                chosen.append((self._host_for(spec), spec))
+                assigned.append((self._host_for(spec), spec))
             except Refusal as refusal:
-                found.append(Obstacle(refusal.what, refusal.fix))
-        looks = await asyncio.gather(*(self._obstacle(host, spec) for host, spec in chosen))
+                obstacles.append(Obstacle(refusal.what, refusal.fix))
+        refusals = await asyncio.gather(*(self._obstacle(host, spec) for host, spec in assigned))
         if owners := {
-            name: whose for one in looks if isinstance(one, AlreadyOwned) for name, whose in one.owners.items()
+            name: owner
+            for refused in refusals
+            if isinstance(refused, AlreadyOwned)
+            for name, owner in refused.owners.items()
         }:
             raise AlreadyOwned(owners)
-        return found + [Obstacle(f"{one.where}: {one.what}", one.fix) for one in looks if one is not None]
+        return obstacles + [
+            Obstacle(f"{refused.where}: {refused.what}", refused.fix) for refused in refusals if refused is not None
+        ]
 
     async def _obstacle(self, host: InventoryHost, spec: MachineSpec) -> Refusal | None:
         try:
@@ -129,9 +134,9 @@ class InventoryCloud:
 
     async def machines(self) -> dict[str, CloudMachine]:
         """Adopted machines by their name in the environment; all count as running, as only SSH can tell."""
-        known = _read(self._file).get("addresses", {})
+        addresses = _read(self._file).get("addresses", {})
         assignments = {name: self._hosts[host] for name, host in self._assignments().items() if host in self._hosts}
-        return {name: self._cloud_machine(name, host, known.get(host.name)) for name, host in assignments.items()}
+        return {name: self._cloud_machine(name, host, addresses.get(host.name)) for name, host in assignments.items()}
 
     async def create(self, spec: MachineSpec, report: Report) -> CloudMachine:
         """Inspect and adopt a host: the one named by the spec's option "host", else the first free one.
@@ -145,18 +150,18 @@ class InventoryCloud:
         host = self._host_for(spec)
         if _read(self._file).get("hosts", {}).get(spec.name) != host.name:
             report(f"waiting for host {host.name} at {host.address} to answer")
-            address = await _own_address(host, spec, await self._inspect_patiently(host, spec))
+            address = await _own_address(host, spec, await self._inspect_for_adoption(host, spec))
             self._save_assignments({**self._assignments(), spec.name: host.name}, {host.name: address})
             report(f"machine {spec.name} is host {host.name} at {host.address}")
         return (await self.machines())[spec.name]
 
-    async def _inspect_patiently(self, host: InventoryHost, spec: MachineSpec) -> HostFacts:
+    async def _inspect_for_adoption(self, host: InventoryHost, spec: MachineSpec) -> HostFacts:
         try:
             return await self._inspect(host, spec, ADOPTION_TIMEOUT)
-        except Unreachable as silent:
+        except Unreachable as unreachable:
             # Not transient any more, as it was given time to answer.
             fix = "switch it on, or correct its address in the document"
-            raise Trouble(silent.what, where=host.name, fix=silent.fix or fix) from silent
+            raise Trouble(unreachable.what, where=host.name, fix=unreachable.fix or fix) from unreachable
 
     async def delete(self, name: str, report: Report) -> None:
         """Release the host; the host itself is not changed."""
@@ -186,44 +191,46 @@ class InventoryCloud:
     def _free_host(self, spec: MachineSpec, assignments: dict[str, str]) -> InventoryHost:
         elsewhere = self._used_elsewhere()
         options = dict(spec.options)
-        taken = {*assignments.values(), options.get("instead_of")}
-        left = [host for host in self._hosts.values() if host.name not in taken]
-        free = [host for host in left if _endpoint(host) not in elsewhere]
+        in_use = {*assignments.values(), options.get("instead_of")}
+        unassigned = [host for host in self._hosts.values() if host.name not in in_use]
+        free = [host for host in unassigned if _endpoint(host) not in elsewhere]
         named = options.get("host")
         if named is not None:
-            return self._named(named, free)
+            return self._named_host(named, free)
         if host := _best_host(spec, free):
             return host
-        raise _no_free_host(spec, {host.name: elsewhere[_endpoint(host)] for host in left if host not in free})
+        raise _no_free_host(spec, {host.name: elsewhere[_endpoint(host)] for host in unassigned if host not in free})
 
-    def _named(self, name: str, free: Sequence[InventoryHost]) -> InventoryHost:
+    def _named_host(self, name: str, free: Sequence[InventoryHost]) -> InventoryHost:
         for host in free:
             if host.name == name:
                 return host
-        why = "is already in use" if name in self._hosts else "is not declared"
-        raise Refusal(f"host {name} {why}", where="provider inventory", fix="choose another host")
+        reason = "is already in use" if name in self._hosts else "is not declared"
+        raise Refusal(f"host {name} {reason}", where="provider inventory", fix="choose another host")
 
     def _used_elsewhere(self) -> dict[str, str]:
         """The other environments of this home that use a host, by the host's address and port."""
         files = {name: self._file.with_name(f"{name}.json") for name in sorted(self._others)}
         return {place: name for name, file in files.items() for place in _read(file).get("places", ())}
 
-    def _cloud_machine(self, name: str, host: InventoryHost, known: str | None) -> CloudMachine:
-        """A host as a machine; `known` is the address that its name resolved to when it was adopted."""
-        inside = host.node_address or (host.address if is_address(host.address) else known or host.address)
+    def _cloud_machine(self, name: str, host: InventoryHost, resolved: str | None) -> CloudMachine:
+        """A host as a machine; `resolved` is the address that its name resolved to when it was adopted."""
+        node_address = host.node_address or (host.address if is_address(host.address) else resolved or host.address)
         # If any host has a separate node address, the SSH addresses of all hosts count as public ones.
-        outside = host.address if any(one.node_address for one in self._hosts.values()) else None
-        return CloudMachine(name, host.name, "running", inside, host.user, host.port, outside, jump=host.jump)
+        public_address = host.address if any(declared.node_address for declared in self._hosts.values()) else None
+        return CloudMachine(
+            name, host.name, "running", node_address, host.user, host.port, public_address, jump=host.jump
+        )
 
     def _assignments(self) -> dict[str, str]:
         return {name: self._renamed.get(host, host) for name, host in _read(self._file).get("hosts", {}).items()}
 
     def _save_assignments(self, assignments: dict[str, str], addresses: dict[str, str] | None = None) -> None:
-        places = sorted(_endpoint(self._hosts[host]) for host in assignments.values() if host in self._hosts)
-        known = _read(self._file).get("addresses", {}) | (addresses or {})
-        used = {host: address for host, address in known.items() if host in assignments.values()}
+        endpoints = sorted(_endpoint(self._hosts[host]) for host in assignments.values() if host in self._hosts)
+        all_addresses = _read(self._file).get("addresses", {}) | (addresses or {})
+        used = {host: address for host, address in all_addresses.items() if host in assignments.values()}
         self._file.parent.mkdir(parents=True, exist_ok=True)
-        write_json(self._file, {"hosts": assignments, "places": places, "addresses": used})
+        write_json(self._file, {"hosts": assignments, "places": endpoints, "addresses": used})
 
 
 async def _own_address(host: InventoryHost, spec: MachineSpec, facts: HostFacts) -> str:
@@ -253,11 +260,11 @@ async def _resolve_address(host: InventoryHost) -> str:
     if is_address(host.address):
         return host.address
     try:
-        found = await asyncio.get_running_loop().getaddrinfo(host.address, None, family=socket.AF_INET)
+        address_infos = await asyncio.get_running_loop().getaddrinfo(host.address, None, family=socket.AF_INET)
     except OSError as error:
-        what = f"{host.address} cannot be resolved: {error.strerror}"
-        raise Refusal(what, where=host.name, fix="set `node_address` to the machine's own address") from error
-    return str(found[0][4][0])
+        message = f"{host.address} cannot be resolved: {error.strerror}"
+        raise Refusal(message, where=host.name, fix="set `node_address` to the machine's own address") from error
+    return str(address_infos[0][4][0])
 
 
 def _read(file: Path) -> dict[str, Any]:

@@ -1,1 +1,4 @@
-"""The provider `kubeconfig`: a cluster that somebody else created, without machines."""
+"""The provider `kubeconfig`: an existing cluster, without machines.
+
+It creates and removes nothing, and does not connect to the cluster.
+"""

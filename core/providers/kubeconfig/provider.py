@@ -1,4 +1,4 @@
-"""The provider of environments on a cluster that exists: it has no machines, and nothing beside the cluster's objects.
+"""The provider of environments on an existing cluster: they have no machines, only objects in that cluster.
 
 The cluster itself is opened by `core.environment.access.existing_cluster`.
 """

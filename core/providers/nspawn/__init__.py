@@ -1,4 +1,7 @@
-"""Real machines on the local host with systemd-nspawn."""
+"""The provider `nspawn`: real machines on the local host with systemd-nspawn.
+
+It sets up the host (images, mounts, cgroups, bridge, firewall) and boots machines, but never logs in to one.
+"""
 
 from core.providers.nspawn.provider import NspawnCloud
 

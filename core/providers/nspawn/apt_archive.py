@@ -56,12 +56,14 @@ async def read() -> Archive:
 
 def parse_sources(text: str) -> tuple[Source, ...]:
     """Parse lines of `uri release component` and group them by URI and release."""
-    found: dict[tuple[str, str], list[str]] = {}
+    grouped: dict[tuple[str, str], list[str]] = {}
     for line in text.splitlines():
         words = line.split()
         if len(words) == 3 and urlsplit(words[0]).scheme in _FETCHED:
-            found.setdefault((words[0], words[1]), []).append(words[2])
-    return tuple(Source(uri, release, tuple(dict.fromkeys(components))) for (uri, release), components in found.items())
+            grouped.setdefault((words[0], words[1]), []).append(words[2])
+    return tuple(
+        Source(uri, release, tuple(dict.fromkeys(components))) for (uri, release), components in grouped.items()
+    )
 
 
 def select_archive(listed: tuple[Source, ...], apt_settings: str) -> Archive:
@@ -70,22 +72,22 @@ def select_archive(listed: tuple[Source, ...], apt_settings: str) -> Archive:
     Raises:
         Trouble: there are none, or the URL has a password, which would be visible in the process list.
     """
-    wanted = [source for source in listed if source.release == SUITE and "main" in source.components]
-    if not wanted:
+    main_sources = [source for source in listed if source.release == SUITE and "main" in source.components]
+    if not main_sources:
         raise Trouble(
             f"apt on this host has no http or https source of Debian {SUITE}",
             where="provider nspawn",
             fix=f"add one and run `apt-get update`, or set `image` to a root archive or directory of Debian {SUITE}",
         )
-    if "@" in urlsplit(wanted[0].uri).netloc:
+    if "@" in urlsplit(main_sources[0].uri).netloc:
         raise Trouble(
             "the URL of the apt source contains a password",
             where="provider nspawn",
             fix="move it to /etc/apt/auth.conf.d, or set `image`",
         )
     related = tuple(source for source in listed if source.release.split("-")[0] == SUITE)
-    kept = "".join(f"{line}\n" for line in apt_settings.splitlines() if line.startswith(_SETTINGS))
-    return Archive(wanted[0].uri, SUITE, related, kept, _proxy(apt_settings))
+    settings = "".join(f"{line}\n" for line in apt_settings.splitlines() if line.startswith(_SETTINGS))
+    return Archive(main_sources[0].uri, SUITE, related, settings, _proxy(apt_settings))
 
 
 def _proxy(apt_settings: str) -> str:

@@ -51,16 +51,16 @@ def hierarchies(mountinfo: str | None = None) -> list[Hierarchy]:
     """The mounted cgroup hierarchies, each once even if it is mounted twice."""
     table = Path("/proc/self/mountinfo")
     text = table.read_text(encoding="utf-8", errors="surrogateescape") if mountinfo is None else mountinfo
-    found: dict[str, Hierarchy] = {}
+    by_device: dict[str, Hierarchy] = {}
     for line in text.splitlines():
         before, _, after = line.partition(" - ")
         kind, _, options = after.split(" ", 2)
         root = Path(before.split(" ")[4])
         if kind == "cgroup2":
-            found.setdefault(before.split(" ")[2], Hierarchy(root, 2, frozenset()))
+            by_device.setdefault(before.split(" ")[2], Hierarchy(root, 2, frozenset()))
         elif kind == "cgroup":
-            found.setdefault(before.split(" ")[2], Hierarchy(root, 1, frozenset(options.split(","))))
-    return list(found.values())
+            by_device.setdefault(before.split(" ")[2], Hierarchy(root, 1, frozenset(options.split(","))))
+    return list(by_device.values())
 
 
 def under_systemd() -> bool:
@@ -92,8 +92,8 @@ def missing_controllers(limits: Limits, trees: list[Hierarchy] | None = None) ->
     present = {
         name for tree in mounted for name in (*tree.controllers, *_read(tree.root / "cgroup.controllers").split())
     }
-    wanted = {"memory": limits.memory, "cpu": limits.cpus}
-    return [name for name, limit in wanted.items() if limit and name not in present]
+    requested = {"memory": limits.memory, "cpu": limits.cpus}
+    return [name for name, limit in requested.items() if limit and name not in present]
 
 
 def prepare(path: str, limits: Limits) -> MachineCgroups:
@@ -112,8 +112,8 @@ def prepare(path: str, limits: Limits) -> MachineCgroups:
             _set_limits(tree, group, limits)
             groups = (group, group) if tree.version == 1 else _create_leaves(group)
         except OSError as error:
-            what = f"cgroup {tree.root / path} cannot be created: {error.strerror}"
-            raise Trouble(what, where="this machine") from error
+            message = f"cgroup {tree.root / path} cannot be created: {error.strerror}"
+            raise Trouble(message, where="this machine") from error
         supervisor.append(groups[0])
         machine.append(groups[1])
     return MachineCgroups(tuple(supervisor), tuple(machine))
@@ -121,11 +121,11 @@ def prepare(path: str, limits: Limits) -> MachineCgroups:
 
 def processes(path: str) -> set[int]:
     """The ids of all processes in the cgroup and below it, in any owned hierarchy."""
-    found: set[int] = set()
+    pids: set[int] = set()
     for tree in owned_hierarchies():
         for group in _subtree(tree.root / path):
-            found.update(int(line) for line in _read(group / "cgroup.procs").split())
-    return found
+            pids.update(int(line) for line in _read(group / "cgroup.procs").split())
+    return pids
 
 
 async def kill(path: str, attempts: int = 100) -> None:
@@ -135,14 +135,14 @@ async def kill(path: str, attempts: int = 100) -> None:
         Trouble: a process does not end because it hangs in the kernel.
     """
     for _ in range(attempts):
-        left = processes(path)
-        if not left:
+        remaining = processes(path)
+        if not remaining:
             return
-        for pid in left:
+        for pid in remaining:
             _signal(pid)
         await asyncio.sleep(0.05)
-    what = f"processes {sorted(left)} in {path} cannot be killed"
-    raise Trouble(what, where="this machine", fix="check what they are waiting for: ps -o pid,stat,wchan")
+    message = f"processes {sorted(remaining)} in {path} cannot be killed"
+    raise Trouble(message, where="this machine", fix="check what they are waiting for: ps -o pid,stat,wchan")
 
 
 def remove(path: str) -> None:
@@ -176,9 +176,9 @@ def _copy_cpuset(group: Path) -> None:
 def _delegate_controllers(tree: Hierarchy, group: Path) -> None:
     if tree.version == 2:
         present = _read(group / "cgroup.controllers").split()
-        wanted = " ".join(f"+{name}" for name in _DELEGATED if name in present)
-        if wanted:
-            (group / "cgroup.subtree_control").write_text(wanted, encoding="utf-8")
+        controllers = " ".join(f"+{name}" for name in _DELEGATED if name in present)
+        if controllers:
+            (group / "cgroup.subtree_control").write_text(controllers, encoding="utf-8")
 
 
 def _create_leaves(group: Path) -> tuple[Path, Path]:

@@ -35,7 +35,7 @@ An image without it works as well, so one that is in the cache is not built agai
 # Incremented whenever the finishing script changes, so that outdated images are not reused.
 _RECIPE = 1
 _ARCHIVES = (".tar", ".tar.gz", ".tgz", ".tar.xz", ".tar.zst", ".tar.bz2")
-_NEEDED = {"sbin/init": "systemd-sysv", "usr/sbin/sshd": "openssh-server"}
+_REQUIRED_FILES = {"sbin/init": "systemd-sysv", "usr/sbin/sshd": "openssh-server"}
 
 # $1 is the new root. The two services are disabled because the steps that need them configure and start them.
 _FINISH = """\
@@ -70,70 +70,70 @@ def cache_root() -> Path:
     return Path("/var/cache/gondolier") if os.geteuid() == 0 else platformdirs.user_cache_path("gondolier")
 
 
-async def ensure(cache: Path, given: str | None, report: Report) -> Path:
+async def ensure(cache: Path, custom_image: str | None, report: Report) -> Path:
     """The directory of the base image, which is built first if it is not in the cache.
 
     Args:
-        given: a root archive (tar) or directory to use instead of debootstrap.
+        custom_image: a root archive (tar) or directory to use instead of debootstrap.
 
     Raises:
         Trouble: it cannot be built; the message has the last output of the program that failed.
         Refusal: the given root file system lacks an init or an SSH server.
     """
-    if given is not None and Path(given).is_dir():
-        return _complete(Path(given).resolve())
-    final = image_directory(cache, given)
+    if custom_image is not None and Path(custom_image).is_dir():
+        return _require_bootable(Path(custom_image).resolve())
+    final = image_directory(cache, custom_image)
     if final.is_dir():
         return final
-    async with lock_file(cache / "images" / f".{final.name}.lock", _waiting(report)) as held:
+    async with lock_file(cache / "images" / f".{final.name}.lock", _waiting(report)) as lock_fd:
         if not final.is_dir():
-            await _build(final, given, held, report)
+            await _build(final, custom_image, lock_fd, report)
     return final
 
 
-def image_directory(cache: Path, given: str | None) -> Path:
+def image_directory(cache: Path, custom_image: str | None) -> Path:
     """The image's directory in the cache, whether it exists or not."""
-    if given is None:
-        made_of = "\n".join((str(_RECIPE), apt_archive.SUITE, os.uname().machine, *PACKAGES))
-        return cache / "images" / f"{apt_archive.SUITE}-{_digest(made_of)}"
-    source = Path(given)
+    if custom_image is None:
+        inputs = "\n".join((str(_RECIPE), apt_archive.SUITE, os.uname().machine, *PACKAGES))
+        return cache / "images" / f"{apt_archive.SUITE}-{_digest(inputs)}"
+    source = Path(custom_image)
     if not source.is_file() or not source.name.endswith(_ARCHIVES):
-        raise Refusal(f"{given} is neither a directory nor a tar archive", where="provider nspawn, image")
+        raise Refusal(f"{custom_image} is neither a directory nor a tar archive", where="provider nspawn, image")
     status = source.stat()
     return cache / "images" / f"archive-{_digest(f'{source.resolve()} {status.st_size} {status.st_mtime_ns}')}"
 
 
-async def _build(final: Path, given: str | None, held: int, report: Report) -> None:
-    fresh = final.with_name(f".{final.name}.new")
-    await mounts.unmount_beneath(fresh)
-    await mounts.remove_tree(fresh)
-    fresh.mkdir(parents=True)
-    fresh.chmod(0o755)
-    if given is None:
-        await _bootstrap(fresh, await apt_archive.read(), held, report)
+async def _build(final: Path, custom_image: str | None, lock_fd: int, report: Report) -> None:
+    staging = final.with_name(f".{final.name}.new")
+    await mounts.unmount_beneath(staging)
+    await mounts.remove_tree(staging)
+    staging.mkdir(parents=True)
+    staging.chmod(0o755)
+    if custom_image is None:
+        await _bootstrap(staging, await apt_archive.read(), lock_fd, report)
     else:
-        report(f"base image: unpacking {given}")
-        unpack = ("tar", "--numeric-owner", "--xattrs", "-xf", given, "-C", str(fresh))
-        await _drain(lines(*unpack, keep_open=(held,)), report)
-    _complete(fresh)
-    fresh.rename(final)
+        report(f"base image: unpacking {custom_image}")
+        unpack = ("tar", "--numeric-owner", "--xattrs", "-xf", custom_image, "-C", str(staging))
+        await _drain(lines(*unpack, keep_open=(lock_fd,)), report)
+    _require_bootable(staging)
+    staging.rename(final)
     report(f"base image: complete in {final}")
 
 
-async def _bootstrap(fresh: Path, source: apt_archive.Archive, held: int, report: Report) -> None:
+async def _bootstrap(staging: Path, source: apt_archive.Archive, lock_fd: int, report: Report) -> None:
     # In a separate mount namespace, the mounts disappear with the processes, however these end.
     private = ("unshare", "--mount", "--propagation", "private")
     include = f"--include={','.join((*PACKAGES, *_OPTIONAL_PACKAGES))}"
     options = ("--variant=minbase", "--force-check-gpg", f"--keyring={apt_archive.KEYRING}", include)
     proxy = {"http_proxy": source.proxy} if source.proxy else {}
     report(f"base image: building Debian {source.suite} once, which takes a minute or two")
-    command = (*private, "debootstrap", *options, source.suite, str(fresh), source.mirror)
+    command = (*private, "debootstrap", *options, source.suite, str(staging), source.mirror)
     try:
-        await _drain(lines(*command, environment=proxy, keep_open=(held,)), report)
+        await _drain(lines(*command, environment=proxy, keep_open=(lock_fd,)), report)
     except Trouble as error:
-        raise Trouble(f"{error.what}{_log_tail(fresh)}", where=error.where, fix=error.fix) from error
-    _configure_apt(fresh, source)
-    await _drain(lines(*private, "sh", "-ec", _FINISH, "finish", str(fresh), keep_open=(held,)), report)
+        raise Trouble(f"{error.what}{_log_tail(staging)}", where=error.where, fix=error.fix) from error
+    _configure_apt(staging, source)
+    await _drain(lines(*private, "sh", "-ec", _FINISH, "finish", str(staging), keep_open=(lock_fd,)), report)
 
 
 def _configure_apt(root: Path, source: apt_archive.Archive) -> None:
@@ -147,17 +147,17 @@ def _configure_apt(root: Path, source: apt_archive.Archive) -> None:
 
 async def _drain(output: AsyncGenerator[str, None], report: Report) -> None:
     """Read a program's output to its end and report each phase once."""
-    told: set[str] = set()
+    reported: set[str] = set()
     async with aclosing(output) as following:
         async for line in following:
             sentence = next((text for start, text in _PHASES.items() if line.startswith(start)), None)
-            if sentence is not None and sentence not in told:
-                told.add(sentence)
+            if sentence is not None and sentence not in reported:
+                reported.add(sentence)
                 report(sentence)
 
 
-def _complete(root: Path) -> Path:
-    for path, package in _NEEDED.items():
+def _require_bootable(root: Path) -> Path:
+    for path, package in _REQUIRED_FILES.items():
         if not (root / path).exists() and not (root / path).is_symlink():
             raise Refusal(f"{root} has no /{path}", where="provider nspawn, image", fix=f"put {package} into it")
     return root
@@ -171,8 +171,10 @@ def _log_tail(root: Path) -> str:
     log = root / "debootstrap/debootstrap.log"
     if not log.exists():
         return ""
-    words = [line.strip() for line in log.read_text(encoding="utf-8", errors="replace").splitlines() if line.strip()]
-    return f"; its log ends: {' / '.join(words[-5:])}"
+    log_lines = [
+        line.strip() for line in log.read_text(encoding="utf-8", errors="replace").splitlines() if line.strip()
+    ]
+    return f"; its log ends: {' / '.join(log_lines[-5:])}"
 
 
 def _digest(text: str) -> str:

@@ -58,21 +58,21 @@ async def boot(
     await _await_init(paths)
 
 
-async def halt(paths: MachinePaths, patience: float) -> None:
-    """Power the machine off, by force after `patience` seconds; its files stay."""
+async def halt(paths: MachinePaths, grace_period: float) -> None:
+    """Power the machine off, by force after `grace_period` seconds; its files stay."""
     running = await current_processes(paths)
     if running.containers:
         # systemd-nspawn translates this into the signal that powers off the machine's systemd.
         send_signal(running.containers, signal.SIGTERM)
-        await _wait_until_gone(paths, patience)
+        await _wait_until_gone(paths, grace_period)
     await _clean_up(paths)
     await network.remove_link(paths)
     await mounts.unmount_beneath(paths.root)
 
 
-async def destroy(paths: MachinePaths, patience: float) -> None:
+async def destroy(paths: MachinePaths, grace_period: float) -> None:
     """Halt the machine and remove its files."""
-    await halt(paths, patience)
+    await halt(paths, grace_period)
     await mounts.unmount_beneath(paths.directory)
     await mounts.remove_tree(paths.directory)
 
@@ -95,8 +95,8 @@ async def _mount(paths: MachinePaths, record: Record) -> None:
 
 async def _clean_up(paths: MachinePaths) -> None:
     """Kill the remaining processes of a machine and remove the files that systemd-nspawn left behind."""
-    left = await current_processes(paths)
-    send_signal((*left.supervisors, *left.containers), signal.SIGKILL)
+    remaining = await current_processes(paths)
+    send_signal((*remaining.supervisors, *remaining.containers), signal.SIGKILL)
     await launch.clean_up(paths)
     await _wait_until_gone(paths, 5)
     await _remove_nspawn_files(paths)
@@ -112,9 +112,9 @@ async def _remove_nspawn_files(paths: MachinePaths) -> None:
         (_NSPAWN_RUN / "locks" / f"inode-{status.st_dev}:{status.st_ino}").unlink(missing_ok=True)
 
 
-async def _wait_until_gone(paths: MachinePaths, patience: float) -> None:
-    """Wait at most `patience` seconds until no process of the machine is left."""
-    for _ in range(round(patience / _POLL_INTERVAL)):
+async def _wait_until_gone(paths: MachinePaths, grace_period: float) -> None:
+    """Wait at most `grace_period` seconds until no process of the machine is left."""
+    for _ in range(round(grace_period / _POLL_INTERVAL)):
         if not (await current_processes(paths)).present and not await launch.has_processes(paths):
             return
         await asyncio.sleep(_POLL_INTERVAL)

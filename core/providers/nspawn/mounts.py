@@ -22,9 +22,9 @@ def mount_points(mountinfo: str) -> list[Path]:
 
 def beneath(directory: Path) -> list[Path]:
     """Mount points at or under a directory, the innermost last."""
-    place = directory.resolve()
-    found = mount_points(_MOUNTINFO.read_text(encoding="utf-8", errors="surrogateescape"))
-    return sorted((point for point in found if point.is_relative_to(place)), key=lambda point: len(point.parts))
+    resolved = directory.resolve()
+    points = mount_points(_MOUNTINFO.read_text(encoding="utf-8", errors="surrogateescape"))
+    return sorted((point for point in points if point.is_relative_to(resolved)), key=lambda point: len(point.parts))
 
 
 def is_mounted(directory: Path) -> bool:
@@ -48,10 +48,10 @@ async def unmount_beneath(directory: Path) -> None:
     for lazily in (False, True):
         for point in reversed(beneath(directory)):
             await run("umount", *(["--lazy"] if lazily else []), str(point), check=False)
-    left = beneath(directory)
-    if left:
-        fix = f"find the process that uses it: fuser -vm {left[0]}"
-        raise Trouble(f"{left[0]} cannot be unmounted", where="this machine", fix=fix)
+    remaining = beneath(directory)
+    if remaining:
+        fix = f"find the process that uses it: fuser -vm {remaining[0]}"
+        raise Trouble(f"{remaining[0]} cannot be unmounted", where="this machine", fix=fix)
 
 
 async def remove_tree(directory: Path) -> None:
@@ -64,8 +64,8 @@ async def remove_tree(directory: Path) -> None:
         return
     points = beneath(directory)
     if points:
-        what = f"{directory} cannot be removed: {points[0]} is mounted"
-        raise Trouble(what, where="this machine", fix=f"umount {points[0]}")
+        message = f"{directory} cannot be removed: {points[0]} is mounted"
+        raise Trouble(message, where="this machine", fix=f"umount {points[0]}")
     try:
         await asyncio.to_thread(shutil.rmtree, directory)
     except OSError as error:

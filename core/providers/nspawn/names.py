@@ -65,7 +65,7 @@ class Names:
         return hashlib.sha256(text.encode()).hexdigest()[:length]
 
 
-def check_hostname(name: str, what: str) -> str:
+def check_hostname(name: str, subject: str) -> str:
     """Return the name if it can be used as host name and as directory.
 
     Raises:
@@ -73,7 +73,7 @@ def check_hostname(name: str, what: str) -> str:
     """
     if not _NAME.fullmatch(name):
         raise Refusal(
-            f"{what} {name!r} is not a valid host name",
+            f"{subject} {name!r} is not a valid host name",
             where="provider nspawn",
             fix='use a-z, 0-9 and "-", starting and ending with a letter or digit, 63 characters at most',
         )

@@ -29,11 +29,11 @@ def gateway(subnet: IPv4Network) -> str:
 
 async def bridge_obstacles(bridge: str, names: Names) -> list[Obstacle]:
     """The obstacle of a foreign interface with the bridge's name; our bridge is created with a known MAC address."""
-    found = await _interface_details(bridge)
-    if not found or found.get("address") == names.hardware_address(""):
+    interface = await _interface_details(bridge)
+    if not interface or interface.get("address") == names.hardware_address(""):
         return []
-    what = f"the interface {bridge} already exists and does not belong to environment {names.environment}"
-    return [Obstacle(what, "set another `bridge` in the document, or none")]
+    message = f"the interface {bridge} already exists and does not belong to environment {names.environment}"
+    return [Obstacle(message, "set another `bridge` in the document, or none")]
 
 
 async def ensure_bridge(bridge: str, names: Names, subnet: IPv4Network) -> None:
@@ -92,11 +92,11 @@ async def remove_link(paths: MachinePaths) -> None:
 async def routed_networks() -> dict[str, IPv4Network]:
     """Networks that this host has routes to, by a description such as "10.0.0.0/8 on eth0"."""
     routes = json.loads((await run("ip", "-json", "-4", "route", "show")).stdout or "[]")
-    found: dict[str, IPv4Network] = {}
+    networks: dict[str, IPv4Network] = {}
     for route in routes:
         if route["dst"] != "default":
-            found[f"{route['dst']} on {route.get('dev', 'no device')}"] = IPv4Network(route["dst"], strict=False)
-    return found
+            networks[f"{route['dst']} on {route.get('dev', 'no device')}"] = IPv4Network(route["dst"], strict=False)
+    return networks
 
 
 def _namespace_commands(address: str, subnet: IPv4Network) -> str:
@@ -114,8 +114,8 @@ def _alias(paths: MachinePaths) -> str:
 
 async def _interface_details(interface: str) -> dict[str, Any]:
     """The kernel's details of an interface, empty if it does not exist."""
-    found = await run("ip", "-json", "link", "show", "dev", interface, check=False)
-    return dict(json.loads(found.stdout)[0]) if not found.status else {}
+    outcome = await run("ip", "-json", "link", "show", "dev", interface, check=False)
+    return dict(json.loads(outcome.stdout)[0]) if not outcome.status else {}
 
 
 def _exists(interface: str) -> bool:

@@ -26,8 +26,8 @@ _PROGRAMS = {
     "mount": "mount",
 }
 _GIGABYTE = 1 << 30
-_IMAGE_ROOM = 2 * _GIGABYTE
-_MACHINE_ROOM = 2 * _GIGABYTE
+_IMAGE_SPACE = 2 * _GIGABYTE
+_MACHINE_SPACE = 2 * _GIGABYTE
 
 # Created in separate namespaces, so that the checks leave nothing behind.
 _TRY_OVERLAY = """\
@@ -46,8 +46,8 @@ def is_root() -> bool:
 
 def missing_programs(builds: bool) -> dict[str, str]:
     """Missing programs with their Debian packages. `builds`: the base image must still be built."""
-    wanted = {**_PROGRAMS, **({"debootstrap": "debootstrap", "apt-get": "apt"} if builds else {})}
-    return {program: package for program, package in wanted.items() if shutil.which(program) is None}
+    required = {**_PROGRAMS, **({"debootstrap": "debootstrap", "apt-get": "apt"} if builds else {})}
+    return {program: package for program, package in required.items() if shutil.which(program) is None}
 
 
 def root_obstacle() -> Obstacle:
@@ -68,15 +68,19 @@ async def kernel_obstacles(directory: Path) -> list[Obstacle]:
     if shutil.which("modprobe"):
         await run("modprobe", "--all", "--quiet", *_MODULES, check=False)
     private = ("unshare", "--mount", "--propagation", "private", "sh", "-ec")
-    with tempfile.TemporaryDirectory(prefix=".gondolier-try-", dir=_existing(directory)) as scratch:
+    with tempfile.TemporaryDirectory(prefix=".gondolier-try-", dir=_nearest_existing(directory)) as scratch:
         overlay = await run(*private, _TRY_OVERLAY, "try", scratch, check=False)
     bridge = await run("unshare", "--net", "sh", "-ec", _TRY_BRIDGE, check=False)
-    found: list[Obstacle] = []
+    obstacles: list[Obstacle] = []
     if overlay.status:
-        found.append(Obstacle(f"cannot mount an overlay in {directory}: {_last_line(overlay.stderr)}", _OVERLAY_FIX))
+        obstacles.append(
+            Obstacle(f"cannot mount an overlay in {directory}: {_last_line(overlay.stderr)}", _OVERLAY_FIX)
+        )
     if bridge.status:
-        found.append(Obstacle(f"cannot create a bridge or veth interface: {_last_line(bridge.stderr)}", _KERNEL_FIX))
-    return found
+        obstacles.append(
+            Obstacle(f"cannot create a bridge or veth interface: {_last_line(bridge.stderr)}", _KERNEL_FIX)
+        )
+    return obstacles
 
 
 _OVERLAY_FIX = "set GONDOLIER_HOME to an ext4, xfs or btrfs file system, on a kernel with overlay"
@@ -87,8 +91,8 @@ def keyring_obstacle() -> Obstacle | None:
     """The obstacle of a missing keyring, without which packages cannot be verified."""
     if apt_archive.KEYRING.exists():
         return None
-    what = f"{apt_archive.KEYRING} is missing: packages cannot be verified"
-    return Obstacle(what, "apt-get install debian-archive-keyring")
+    message = f"{apt_archive.KEYRING} is missing: packages cannot be verified"
+    return Obstacle(message, "apt-get install debian-archive-keyring")
 
 
 def limit_obstacles(limits: Limits) -> list[Obstacle]:
@@ -101,8 +105,8 @@ def limit_obstacles(limits: Limits) -> list[Obstacle]:
 
 def space_obstacle(directory: Path, machines: int, builds: bool) -> Obstacle | None:
     """The obstacle of too little free space for the machines in the file system of `directory`."""
-    existing = _existing(directory)
-    needed = machines * _MACHINE_ROOM + (_IMAGE_ROOM if builds else 0)
+    existing = _nearest_existing(directory)
+    needed = machines * _MACHINE_SPACE + (_IMAGE_SPACE if builds else 0)
     free = shutil.disk_usage(existing).free
     if free >= needed:
         return None
@@ -112,16 +116,18 @@ def space_obstacle(directory: Path, machines: int, builds: bool) -> Obstacle | N
     )
 
 
-def overlap_obstacles(subnet: IPv4Network, taken: Mapping[str, IPv4Network]) -> list[Obstacle]:
-    """One obstacle for each network in `taken` that overlaps with the subnet; the keys describe the networks."""
+def overlap_obstacles(subnet: IPv4Network, in_use: Mapping[str, IPv4Network]) -> list[Obstacle]:
+    """One obstacle for each network in `in_use` that overlaps with the subnet; the keys describe the networks."""
     return [
-        Obstacle(f"the subnet {subnet} overlaps with {what}", "choose another subnet for the environment's provider")
-        for what, network in taken.items()
+        Obstacle(
+            f"the subnet {subnet} overlaps with {description}", "choose another subnet for the environment's provider"
+        )
+        for description, network in in_use.items()
         if network.overlaps(subnet)
     ]
 
 
-def _existing(directory: Path) -> Path:
+def _nearest_existing(directory: Path) -> Path:
     return next(path for path in (directory, *directory.parents) if path.exists())
 
 

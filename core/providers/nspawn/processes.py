@@ -39,14 +39,14 @@ class MachineProcesses:
 def find_processes(roots: set[Path]) -> dict[Path, MachineProcesses]:
     """The processes of several machines by their root directories, found in one pass."""
     commands = _commands()
-    wanted = {f"--directory={root}": root for root in roots}
+    root_by_argument = {f"--directory={root}": root for root in roots}
     groups: dict[Path, dict[int, list[str]]] = {root: {} for root in roots}
-    for pid, words in commands.items():
-        for word in words:
-            if word in wanted:
-                groups[wanted[word]][pid] = words
+    for pid, arguments in commands.items():
+        for argument in arguments:
+            if argument in root_by_argument:
+                groups[root_by_argument[argument]][pid] = arguments
     parents = {pid: _parent(pid) for pid in commands}
-    return {root: _sorted(group, commands, parents) for root, group in groups.items()}
+    return {root: _classify(group, commands, parents) for root, group in groups.items()}
 
 
 def send_signal(pids: tuple[int, ...], number: signal.Signals) -> None:
@@ -58,23 +58,23 @@ def send_signal(pids: tuple[int, ...], number: signal.Signals) -> None:
             continue
 
 
-def _sorted(group: dict[int, list[str]], commands: dict[int, list[str]], parents: dict[int, int]) -> MachineProcesses:
-    containers = tuple(sorted(pid for pid, words in group.items() if Path(words[0]).name == _PROGRAM))
-    keepers = tuple(sorted(group.keys() - set(containers)))
+def _classify(group: dict[int, list[str]], commands: dict[int, list[str]], parents: dict[int, int]) -> MachineProcesses:
+    containers = tuple(sorted(pid for pid, arguments in group.items() if Path(arguments[0]).name == _PROGRAM))
+    supervisors = tuple(sorted(group.keys() - set(containers)))
     children = [pid for pid, parent in parents.items() if parent in containers and pid not in group]
     inits = [pid for pid in children if _is_init(pid) and commands[pid] and Path(commands[pid][0]).name != _PROGRAM]
-    return MachineProcesses(keepers, containers, inits[0] if inits else None)
+    return MachineProcesses(supervisors, containers, inits[0] if inits else None)
 
 
 def _commands() -> dict[int, list[str]]:
     """The arguments of every process that has any, which excludes kernel threads and zombies."""
-    found: dict[int, list[str]] = {}
+    commands: dict[int, list[str]] = {}
     for entry in Path("/proc").iterdir():
         if entry.name.isdecimal():
-            words = _read(entry / "cmdline").split("\0")
-            if words[0]:
-                found[int(entry.name)] = words
-    return found
+            arguments = _read(entry / "cmdline").split("\0")
+            if arguments[0]:
+                commands[int(entry.name)] = arguments
+    return commands
 
 
 def _parent(pid: int) -> int:

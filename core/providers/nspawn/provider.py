@@ -24,10 +24,10 @@ from core.providers.nspawn.processes import MachineProcesses, find_processes
 from core.support.errors import Refusal, Trouble
 from core.support.file_lock import lock_file
 
-_SEEN_CACHE = "/var/cache/gondolier"
+_CACHE_IN_MACHINE = "/var/cache/gondolier"
 _RESOLVERS = (Path("/etc/resolv.conf"), Path("/run/systemd/resolve/resolv.conf"))
-_STOP_PATIENCE = 30.0
-_DELETE_PATIENCE = 5.0
+_STOP_GRACE_PERIOD = 30.0
+_DELETE_GRACE_PERIOD = 5.0
 
 
 def open_provider(context: ProviderContext) -> NspawnCloud:
@@ -115,22 +115,22 @@ class NspawnCloud:
         missing = preflight.missing_programs(builds)
         if missing:
             return [preflight.program_obstacle(missing)]
-        found = await preflight.kernel_obstacles(self._directory)
-        found += preflight.overlap_obstacles(self._subnet, await self._used_networks())
-        fewer = [spec for spec in specs if read_record(self._paths(spec.name)) is None]
+        obstacles = await preflight.kernel_obstacles(self._directory)
+        obstacles += preflight.overlap_obstacles(self._subnet, await self._used_networks())
+        new_specs = [spec for spec in specs if read_record(self._paths(spec.name)) is None]
         checks = (
-            preflight.space_obstacle(self._directory, len(fewer), builds),
+            preflight.space_obstacle(self._directory, len(new_specs), builds),
             preflight.keyring_obstacle() if builds else None,
         )
-        found += preflight.limit_obstacles(self._limits)
-        found += await network.bridge_obstacles(self._bridge, self._names)
-        return [*found, *self._state_obstacles(), *(obstacle for obstacle in checks if obstacle is not None)]
+        obstacles += preflight.limit_obstacles(self._limits)
+        obstacles += await network.bridge_obstacles(self._bridge, self._names)
+        return [*obstacles, *self._state_obstacles(), *(obstacle for obstacle in checks if obstacle is not None)]
 
     async def machines(self) -> dict[str, CloudMachine]:
         """All machines of the environment by name; one whose creation was interrupted is "building"."""
-        places = [self._paths(path.name) for path in self._machine_directories()]
-        running = await asyncio.to_thread(find_processes, {paths.root for paths in places})
-        return {paths.name: self._cloud_machine(paths, running[paths.root]) for paths in places}
+        all_paths = [self._paths(path.name) for path in self._machine_directories()]
+        running = await asyncio.to_thread(find_processes, {paths.root for paths in all_paths})
+        return {paths.name: self._cloud_machine(paths, running[paths.root]) for paths in all_paths}
 
     async def create(self, spec: MachineSpec, report: Report) -> CloudMachine:
         """Create or start the machine; one of another generation is replaced."""
@@ -139,7 +139,7 @@ class NspawnCloud:
             record = read_record(paths)
             if record is not None and record.generation != spec.generation:
                 report(f"machine {spec.name}: generation {record.generation} is replaced by {spec.generation}")
-                await machine.destroy(paths, _DELETE_PATIENCE)
+                await machine.destroy(paths, _DELETE_GRACE_PERIOD)
                 record = None
             if record is not None and await machine.is_up(paths):
                 await self._ensure_network()
@@ -171,7 +171,7 @@ class NspawnCloud:
         paths = self._paths(name)
         async with self._locks[name]:
             self._existing_record(paths)
-            await machine.halt(paths, _STOP_PATIENCE)
+            await machine.halt(paths, _STOP_GRACE_PERIOD)
             report(f"machine {name} is powered off")
 
     async def delete(self, name: str, report: Report) -> None:
@@ -179,7 +179,7 @@ class NspawnCloud:
         paths = self._paths(name)
         async with self._locks[name]:
             existed = paths.directory.exists()
-            await machine.destroy(paths, _DELETE_PATIENCE)
+            await machine.destroy(paths, _DELETE_GRACE_PERIOD)
             await self._release_address(name)
             if existed:
                 report(f"machine {name} removed")
@@ -188,9 +188,9 @@ class NspawnCloud:
         """Remove every machine, the bridge, the rules, the cgroups and the files of the environment."""
         await asyncio.gather(*(self.delete(path.name, report) for path in self._machine_directories()))
         async with self._environment_lock():
-            known = state.read(self._directory)
-            await firewall.remove(self._names, known.subnet if known else str(self._subnet))
-            await network.remove_bridge(known.bridge if known else self._bridge, self._names)
+            stored = state.read(self._directory)
+            await firewall.remove(self._names, stored.subnet if stored else str(self._subnet))
+            await network.remove_bridge(stored.bridge if stored else self._bridge, self._names)
             # A machine whose directory was removed by hand still runs in the environment's cgroup.
             await cgroups.kill(self._names.cgroup)
             await asyncio.to_thread(cgroups.remove, self._names.cgroup)
@@ -207,12 +207,12 @@ class NspawnCloud:
         base = Path(record.image) if record else await images.ensure(self._cache, self._image, report)
         address = await self._assign_address(spec)
         limits = self._limits_of(spec)
-        wanted = Record(spec.generation, address, str(base), limits.memory, limits.cpus)
+        desired = Record(spec.generation, address, str(base), limits.memory, limits.cpus)
         await self._ensure_network()
         if (await machine.current_processes(paths)).present:
-            await machine.halt(paths, _DELETE_PATIENCE)
-        await machine.prepare(paths, wanted, self._machine_seed(spec, address))
-        await machine.boot(paths, wanted, self._bridge, self._subnet, self._mounted_cache())
+            await machine.halt(paths, _DELETE_GRACE_PERIOD)
+        await machine.prepare(paths, desired, self._machine_seed(spec, address))
+        await machine.boot(paths, desired, self._bridge, self._subnet, self._mounted_cache())
         report(f"machine {spec.name} is running at {address}")
 
     async def _ensure_network(self) -> None:
@@ -225,20 +225,20 @@ class NspawnCloud:
         named = self._addresses(spec.name) if self._addresses else None
         requested = dict(spec.options).get("address", named)
         async with self._environment_lock():
-            known = self._state()
-            address = state.choose_address(spec.name, requested, known)
-            if known.addresses.get(spec.name) != address or state.read(self._directory) is None:
-                state.write(self._directory, replace(known, addresses={**known.addresses, spec.name: address}))
+            stored = self._state()
+            address = state.choose_address(spec.name, requested, stored)
+            if stored.addresses.get(spec.name) != address or state.read(self._directory) is None:
+                state.write(self._directory, replace(stored, addresses={**stored.addresses, spec.name: address}))
         return address
 
     async def _release_address(self, name: str) -> None:
         if state.read(self._directory) is None:
             return
         async with self._environment_lock():
-            known = state.read(self._directory)
-            if known is not None and name in known.addresses:
-                left = {other: address for other, address in known.addresses.items() if other != name}
-                state.write(self._directory, replace(known, addresses=left))
+            stored = state.read(self._directory)
+            if stored is not None and name in stored.addresses:
+                remaining = {other: address for other, address in stored.addresses.items() if other != name}
+                state.write(self._directory, replace(stored, addresses=remaining))
 
     def _state(self) -> state.State:
         """The environment's state, a new one if it has none.
@@ -251,24 +251,28 @@ class NspawnCloud:
         return state.read(self._directory) or state.State(self._names.environment, str(self._subnet), self._bridge)
 
     def _state_obstacles(self) -> list[Obstacle]:
-        known = state.read(self._directory)
-        if known is None or (known.subnet == str(self._subnet) and known.bridge == self._bridge):
+        stored = state.read(self._directory)
+        if stored is None or (stored.subnet == str(self._subnet) and stored.bridge == self._bridge):
             return []
         now = f"{self._subnet} at {self._bridge}"
-        what = f"machines of this environment are on {known.subnet} at {known.bridge}, not {now}"
-        return [Obstacle(what, f"keep subnet {known.subnet}, or destroy the environment first")]
+        message = f"machines of this environment are on {stored.subnet} at {stored.bridge}, not {now}"
+        return [Obstacle(message, f"keep subnet {stored.subnet}, or destroy the environment first")]
 
     async def _used_networks(self) -> dict[str, IPv4Network]:
         """Networks of this host and of other environments, by a description."""
         routes = await network.routed_networks()
-        mine = f" on {self._bridge}"
-        found = {f"the route {what}": net for what, net in routes.items() if not what.endswith(mine)}
+        own_suffix = f" on {self._bridge}"
+        routed = {
+            f"the route {description}": net
+            for description, net in routes.items()
+            if not description.endswith(own_suffix)
+        }
         environments = {f"environment {name}": net for name, net in state.others(self._directory).items()}
-        return {**found, **environments}
+        return {**routed, **environments}
 
     def _machine_seed(self, spec: MachineSpec, address: str) -> seed.Seed:
         resolvers = [path.read_text(encoding="utf-8") for path in _RESOLVERS if path.exists()]
-        cached = _SEEN_CACHE if self._artifacts else ""
+        cached = _CACHE_IN_MACHINE if self._artifacts else ""
         key = _host_key(spec)
         return seed.Seed(spec.name, address, key, spec.login_key, facts.gather(cached), seed.nameservers(resolvers))
 
@@ -276,7 +280,7 @@ class NspawnCloud:
         if self._artifacts is None:
             return None
         self._artifacts.mkdir(parents=True, exist_ok=True)
-        return self._artifacts.resolve(), _SEEN_CACHE
+        return self._artifacts.resolve(), _CACHE_IN_MACHINE
 
     def _limits_of(self, spec: MachineSpec) -> cgroups.Limits:
         options = dict(spec.options)
@@ -300,12 +304,12 @@ class NspawnCloud:
             raise Refusal(f"machine {paths.name} does not exist", where=f"environment {self._names.environment}")
         return record
 
-    def _cloud_machine(self, paths: MachinePaths, found: MachineProcesses) -> CloudMachine:
+    def _cloud_machine(self, paths: MachinePaths, processes: MachineProcesses) -> CloudMachine:
         record = read_record(paths)
         identity = f"{self._names.environment}/{paths.name}"
         if record is None:
             return CloudMachine(paths.name, identity, "building", None)
-        return CloudMachine(paths.name, identity, "running" if found.running else "stopped", record.address)
+        return CloudMachine(paths.name, identity, "running" if processes.running else "stopped", record.address)
 
     def _environment_lock(self) -> AbstractAsyncContextManager[int]:
         return lock_file(self._directory / ".lock")
@@ -315,8 +319,8 @@ def _host_key(spec: MachineSpec) -> bytes:
     try:
         return spec.host_key.read_bytes()
     except OSError as error:
-        what = f"the host key of {spec.name} cannot be read: {error.strerror}"
-        raise Trouble(what, where=str(spec.host_key)) from error
+        message = f"the host key of {spec.name} cannot be read: {error.strerror}"
+        raise Trouble(message, where=str(spec.host_key)) from error
 
 
 def _remove_empty(directory: Path) -> None:

@@ -113,15 +113,15 @@ def files(seed: Seed) -> Mapping[str, tuple[int, bytes]]:
         facts.PATH: (0o644, seed.facts.text()),
         "/root/.ssh/authorized_keys": (0o600, f"{seed.login_key.strip()}\n"),
     }
-    written = {path: (mode, text.encode()) for path, (mode, text) in texts.items()}
-    return {**written, _HOST_KEY: (0o600, seed.host_key)}
+    encoded = {path: (mode, text.encode()) for path, (mode, text) in texts.items()}
+    return {**encoded, _HOST_KEY: (0o600, seed.host_key)}
 
 
 def links() -> Mapping[str, str]:
     """The targets of symbolic links, by path."""
-    wanted = "/etc/systemd/system/sysinit.target.wants/gondolier-host.service"
+    host_unit = "/etc/systemd/system/sysinit.target.wants/gondolier-host.service"
     ssh = "/etc/systemd/system/multi-user.target.wants/ssh.service"
-    enabled = {wanted: "/etc/systemd/system/gondolier-host.service", ssh: "/lib/systemd/system/ssh.service"}
+    enabled = {host_unit: "/etc/systemd/system/gondolier-host.service", ssh: "/lib/systemd/system/ssh.service"}
     return {**enabled, **dict.fromkeys(_MASKED, "/dev/null")}
 
 
@@ -162,12 +162,12 @@ def _write(root: Path, path: str, mode: int, content: bytes) -> None:
 
 
 def _link(root: Path, path: str, target: str) -> None:
-    place = root / path.lstrip("/")
-    if place.is_symlink() and str(place.readlink()) == target:
+    link = root / path.lstrip("/")
+    if link.is_symlink() and str(link.readlink()) == target:
         return
-    _parents(place, 0o755)
-    place.unlink(missing_ok=True)
-    place.symlink_to(target)
+    _parents(link, 0o755)
+    link.unlink(missing_ok=True)
+    link.symlink_to(target)
 
 
 def _parents(target: Path, mode: int) -> None:

@@ -41,12 +41,12 @@ def write(directory: Path, state: State) -> None:
 
 def others(directory: Path) -> dict[str, IPv4Network]:
     """Subnets of the other environments in the same home, by environment."""
-    found: dict[str, IPv4Network] = {}
+    subnets: dict[str, IPv4Network] = {}
     for path in directory.parent.glob(f"*/{_FILE}"):
         state = read(path.parent)
         if state is not None and path.parent != directory:
-            found[state.environment] = IPv4Network(state.subnet)
-    return found
+            subnets[state.environment] = IPv4Network(state.subnet)
+    return subnets
 
 
 def choose_address(name: str, requested: str | None, state: State) -> str:
@@ -56,10 +56,10 @@ def choose_address(name: str, requested: str | None, state: State) -> str:
         Refusal: the address is outside the subnet, is used by the bridge or another machine, or none is free.
     """
     subnet = IPv4Network(state.subnet)
-    taken = {address for other, address in state.addresses.items() if other != name}
+    in_use = {address for other, address in state.addresses.items() if other != name}
     if requested is None:
-        return state.addresses.get(name) or _first_free(subnet, taken)
-    if IPv4Address(requested) not in subnet or IPv4Address(requested) in _reserved(subnet) or requested in taken:
+        return state.addresses.get(name) or _first_free(subnet, in_use)
+    if IPv4Address(requested) not in subnet or IPv4Address(requested) in _reserved(subnet) or requested in in_use:
         raise Refusal(
             f"{requested} cannot be the address of machine {name}",
             where="provider nspawn",
@@ -68,10 +68,10 @@ def choose_address(name: str, requested: str | None, state: State) -> str:
     return requested
 
 
-def _first_free(subnet: IPv4Network, taken: Collection[str]) -> str:
+def _first_free(subnet: IPv4Network, in_use: Collection[str]) -> str:
     start = int(subnet.network_address) + (_FIRST if subnet.num_addresses > 2 * _FIRST else 2)
     for number in range(start, int(subnet.broadcast_address)):
-        if str(IPv4Address(number)) not in taken:
+        if str(IPv4Address(number)) not in in_use:
             return str(IPv4Address(number))
     raise Refusal(f"no address of {subnet} is free", where="provider nspawn", fix="use a larger subnet")
 

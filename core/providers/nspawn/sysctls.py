@@ -26,15 +26,15 @@ def raise_settings(root: Path = _ROOT) -> None:
     Raises:
         Trouble: a setting cannot be written; the fix names the command for it.
     """
-    for name, least in MINIMUM_VALUES.items():
+    for name, minimum in MINIMUM_VALUES.items():
         path = root / name
-        if int(path.read_text(encoding="utf-8")) < least:
-            _write(path, name, least)
+        if int(path.read_text(encoding="utf-8")) < minimum:
+            _write(path, name, minimum)
 
 
 def _write(path: Path, name: str, value: int) -> None:
     try:
         path.write_text(str(value), encoding="utf-8")
     except OSError as error:
-        what = f"the kernel setting {name.replace('/', '.')} cannot be raised to {value}: {error.strerror}"
-        raise Trouble(what, where="this machine", fix=f"sysctl -w {name.replace('/', '.')}={value}") from error
+        message = f"the kernel setting {name.replace('/', '.')} cannot be raised to {value}: {error.strerror}"
+        raise Trouble(message, where="this machine", fix=f"sysctl -w {name.replace('/', '.')}={value}") from error

@@ -30,36 +30,38 @@ _KINDS = {
 
 async def list_marked_objects(calls: Calls) -> dict[Marks, list[str]]:
     """Descriptions of all marked objects, by the mark of their environment."""
-    listings = [_neutron(calls, kind, words) for kind, words in _KINDS.items()]
-    found: defaultdict[Marks, list[str]] = defaultdict(list)
+    listings = [_neutron(calls, kind, label) for kind, label in _KINDS.items()]
+    by_marks: defaultdict[Marks, list[str]] = defaultdict(list)
     for listing in await asyncio.gather(_servers(calls), _server_groups(calls), _volumes(calls), *listings):
-        for marks, words in listing:
-            found[marks].append(words)
-    return dict(found)
+        for marks, label in listing:
+            by_marks[marks].append(label)
+    return dict(by_marks)
 
 
 async def _servers(calls: Calls) -> list[tuple[Marks, str]]:
     listed = await calls.query(lambda cloud: list(cloud.compute.servers(details=True, tags=PRODUCT)))
-    pairs = [(marks_from_tags(one.tags or ()), f"server {one.name}") for one in listed]
-    return [(marks, words) for marks, words in pairs if marks is not None]
+    pairs = [(marks_from_tags(server.tags or ()), f"server {server.name}") for server in listed]
+    return [(marks, label) for marks, label in pairs if marks is not None]
 
 
 async def _server_groups(calls: Calls) -> list[tuple[Marks, str]]:
     listed = await calls.query(lambda cloud: list(cloud.compute.server_groups()))
-    pairs = [(marks_from_group_name(one.name), f"server group {one.name}") for one in listed]
-    return [(marks, words) for marks, words in pairs if marks is not None]
+    pairs = [(marks_from_group_name(group.name), f"server group {group.name}") for group in listed]
+    return [(marks, label) for marks, label in pairs if marks is not None]
 
 
 async def _volumes(calls: Calls) -> list[tuple[Marks, str]]:
-    pairs = [(marks_from_metadata(one.metadata), f"volume {one.id}") for one in await list_volumes(calls)]
-    return [(marks, words) for marks, words in pairs if marks is not None]
+    pairs = [(marks_from_metadata(volume.metadata), f"volume {volume.id}") for volume in await list_volumes(calls)]
+    return [(marks, label) for marks, label in pairs if marks is not None]
 
 
-async def _neutron(calls: Calls, kind: str, words: str) -> list[tuple[Marks, str]]:
+async def _neutron(calls: Calls, kind: str, label: str) -> list[tuple[Marks, str]]:
     listed: list[Any] = await calls.query(lambda cloud: list(getattr(cloud.network, kind)()))
-    pairs = [(marks_from_description(one.description), f"{words} {_display_name(one)}") for one in listed]
+    pairs = [
+        (marks_from_description(resource.description), f"{label} {_display_name(resource)}") for resource in listed
+    ]
     return [(marks, text) for marks, text in pairs if marks is not None]
 
 
-def _display_name(one: Any) -> str:
-    return str(getattr(one, "floating_ip_address", None) or one.name or one.id)
+def _display_name(resource: Any) -> str:
+    return str(getattr(resource, "floating_ip_address", None) or resource.name or resource.id)

@@ -1,4 +1,4 @@
-"""Artifacts for simulated machines: stand-ins for the programs, in a separate mirror and cache.
+"""Artifacts for simulated machines: fake programs, in a separate mirror and cache.
 
 Neither the network nor the cache of real downloads is used; checksums are verified as for real downloads.
 """
@@ -39,7 +39,7 @@ class FakeArtifacts(Artifacts):
 
 
 def _pinned(table: VersionTable) -> VersionTable:
-    """The version table with pinned checksums for stand-ins whose publishers provide none."""
+    """The version table with pinned checksums for fake releases whose publishers provide none."""
     unpublished = [name for name, source in table.sources.items() if not source.sums]
     releases = [
         table.release(name, versions[name], arch)
@@ -47,5 +47,8 @@ def _pinned(table: VersionTable) -> VersionTable:
         for name in unpublished
         for arch in set(ARCHITECTURES.values())
     ]
-    pins = {(one.name, one.version, one.arch): hashlib.sha256(fake_release(one)).hexdigest() for one in releases}
+    pins = {
+        (release.name, release.version, release.arch): hashlib.sha256(fake_release(release)).hexdigest()
+        for release in releases
+    }
     return replace(table, pins=pins)

@@ -1,4 +1,4 @@
-"""A mirror of stand-ins: files laid out like the published releases, with tiny programs that do nothing.
+"""A mirror of fake releases: files laid out like the published releases, with tiny programs that do nothing.
 
 Each program is a valid ELF header for its architecture and a line of text. A release always gives the same bytes, so
 that several processes can publish it at the same time.
@@ -39,12 +39,12 @@ def publish(mirror: Path, releases: Sequence[Release]) -> None:
     for release in releases:
         content = fake_release(release)
         if release.sums:
-            place = (mirror / release.path).parent / release.sums
+            sums_file = (mirror / release.path).parent / release.sums
             line = f"{hashlib.new(release.source.digest, content).hexdigest()}  {release.file}\n"
-            by_sums[place] = by_sums.get(place, "") + line
+            by_sums[sums_file] = by_sums.get(sums_file, "") + line
     # Checksums are written first, so that every release in the mirror has them.
-    for place, text in by_sums.items():
-        _write(place, text.encode())
+    for sums_file, text in by_sums.items():
+        _write(sums_file, text.encode())
     for release in missing:
         _write(mirror / release.path, fake_release(release))
 

@@ -24,7 +24,7 @@ from core.support.loopback import LOOPBACK, has_loopback_network
 _UNPRIVILEGED = Path("/proc/sys/net/ipv4/ip_unprivileged_port_start")
 _PRIVILEGED_BELOW = 1024
 _SHARED = "shared address"
-"""In the place of a jump host, which needs no login of its own."""
+"""A placeholder for the jump host; it needs no login of its own."""
 UNUSED_ADDRESS = "127.255.255.253"
 """A loopback address that nothing listens on."""
 
@@ -52,17 +52,17 @@ class SimulatedCloud:
         quota = await self._world.ask("quota", Quota, environment=self._environment)
         if quota.limit is None or quota.used + len(specs) <= quota.limit:
             return []
-        what = f"the quota allows {quota.limit} machines: {quota.used} exist, {len(specs)} more needed"
-        return [Obstacle(what, "declare fewer machines or request a higher quota")]
+        message = f"the quota allows {quota.limit} machines: {quota.used} exist, {len(specs)} more needed"
+        return [Obstacle(message, "declare fewer machines or request a higher quota")]
 
     async def machines(self) -> dict[str, CloudMachine]:
         """All machines of the environment by name."""
-        found = await self._world.ask("machines", list[MachineStatus], environment=self._environment)
-        return {seen.name: _machine(seen) for seen in found}
+        statuses = await self._world.ask("machines", list[MachineStatus], environment=self._environment)
+        return {status.name: _machine(status) for status in statuses}
 
     async def create(self, spec: MachineSpec, report: Report) -> CloudMachine:
         """Create or start the machine; one in error is replaced."""
-        asked = {
+        request = {
             "environment": self._environment,
             "component": spec.component,
             "role": spec.role,
@@ -70,9 +70,9 @@ class SimulatedCloud:
             "host_key": await asyncio.to_thread(_host_key, spec),
             "login_key": spec.login_key,
         }
-        seen = await self._world.ask("create", MachineStatus, wish=asked)
-        report(f"machine {spec.name} is running at {seen.address} (simulated)")
-        return _machine(seen)
+        status = await self._world.ask("create", MachineStatus, wish=request)
+        report(f"machine {spec.name} is running at {status.address} (simulated)")
+        return _machine(status)
 
     async def delete(self, name: str, report: Report) -> None:
         """Remove the machine if it exists."""
@@ -99,9 +99,9 @@ def lowest_port() -> int:
 
 def can_bind(port: int) -> bool:
     """Whether this process has the privilege to listen on a port, in use or not."""
-    with socket.socket() as tried:
+    with socket.socket() as probe:
         try:
-            tried.bind((UNUSED_ADDRESS if has_loopback_network() else LOOPBACK, port))
+            probe.bind((UNUSED_ADDRESS if has_loopback_network() else LOOPBACK, port))
         except PermissionError:
             return False
         except OSError as error:
@@ -115,13 +115,13 @@ def _host_key(spec: MachineSpec) -> str:
     try:
         return spec.host_key.read_text(encoding="utf-8")
     except OSError as error:
-        what = f"the host key of {spec.name} cannot be read: {error.strerror}"
-        raise Trouble(what, where=str(spec.host_key)) from error
+        message = f"the host key of {spec.name} cannot be read: {error.strerror}"
+        raise Trouble(message, where=str(spec.host_key)) from error
 
 
-def _machine(seen: MachineStatus) -> CloudMachine:
-    found = CloudMachine(seen.name, seen.id, seen.status, seen.address, port=seen.port, fault=seen.fault)
-    if has_loopback_network() or seen.address is None:
-        return found
+def _machine(status: MachineStatus) -> CloudMachine:
+    machine = CloudMachine(status.name, status.id, status.status, status.address, port=status.port, fault=status.fault)
+    if has_loopback_network() or status.address is None:
+        return machine
     # All machines share an address: only SSH has a port for each of them, so everything else goes through SSH.
-    return replace(found, floating=LOOPBACK, jump=_SHARED)
+    return replace(machine, floating=LOOPBACK, jump=_SHARED)

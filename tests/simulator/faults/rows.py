@@ -42,7 +42,7 @@ ROWS: tuple[Row, ...] = (
         "SSH never comes up",
         "a deadline; the machine's console is shown; the machine stays",
         (
-            ARRIVAL + "a_machine_that_stays_silent_is_told_with_its_console",
+            ARRIVAL + "an_unreachable_machine_is_reported_with_its_console",
             UNIT + "connection.py::test_a_wait_timeout_reports_the_last_error",
         ),
     ),
@@ -106,7 +106,7 @@ ROWS: tuple[Row, ...] = (
         (
             UNSTEADY + "bursts_of_429_and_503_are_waited_out",
             UNSTEADY + "an_api_that_stays_away_is_told_at_last",
-            "unit/providers/openstack/test_calls.py::test_a_question_is_asked_again_after_what_the_cloud_asked_to_wait",
+            "unit/providers/openstack/test_calls.py::test_a_query_is_retried_after_the_clouds_retry_after",
         ),
     ),
     Row(

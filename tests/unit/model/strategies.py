@@ -131,8 +131,8 @@ def manifests(draw: st.DrawFn, name: str, cluster: str) -> Data:
     )
     data = draw(st.lists(content, max_size=3))
     objects = [
-        {"apiVersion": "example.org/v1", "kind": "Widget", "metadata": {"name": f"w-{number}"}, "spec": {"x": each}}
-        for number, each in enumerate(data)
+        {"apiVersion": "example.org/v1", "kind": "Widget", "metadata": {"name": f"w-{number}"}, "spec": {"x": fields}}
+        for number, fields in enumerate(data)
     ]
     return {"kind": "KubernetesManifest", "name": name, "cluster": cluster, "manifests": objects}
 

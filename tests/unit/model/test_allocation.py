@@ -27,9 +27,9 @@ def test_a_free_port_is_allocated_as_requested() -> None:
 
 
 def test_a_second_pod_with_the_same_port_gets_the_first_free_one() -> None:
-    wanted = [key(80, "a"), key(80, "b"), key(80, "c")]
+    requested = [key(80, "a"), key(80, "b"), key(80, "c")]
 
-    assert list(allocate(wanted, {}).values()) == [80, 1025, 1026]
+    assert list(allocate(requested, {}).values()) == [80, 1025, 1026]
 
 
 @pytest.mark.parametrize("port", [22, 179, 2379, 2380, 6443, 10250, 10256, 9099])
@@ -38,10 +38,14 @@ def test_reserved_ports_are_not_allocated(port: int) -> None:
 
 
 def test_only_available_gateway_ports_are_allocated() -> None:
-    wanted = [key(80, "a"), key(2022, "b"), key(8080, "c")]
-    held = {key(80, "a"): 80}
+    requested = [key(80, "a"), key(2022, "b"), key(8080, "c")]
+    previous = {key(80, "a"): 80}
 
-    assert list(allocate(wanted, held, AvailablePorts(1025, frozenset({2022, 1025}))).values()) == [1026, 1027, 8080]
+    assert list(allocate(requested, previous, AvailablePorts(1025, frozenset({2022, 1025}))).values()) == [
+        1026,
+        1027,
+        8080,
+    ]
 
 
 def test_tcp_and_udp_have_ports_of_their_own() -> None:
@@ -50,22 +54,22 @@ def test_tcp_and_udp_have_ports_of_their_own() -> None:
 
 
 def test_a_released_port_is_free_again() -> None:
-    held = {key(80, "gone"): 80}
+    previous = {key(80, "gone"): 80}
 
-    assert allocate([key(80, "b")], held) == {key(80, "b"): 80}
+    assert allocate([key(80, "b")], previous) == {key(80, "b"): 80}
 
 
 def test_an_allocation_stays_when_an_earlier_key_returns() -> None:
-    held = {key(80, "b"): 80}
+    previous = {key(80, "b"): 80}
 
-    assert allocate([key(80, "a"), key(80, "b")], held) == {key(80, "b"): 80, key(80, "a"): 1025}
+    assert allocate([key(80, "a"), key(80, "b")], previous) == {key(80, "b"): 80, key(80, "a"): 1025}
 
 
 def test_running_out_of_ports_is_reported_with_the_pod() -> None:
-    wanted = [key(port, "many") for port in range(1, LAST + 1)] + [key(80, "late")]
+    requested = [key(port, "many") for port in range(1, LAST + 1)] + [key(80, "late")]
 
     with pytest.raises(NoFreePort, match="publish fewer ports"):
-        allocate(wanted, {})
+        allocate(requested, {})
 
 
 def test_host_ports_are_not_published() -> None:
@@ -75,11 +79,13 @@ def test_host_ports_are_not_published() -> None:
 
 
 @given(st.lists(keys, max_size=30), st.dictionaries(keys, numbers, max_size=30))
-def test_every_port_is_allocated_once_and_never_a_reserved_one(wanted: list[PortKey], held: dict[PortKey, int]) -> None:
-    given_ports = allocate(wanted, held)
-    pairs = [(port, each.protocol) for each, port in given_ports.items()]
+def test_every_port_is_allocated_once_and_never_a_reserved_one(
+    requested: list[PortKey], previous: dict[PortKey, int]
+) -> None:
+    given_ports = allocate(requested, previous)
+    pairs = [(port, port_key.protocol) for port_key, port in given_ports.items()]
 
-    assert given_ports.keys() == set(wanted)
+    assert given_ports.keys() == set(requested)
     assert len(pairs) == len(set(pairs))
     assert all(0 < port <= LAST and port != 22 and port not in RESERVED[protocol] for port, protocol in pairs)
 
@@ -89,10 +95,10 @@ def test_allocated_ports_stay_when_others_are_added(
     first: list[PortKey], later: list[PortKey], random: st.DataObject
 ) -> None:
     before = allocate(first, {})
-    wanted = [*first, *later]
-    random.shuffle(wanted)  # type: ignore[attr-defined]
+    requested = [*first, *later]
+    random.shuffle(requested)  # type: ignore[attr-defined]
 
-    after = allocate(wanted, before)
+    after = allocate(requested, before)
 
-    assert {each: after[each] for each in first} == before
-    assert allocate(wanted, after) == after
+    assert {port_key: after[port_key] for port_key in first} == before
+    assert allocate(requested, after) == after

@@ -19,10 +19,12 @@ from tests.unit.model.samples import HOST_KEY
 CLUSTER: dict[str, Any] = {"kind": "KubernetesCluster", "name": "alpha", "version": "1.36"}
 
 
-def found_in(*components: dict[str, Any], provider: dict[str, Any] | None = None) -> list[tuple[str, str]]:
+def contradictions_of(*components: dict[str, Any], provider: dict[str, Any] | None = None) -> list[tuple[str, str]]:
     """The path and text of all contradictions."""
     data = {"environment": "lab", "provider": provider or {"kind": "simulated"}, "components": components}
-    return [(dotted_path(one.path), one.found) for one in contradictions(Declaration.model_validate(data))]
+    return [
+        (dotted_path(conflict.path), conflict.found) for conflict in contradictions(Declaration.model_validate(data))
+    ]
 
 
 def machine(address: str, **fields: object) -> dict[str, Any]:
@@ -34,24 +36,24 @@ def inventory(*machines: dict[str, Any]) -> dict[str, Any]:
 
 
 def test_two_clusters_in_an_environment_may_not_share_machine_names() -> None:
-    found = found_in(CLUSTER, CLUSTER | {"name": "beta"})
+    conflicts = contradictions_of(CLUSTER, CLUSTER | {"name": "beta"})
 
-    assert found == [
+    assert conflicts == [
         ("components[1].node_pattern", "machine name kube-1, which alpha already uses"),
         ("components[1].gateway_pattern", "machine name gateway-1, which alpha already uses"),
     ]
 
 
 def test_two_clusters_with_patterns_of_their_own_may_use_the_same_ranges() -> None:
-    own = {"name": "beta", "node_pattern": "beta-#", "gateway_pattern": "beta-gateway-#"}
+    patterns = {"name": "beta", "node_pattern": "beta-#", "gateway_pattern": "beta-gateway-#"}
 
-    assert found_in(CLUSTER, CLUSTER | own) == []
+    assert contradictions_of(CLUSTER, CLUSTER | patterns) == []
 
 
 def test_a_docker_host_must_not_share_its_name_with_a_cluster_machine() -> None:
-    found = found_in(CLUSTER, {"kind": "DockerStandaloneHost", "name": "docker", "hostname": "kube-2"})
+    conflicts = contradictions_of(CLUSTER, {"kind": "DockerStandaloneHost", "name": "docker", "hostname": "kube-2"})
 
-    assert found == [("components[1].hostname", "machine name kube-2, which alpha already uses")]
+    assert conflicts == [("components[1].hostname", "machine name kube-2, which alpha already uses")]
 
 
 def docker(*applications: dict[str, Any], **fields: Any) -> dict[str, Any]:
@@ -59,7 +61,7 @@ def docker(*applications: dict[str, Any], **fields: Any) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize(
-    ("fields", "where", "found"),
+    ("fields", "where", "expected"),
     [
         ({"name": "a"}, "name", '"a"'),
         ({"volumes": {"/d": {"kind": "claim", "claim": "a"}}}, "volumes./d.claim", '"a"'),
@@ -74,18 +76,18 @@ def docker(*applications: dict[str, Any], **fields: Any) -> dict[str, Any]:
         ),
     ],
 )
-def test_values_that_docker_would_reject_are_refused(fields: dict[str, Any], where: str, found: str) -> None:
+def test_values_that_docker_would_reject_are_refused(fields: dict[str, Any], where: str, expected: str) -> None:
     path = f"components[0].applications[0].{where}"
-    assert found_in(docker({"name": "site", "image": "a"} | fields)) == [(path, found)]
+    assert contradictions_of(docker({"name": "site", "image": "a"} | fields)) == [(path, expected)]
 
 
 def test_dockers_minimum_values_are_allowed() -> None:
     least = {"limits": {"memory": "6Mi", "cpu": "10m"}, "requests": {"memory": "6Mi"}}
-    assert found_in(docker({"name": "ab", "image": "a", "resources": least})) == []
+    assert contradictions_of(docker({"name": "ab", "image": "a", "resources": least})) == []
 
 
 @pytest.mark.parametrize(
-    ("fields", "where", "found"),
+    ("fields", "where", "expected"),
     [
         ({"container_cidr": "172.17.8.0/24"}, "container_cidr", "overlaps the range of Docker's bridge, 172.17.0.0/16"),
         ({"bridge_cidr": "172.29.0.0/16"}, "container_cidr", "overlaps the range of Docker's bridge, 172.29.0.0/16"),
@@ -94,20 +96,20 @@ def test_dockers_minimum_values_are_allowed() -> None:
         ({"container_cidr": "10.9.0.0/28"}, "container_cidr", "has room for 5 applications"),
     ],
 )
-def test_ranges_of_a_docker_host_are_free_and_large_enough(fields: dict[str, str], where: str, found: str) -> None:
+def test_ranges_of_a_docker_host_are_free_and_large_enough(fields: dict[str, str], where: str, expected: str) -> None:
     applications = [{"name": f"site-{number}", "image": "a"} for number in range(6)]
     host = docker(*applications, **fields)
-    ((path, said),) = found_in(host, provider={"kind": "nspawn", "subnet": "10.77.0.0/24"})
+    ((path, message),) = contradictions_of(host, provider={"kind": "nspawn", "subnet": "10.77.0.0/24"})
     assert path == f"components[0].{where}"
-    assert found in said
+    assert expected in message
     free = docker(*applications, container_cidr="172.17.8.0/24", bridge_cidr="10.9.0.0/24")
-    assert found_in(free, provider={"kind": "nspawn", "subnet": "10.77.0.0/24"}) == []
+    assert contradictions_of(free, provider={"kind": "nspawn", "subnet": "10.77.0.0/24"}) == []
 
 
 @pytest.mark.parametrize("mirror", ["https://m.example.org/?a=b", "https://m.example.org/#a", "http://my_mirror:5000"])
 def test_a_mirror_with_which_docker_would_not_start_is_refused(mirror: str) -> None:
-    found = found_in(docker(registry={"mirror": mirror}))
-    assert found == [("components[0].registry.mirror", f'"{mirror}"')]
+    conflicts = contradictions_of(docker(registry={"mirror": mirror}))
+    assert conflicts == [("components[0].registry.mirror", f'"{mirror}"')]
 
 
 def test_a_docker_host_takes_claims_and_the_same_port_twice_but_no_colon_in_a_path() -> None:
@@ -116,15 +118,17 @@ def test_a_docker_host_takes_claims_and_the_same_port_twice_but_no_colon_in_a_pa
         {"name": "one", "image": "a", "ports": ports, "volumes": {"/d": {"kind": "claim", "claim": "data"}}},
         {"name": "two", "image": "b", "ports": ports, "volumes": {"/d": {"kind": "host-path", "path": "/srv/a:b"}}},
     ]
-    found = found_in({"kind": "DockerStandaloneHost", "name": "docker", "applications": applications})
+    conflicts = contradictions_of({"kind": "DockerStandaloneHost", "name": "docker", "applications": applications})
 
-    assert found == [("components[0].applications[1].volumes./d.path", '"/srv/a:b"')]
+    assert conflicts == [("components[0].applications[1].volumes./d.path", '"/srv/a:b"')]
 
 
 def test_an_application_on_a_docker_host_has_a_name_that_docker_takes() -> None:
-    found = found_in({"kind": "DockerStandaloneHost", "name": "docker", "applications": [{"name": "a", "image": "a"}]})
+    conflicts = contradictions_of(
+        {"kind": "DockerStandaloneHost", "name": "docker", "applications": [{"name": "a", "image": "a"}]}
+    )
 
-    assert found == [("components[0].applications[0].name", '"a"')]
+    assert conflicts == [("components[0].applications[0].name", '"a"')]
 
 
 def test_tcp_and_udp_ports_do_not_conflict() -> None:
@@ -132,42 +136,44 @@ def test_tcp_and_udp_ports_do_not_conflict() -> None:
     applications = [{"name": "dns", "image": "dns", "ports": ports}]
 
     assert (
-        found_in(CLUSTER, {"kind": "KubernetesPod", "name": "p", "cluster": "alpha", "applications": applications})
+        contradictions_of(
+            CLUSTER, {"kind": "KubernetesPod", "name": "p", "cluster": "alpha", "applications": applications}
+        )
         == []
     )
 
 
-def test_machines_of_an_inventory_are_told_apart() -> None:
+def test_inventory_machines_must_be_unique() -> None:
     provider = inventory(machine("10.0.0.1", name="a"), machine("10.0.0.1", name="a"), machine("10.0.0.1", port=2222))
 
-    assert found_in(provider=provider) == [
+    assert contradictions_of(provider=provider) == [
         ("provider.machines[1].name", '"a" again'),
         ("provider.machines[1].address", '"10.0.0.1 port 22" again'),
     ]
 
 
-def test_a_jump_leads_to_another_machine_of_the_inventory() -> None:
+def test_a_jump_must_name_another_inventory_machine() -> None:
     provider = inventory(
         machine("10.0.0.1", jump="10.0.0.2"), machine("10.0.0.2", jump="10.0.0.1"), machine("h", jump="x")
     )
 
-    assert found_in(provider=provider) == [
+    assert contradictions_of(provider=provider) == [
         ("provider.machines[0].jump", '"10.0.0.2", which leads back to 10.0.0.1'),
         ("provider.machines[1].jump", '"10.0.0.1", which leads back to 10.0.0.2'),
         ("provider.machines[2].jump", '"x"'),
     ]
 
 
-def test_a_pod_range_keeps_clear_of_the_inventorys_addresses() -> None:
-    found = found_in(CLUSTER, provider=inventory(machine("192.168.7.1")))
+def test_a_pod_range_must_not_overlap_inventory_addresses() -> None:
+    conflicts = contradictions_of(CLUSTER, provider=inventory(machine("192.168.7.1")))
 
-    assert [path for path, _ in found] == ["components[0].pod_cidr"]
+    assert [path for path, _ in conflicts] == ["components[0].pod_cidr"]
 
 
-def test_a_subnet_has_room_for_every_machine_there_may_be() -> None:
+def test_a_subnet_must_fit_the_maximum_number_of_machines() -> None:
     big = CLUSTER | {"workers": {"count": 1, "max": 300}}
 
-    assert found_in(big, provider={"kind": "nspawn"}) == [
+    assert contradictions_of(big, provider={"kind": "nspawn"}) == [
         ("provider.subnet", "10.77.0.0/24, which has room for 253 machines")
     ]
 
@@ -180,16 +186,16 @@ def test_a_login_needs_a_key_file_or_the_agent() -> None:
     bastion = bare | {"agent": True, "passphrase": secret}
     openstack = {"kind": "openstack", "cloud": "c", "reach": "bastion", "bastion": bastion}
 
-    assert found_in(provider=lists) == [("provider.machines[0].key_file", "nothing")]
-    assert found_in(provider=openstack) == [("provider.bastion.key_file", "nothing")]
-    assert found_in(provider=configured) == []
+    assert contradictions_of(provider=lists) == [("provider.machines[0].key_file", "nothing")]
+    assert contradictions_of(provider=openstack) == [("provider.bastion.key_file", "nothing")]
+    assert contradictions_of(provider=configured) == []
 
 
 def test_openstack_needs_a_flavor_and_an_image_from_somewhere() -> None:
     provider = {"kind": "openstack", "cloud": "c", "flavor": "m1", "access": ["203.0.113.0/24"]}
 
-    assert [path for path, _ in found_in(CLUSTER, provider=provider)] == ["components[0].instance.image"]
-    assert found_in(CLUSTER | {"instance": {"image": "debian"}}, provider=provider) == []
+    assert [path for path, _ in contradictions_of(CLUSTER, provider=provider)] == ["components[0].instance.image"]
+    assert contradictions_of(CLUSTER | {"instance": {"image": "debian"}}, provider=provider) == []
 
 
 def test_an_environment_with_contradictions_cannot_be_created() -> None:
@@ -235,8 +241,8 @@ def test_every_field_describes_its_allowed_values() -> None:
 def test_gateways_share_only_an_address_that_they_can_take(
     provider: dict[str, Any], address: str, usable: bool
 ) -> None:
-    found = found_in(CLUSTER | {"gateways": {"address": address}}, provider=provider)
-    assert found == ([] if usable else [("components[0].gateways.address", address)])
+    conflicts = contradictions_of(CLUSTER | {"gateways": {"address": address}}, provider=provider)
+    assert conflicts == ([] if usable else [("components[0].gateways.address", address)])
 
 
 @pytest.mark.parametrize(

@@ -30,16 +30,19 @@ DEFAULTS = {
 """What a document may replace; everything else that is set belongs to `core/model/checks/reserved_options.py`."""
 
 
-def found(version: str = "1.36", **fields: Any) -> list[str]:
+def messages_for(version: str = "1.36", **fields: Any) -> list[str]:
     cluster = KubernetesCluster.model_validate({"name": "alpha", "version": version} | fields)
-    return [f"{dotted_path(one.path)}: {one.found}; {one.allowed}" for one in daemon_contradictions(cluster, ())]
+    return [
+        f"{dotted_path(conflict.path)}: {conflict.found}; {conflict.allowed}"
+        for conflict in daemon_contradictions(cluster, ())
+    ]
 
 
 def test_the_example_of_the_docs_is_accepted_by_every_version() -> None:
     page = Path(__file__).parents[3].joinpath("docs/guides/kubernetes-settings.md").read_text(encoding="utf-8")
     example = yaml.safe_load(page[page.index("    daemons:") :].partition("```")[0])
     for version in VERSIONS:
-        assert found(version, **example) == []
+        assert messages_for(version, **example) == []
 
 
 @pytest.mark.parametrize(
@@ -57,8 +60,8 @@ def test_the_example_of_the_docs_is_accepted_by_every_version() -> None:
         ({"feature_gates": {"NoSuchGate": True}}, "`NoSuchGate`, which Kubernetes 1.36 does not have"),
     ],
 )  # fmt: skip
-def test_what_a_daemon_would_refuse_is_refused_before(daemons: dict[str, Any], problem: str) -> None:
-    (only,) = found(daemons=daemons)
+def test_options_that_a_daemon_would_reject_are_refused(daemons: dict[str, Any], problem: str) -> None:
+    (only,) = messages_for(daemons=daemons)
     assert only.startswith(f"daemons.{next(iter(daemons))}.")
     assert problem in only
 
@@ -70,10 +73,10 @@ def test_a_flag_stays_in_its_line_of_the_unit(flags: dict[str, Any]) -> None:
 
 
 def test_admission_plug_ins_are_those_of_the_version() -> None:
-    assert found(api={"admission": {"AlwaysPullImages": {}}}) == []
-    (unknown,) = found(api={"admission": {"AlwaysPullImage": {}}})
+    assert messages_for(api={"admission": {"AlwaysPullImages": {}}}) == []
+    (unknown,) = messages_for(api={"admission": {"AlwaysPullImage": {}}})
     assert "did you mean `AlwaysPullImages`?" in unknown
-    assert "`api.pod_security` instead" in found(api={"admission": {"PodSecurity": {}}})[0]
+    assert "`api.pod_security` instead" in messages_for(api={"admission": {"PodSecurity": {}}})[0]
 
 
 def test_a_version_that_lacks_a_used_gate_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -81,12 +84,12 @@ def test_a_version_that_lacks_a_used_gate_is_refused(tmp_path: Path, monkeypatch
         (tmp_path / f"{version}.json").write_text(json.dumps({"feature_gates": gates}))
     monkeypatch.setattr(core.model.checks.daemons, "_FOLDER", tmp_path)
     core.model.checks.daemons._options.cache_clear()
-    assert found("1.36.4", daemons={"feature_gates": {"Old": True}}) == []
-    assert "which Kubernetes 1.37 does not have" in found("1.37", daemons={"feature_gates": {"Old": True}})[0]
+    assert messages_for("1.36.4", daemons={"feature_gates": {"Old": True}}) == []
+    assert "which Kubernetes 1.37 does not have" in messages_for("1.37", daemons={"feature_gates": {"Old": True}})[0]
     core.model.checks.daemons._options.cache_clear()
 
 
-def test_everything_that_gondolier_sets_is_taken(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_option_that_gondolier_sets_is_reserved(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("core.cluster.daemons.control_plane._certificates", lambda *_: ())
     monkeypatch.setattr("core.cluster.spec.blueprint.Blueprint.kubeconfig", lambda *_, **__: b"")
     plan = blueprint()

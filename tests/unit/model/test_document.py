@@ -20,7 +20,7 @@ from tests.unit.model.samples import EXAMPLE, HOST_KEY, example
 from tests.unit.model.strategies import Data, environments
 
 
-def test_the_issues_example_is_read_with_the_originals_defaults() -> None:
+def test_the_example_is_parsed_with_its_defaults() -> None:
     environment = example()
     (cluster,), (pod,) = environment.clusters(), environment.pods("alpha")
     (application,) = pod.applications
@@ -65,7 +65,7 @@ def test_a_count_above_the_usual_maximum_raises_a_maximum_that_is_not_given() ->
     assert environment.clusters()[0].workers.max == 7
 
 
-def test_a_port_is_internal_unless_it_says_otherwise() -> None:
+def test_a_port_is_internal_by_default() -> None:
     environment = parse(EXAMPLE.replace("{port: 80, scope: public}", "{port: 80}"))
 
     assert environment.pods()[0].applications[0].ports[0].scope is Scope.INTERNAL
@@ -92,7 +92,7 @@ def test_texts_that_other_parsers_convert_stay_texts() -> None:
     }
 
 
-def test_an_inventory_machine_keeps_its_pinned_key_without_the_comment_being_taken_for_it() -> None:
+def test_an_inventory_machine_keeps_its_pinned_key_apart_from_the_comment() -> None:
     environment = parse(
         "environment: lab\nprovider:\n  kind: inventory\n  machines:\n"
         f"    - {{address: 10.0.0.5, key_file: ~/.ssh/id_ed25519, host_key: {HOST_KEY} root@five}}\n"
@@ -123,18 +123,18 @@ def test_an_environment_may_be_empty() -> None:
 def test_a_dumped_environment_parses_to_an_equal_one(data: Data) -> None:
     environment = Environment.model_validate(data)
 
-    written = dump(environment)
+    dumped = dump(environment)
 
-    assert parse(written) == environment
-    assert dump(parse(written)) == written
+    assert parse(dumped) == environment
+    assert dump(parse(dumped)) == dumped
 
 
-def test_a_dump_says_the_counts_that_scaling_changes_and_leaves_other_defaults_out() -> None:
+def test_a_dump_keeps_scalable_counts_and_omits_other_defaults() -> None:
     cluster = KubernetesCluster(name="alpha", version="1.36")
-    written = dump(Environment(environment="lab", provider=Nspawn(), components=(cluster,)))
+    dumped = dump(Environment(environment="lab", provider=Nspawn(), components=(cluster,)))
 
-    assert "workers: {count: 2, max: 3}" in written
-    assert "dns" not in written
+    assert "workers: {count: 2, max: 3}" in dumped
+    assert "dns" not in dumped
 
 
 def test_a_reference_to_a_secret_is_kept_and_never_followed() -> None:

@@ -33,7 +33,9 @@ def answered(text: str) -> None:
         environment = parse(text)
     except DocumentError as error:
         assert error.problems
-        assert all(one.line >= 1 and one.field and one.found and one.allowed for one in error.problems)
+        assert all(
+            problem.line >= 1 and problem.field and problem.found and problem.allowed for problem in error.problems
+        )
     else:
         assert parse(dump(environment)) == environment
 

@@ -27,27 +27,27 @@ def test_edits_of_different_fields_are_combined() -> None:
     theirs = changed("count: 2", "count: 4").replace(
         "  - kind: Kub", "  - {kind: DockerStandaloneHost, name: box}\n  - kind: Kub"
     )
-    found = merge_documents(BASE, mine, theirs)
-    assert found.collisions == ()
-    declared = parse(found.text)
+    merged = merge_documents(BASE, mine, theirs)
+    assert merged.collisions == ()
+    declared = parse(merged.text)
     assert declared.clusters()[0].workers.count == 4
     assert [component.name for component in declared.components] == ["alpha", "box", "web"]
-    assert "nginx:1.30" in found.text
+    assert "nginx:1.30" in merged.text
 
 
 def test_a_field_changed_by_both_is_reported_and_stays_mine() -> None:
     mine = changed("count: 2", "count: 3").replace("port: 80,", "port: 80, protocol: UDP,")
-    found = merge_documents(BASE, mine, changed("count: 2", "count: 4"))
-    assert found.collisions == ("components[alpha].workers.count: was 2, yours is 3, theirs is 4",)
-    assert found.text == mine
+    merged = merge_documents(BASE, mine, changed("count: 2", "count: 4"))
+    assert merged.collisions == ("components[alpha].workers.count: was 2, yours is 3, theirs is 4",)
+    assert merged.text == mine
 
 
 def test_removing_and_changing_the_same_field_collides() -> None:
-    gone = BASE[: BASE.index("  - kind: KubernetesPod")]
-    found = merge_documents(BASE, changed("nginx:1.29", "nginx:1.30"), gone)
-    assert len(found.collisions) == 1
-    assert found.collisions[0].startswith("components[web]: was {kind: KubernetesPod,")
-    assert found.collisions[0].endswith("theirs is nothing")
+    without_pod = BASE[: BASE.index("  - kind: KubernetesPod")]
+    merged = merge_documents(BASE, changed("nginx:1.29", "nginx:1.30"), without_pod)
+    assert len(merged.collisions) == 1
+    assert merged.collisions[0].startswith("components[web]: was {kind: KubernetesPod,")
+    assert merged.collisions[0].endswith("theirs is nothing")
 
 
 def test_the_text_is_unchanged_if_only_one_side_changed() -> None:
@@ -57,6 +57,6 @@ def test_the_text_is_unchanged_if_only_one_side_changed() -> None:
 
 
 def test_invalid_yaml_is_not_merged() -> None:
-    found = merge_documents(BASE, "}{", BASE)
-    assert (found.text, len(found.collisions)) == ("}{", 1)
+    merged = merge_documents(BASE, "}{", BASE)
+    assert (merged.text, len(merged.collisions)) == ("}{", 1)
     assert merge_documents("", BASE, "").text == BASE

@@ -115,13 +115,13 @@ CHANGES: list[tuple[str, str, int, str, str, str]] = [
 def test_a_mistake_is_reported_with_line_field_and_allowed_values(
     change: tuple[str, str, int, str, str, str],
 ) -> None:
-    old, new, line, field, found, allowed = change
+    old, new, line, field, expected, allowed = change
     assert old in EXAMPLE
 
     problem = only(EXAMPLE.replace(old, new, 1))
 
     assert (problem.file, problem.line, problem.field) == ("lab.yaml", line, field)
-    assert found in problem.found
+    assert expected in problem.found
     assert allowed in problem.allowed
 
 
@@ -160,13 +160,13 @@ UNREADABLE: list[tuple[str, int, str, str]] = [
 ]  # fmt: skip
 
 
-@pytest.mark.parametrize(("text", "line", "found", "allowed"), UNREADABLE)
-def test_invalid_text_is_rejected_with_a_message(text: str, line: int, found: str, allowed: str) -> None:
+@pytest.mark.parametrize(("text", "line", "expected", "allowed"), UNREADABLE)
+def test_invalid_text_is_rejected_with_a_message(text: str, line: int, expected: str, allowed: str) -> None:
     problem = only(text)
 
-    assert found in problem.found
+    assert expected in problem.found
     assert allowed in problem.allowed
-    assert problem.line == line or "values" in found
+    assert problem.line == line or "values" in expected
 
 
 def test_all_mistakes_are_reported_sorted_by_line() -> None:
@@ -223,27 +223,27 @@ LEAKS = [
 ]
 
 
-@pytest.mark.parametrize("written", LEAKS)
-def test_a_secret_written_in_a_document_is_refused_and_never_repeated(written: str) -> None:
-    problems = problems_of(EXAMPLE.replace(NETWORK, written))
+@pytest.mark.parametrize("snippet", LEAKS)
+def test_a_secret_written_in_a_document_is_refused_and_never_repeated(snippet: str) -> None:
+    problems = problems_of(EXAMPLE.replace(NETWORK, snippet))
 
     assert problems
     assert SECRET not in "\n".join(map(repr, problems))
 
 
 @pytest.mark.parametrize("field", ["passphrase", "sudo_password"])
-@pytest.mark.parametrize("written", [SECRET, f"{{{SECRET}: x}}", f"{{file: {SECRET}}}", f"!!int {SECRET}"])
-def test_a_secret_of_a_login_is_refused_and_never_repeated(field: str, written: str) -> None:
-    machine = f"{{address: a, key_file: /k, host_key: {HOST_KEY}, {field}: {written}}}"
+@pytest.mark.parametrize("snippet", [SECRET, f"{{{SECRET}: x}}", f"{{file: {SECRET}}}", f"!!int {SECRET}"])
+def test_a_secret_of_a_login_is_refused_and_never_repeated(field: str, snippet: str) -> None:
+    machine = f"{{address: a, key_file: /k, host_key: {HOST_KEY}, {field}: {snippet}}}"
     problems = problems_of(EXAMPLE.replace("{kind: nspawn}", f"{{kind: inventory, machines: [{machine}]}}"))
 
-    assert [one.field.partition(f".{field}")[0] for one in problems] == ["provider.machines[0]"]
+    assert [problem.field.partition(f".{field}")[0] for problem in problems] == ["provider.machines[0]"]
     assert SECRET not in "\n".join(map(repr, problems))
 
 
-@pytest.mark.parametrize("written", ["env: {PASSWORD: 4711}", 'env: {"PASSWORD=4711": x}', "env: [PASSWORD=4711]"])
-def test_a_value_in_env_is_never_shown(written: str) -> None:
-    problem = only(EXAMPLE.replace("name: site", f"name: site, {written}"))
+@pytest.mark.parametrize("snippet", ["env: {PASSWORD: 4711}", 'env: {"PASSWORD=4711": x}', "env: [PASSWORD=4711]"])
+def test_a_value_in_env_is_never_shown(snippet: str) -> None:
+    problem = only(EXAMPLE.replace("name: site", f"name: site, {snippet}"))
 
     assert "4711" not in repr(problem)
 
@@ -257,14 +257,16 @@ def test_a_private_key_instead_of_a_host_key_is_not_shown() -> None:
 
 
 @given(st.integers(0, len(EXAMPLE)), st.integers(0, 12), st.text(max_size=8))
-def test_any_edit_results_in_problems_or_an_environment(start: int, length: int, written: str) -> None:
-    text = EXAMPLE[:start] + written + EXAMPLE[start + length :]
+def test_any_edit_results_in_problems_or_an_environment(start: int, length: int, snippet: str) -> None:
+    text = EXAMPLE[:start] + snippet + EXAMPLE[start + length :]
 
     try:
         environment = parse(text)
     except DocumentError as error:
         assert error.problems
-        assert all(one.line >= 1 and one.field and one.found and one.allowed for one in error.problems)
+        assert all(
+            problem.line >= 1 and problem.field and problem.found and problem.allowed for problem in error.problems
+        )
     else:
         assert parse(dump(environment)) == environment
 

@@ -20,8 +20,8 @@ def published(scope: Scope, port: int = 80, allocated: int = 1025) -> PublishedP
 
 
 def places(scope: Scope, *gateways: GatewayAddress) -> list[tuple[str, int, Scope]]:
-    found = endpoints("web", "site", [published(scope)], CLUSTER_IP, gateways)
-    return [(one.address, one.port, one.scope) for one in found]
+    all_endpoints = endpoints("web", "site", [published(scope)], CLUSTER_IP, gateways)
+    return [(endpoint.address, endpoint.port, endpoint.scope) for endpoint in all_endpoints]
 
 
 HOST_PLACE = ("127.0.0.1", 80, Scope.HOST)
@@ -29,9 +29,9 @@ INTERNAL_PLACE = (CLUSTER_IP, 1025, Scope.INTERNAL)
 
 
 def test_a_host_port_is_reached_in_its_pod_and_needs_no_service() -> None:
-    found = endpoints("web", "site", [published(Scope.HOST)], None, [FLOATING])
+    all_endpoints = endpoints("web", "site", [published(Scope.HOST)], None, [FLOATING])
 
-    assert found == [Endpoint("web", "site", "127.0.0.1", 80, Scope.HOST, Scope.HOST, 80, Protocol.TCP)]
+    assert all_endpoints == [Endpoint("web", "site", "127.0.0.1", 80, Scope.HOST, Scope.HOST, 80, Protocol.TCP)]
 
 
 def test_an_internal_port_is_reached_at_the_service_and_in_the_pod() -> None:
@@ -95,10 +95,10 @@ def test_the_number_of_endpoints_follows_from_scope_and_gateways(scope: Scope, g
         Scope.CLOUD: 2 + len(gateways),
         Scope.PUBLIC: 2 + len(gateways) + (floating or len(gateways)),
     }
-    found = endpoints("web", "site", [published(scope)], CLUSTER_IP, gateways)
+    all_endpoints = endpoints("web", "site", [published(scope)], CLUSTER_IP, gateways)
 
-    assert len(found) == expected[scope]
-    assert all(scope.includes(one.scope) for one in found)
+    assert len(all_endpoints) == expected[scope]
+    assert all(scope.includes(endpoint.scope) for endpoint in all_endpoints)
 
 
 @pytest.mark.parametrize(
@@ -108,34 +108,34 @@ def test_the_number_of_endpoints_follows_from_scope_and_gateways(scope: Scope, g
 def test_the_nearest_endpoint_depends_on_what_caller_and_target_share(
     same_pod: bool, same_cluster: bool, address: str
 ) -> None:
-    found = endpoints("web", "site", [published(Scope.PUBLIC)], CLUSTER_IP, [FIXED, FLOATING])
-    near = nearest(found, closest_scope(same_pod=same_pod, same_cluster=same_cluster), 80)
+    all_endpoints = endpoints("web", "site", [published(Scope.PUBLIC)], CLUSTER_IP, [FIXED, FLOATING])
+    near = nearest(all_endpoints, closest_scope(same_pod=same_pod, same_cluster=same_cluster), 80)
 
     assert near is not None
     assert near.address == address
 
 
 def test_what_is_not_visible_from_outside_has_no_endpoint_there() -> None:
-    found = endpoints("web", "site", [published(Scope.INTERNAL)], CLUSTER_IP, [FLOATING])
+    all_endpoints = endpoints("web", "site", [published(Scope.INTERNAL)], CLUSTER_IP, [FLOATING])
 
-    assert nearest(found, Scope.CLOUD, 80) is None
-    assert nearest(found, Scope.HOST, 81) is None
-    assert nearest(found, Scope.HOST, 80, Protocol.UDP) is None
+    assert nearest(all_endpoints, Scope.CLOUD, 80) is None
+    assert nearest(all_endpoints, Scope.HOST, 81) is None
+    assert nearest(all_endpoints, Scope.HOST, 80, Protocol.UDP) is None
 
 
 @given(gateway_lists, st.randoms(use_true_random=False), st.sampled_from(Scope))
 def test_the_nearest_endpoint_is_the_same_in_whatever_order_they_come(
     gateways: list[GatewayAddress], random: st.DataObject, closest: Scope
 ) -> None:
-    found = endpoints("web", "site", [published(Scope.PUBLIC)], CLUSTER_IP, gateways)
-    shuffled = list(found)
+    all_endpoints = endpoints("web", "site", [published(Scope.PUBLIC)], CLUSTER_IP, gateways)
+    shuffled = list(all_endpoints)
     random.shuffle(shuffled)  # type: ignore[attr-defined]
 
-    assert nearest(shuffled, closest, 80) == nearest(found, closest, 80)
+    assert nearest(shuffled, closest, 80) == nearest(all_endpoints, closest, 80)
 
 
 @pytest.mark.parametrize(
-    ("port", "protocol", "scope", "said"),
+    ("port", "protocol", "scope", "summary"),
     [
         (80, Protocol.TCP, Scope.PUBLIC, "site http://10.0.0.9:1025 (public)"),
         (8443, Protocol.TCP, Scope.CLOUD, "site https://10.0.0.9:1025 (cloud)"),
@@ -144,5 +144,5 @@ def test_the_nearest_endpoint_is_the_same_in_whatever_order_they_come(
         (5432, Protocol.TCP, Scope.PUBLIC, "site 10.0.0.9:1025/TCP (public)"),
     ],
 )
-def test_a_report_contains_a_url_for_web_servers(port: int, protocol: Protocol, scope: Scope, said: str) -> None:
-    assert Endpoint("web", "site", "10.0.0.9", 1025, scope, scope, port, protocol).summary == said
+def test_a_report_contains_a_url_for_web_servers(port: int, protocol: Protocol, scope: Scope, summary: str) -> None:
+    assert Endpoint("web", "site", "10.0.0.9", 1025, scope, scope, port, protocol).summary == summary

@@ -27,7 +27,7 @@ def test_short_image_names_belong_to_docker_hub(image: str, full: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("server", "image", "shown"),
+    ("server", "image", "is_sent"),
     [
         ("docker.io", "nginx:1.29", True),
         ("docker.io", "me/app:1", True),
@@ -39,12 +39,12 @@ def test_short_image_names_belong_to_docker_hub(image: str, full: str) -> None:
     ],
 )
 def test_each_registry_gets_only_its_own_credentials(
-    monkeypatch: pytest.MonkeyPatch, server: str, image: str, shown: bool
+    monkeypatch: pytest.MonkeyPatch, server: str, image: str, is_sent: bool
 ) -> None:
     monkeypatch.setenv("WORD", "secret")
     credentials = Credentials.model_validate({"server": server, "username": "me", "password": {"env": "WORD"}})
-    wanted = {"username": "me", "password": "secret"} if shown else None
-    assert authentication(image, credentials) == wanted
+    expected = {"username": "me", "password": "secret"} if is_sent else None
+    assert authentication(image, credentials) == expected
 
 
 @pytest.mark.parametrize(

@@ -47,8 +47,8 @@ def test_a_cluster_on_real_machines_serves_host_names() -> None:
 def test_mistakes_are_named_with_their_reason(text: str, problem: str) -> None:
     with pytest.raises(DocumentError) as error:
         parse(text)
-    (found,) = error.value.problems
-    assert problem in str(found)
+    (reported,) = error.value.problems
+    assert problem in str(reported)
 
 
 def test_a_missing_context_is_the_only_mistake() -> None:

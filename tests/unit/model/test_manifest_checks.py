@@ -25,7 +25,7 @@ def manifest(*objects: Any, name: str = "base", cluster: str = "alpha") -> Any:
 
 
 def paths(*components: Any) -> list[tuple[Any, ...]]:
-    return [one.path[2:] for one in contradictions(declare(*components))]
+    return [conflict.path[2:] for conflict in contradictions(declare(*components))]
 
 
 def test_valid_objects_have_no_contradictions() -> None:
@@ -82,13 +82,13 @@ def test_its_cluster_is_one_of_the_document() -> None:
         ("/", False),
     ],
 )
-def test_a_path_is_permitted_below_one_that_is(path: str, good: bool) -> None:
+def test_a_path_is_permitted_below_an_allowed_directory(path: str, good: bool) -> None:
     assert is_permitted(path, ["/srv"]) is good
     assert is_permitted(path, ["/"])
     assert not is_permitted(path, [])
 
 
-def test_directories_are_held_against_the_list_on_pods_hosts_and_in_raw_objects() -> None:
+def test_host_paths_are_checked_in_pods_hosts_and_manifests() -> None:
     volume = {"kind": "host-path", "path": "/etc"}
     application = {"name": "a", "image": "a", "volumes": {"/d": volume, "/e": volume | {"path": "/srv/a"}}}
     volumes = [{"name": "x", "hostPath": {"path": "/proc"}}, {"name": "y", "emptyDir": {}}]
@@ -98,10 +98,10 @@ def test_directories_are_held_against_the_list_on_pods_hosts_and_in_raw_objects(
         {"kind": "DockerStandaloneHost", "name": "box", "applications": [application]},
         manifest(raw),
     )
-    found = list(host_path_contradictions(declared, ["/srv", "/data"]))
-    assert [(one.path, one.found) for one in found] == [
+    conflicts = list(host_path_contradictions(declared, ["/srv", "/data"]))
+    assert [(conflict.path, conflict.found) for conflict in conflicts] == [
         (("components", 1, "applications", 0, "volumes", "/d", "path"), '"/etc"'),
         (("components", 2, "applications", 0, "volumes", "/d", "path"), '"/etc"'),
         (("components", 3, "manifests", 0, "spec", "volumes", 0, "hostPath", "path"), '"/proc"'),
     ]
-    assert all("/srv, /data" in one.allowed for one in found)
+    assert all("/srv, /data" in conflict.allowed for conflict in conflicts)

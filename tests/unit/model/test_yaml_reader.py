@@ -45,25 +45,25 @@ WRITTEN = (
 @pytest.mark.skipif(shutil.which("kubectl") is None, reason="needs kubectl")
 def test_values_of_an_object_are_what_kubectl_reads() -> None:
     fields = "".join(f"  f{number}: {text}\n" for number, text in enumerate(WRITTEN))
-    asked = "apiVersion: example.org/v1\nkind: Widget\nmetadata: {name: a}\nspec:\n" + fields
+    manifest = "apiVersion: example.org/v1\nkind: Widget\nmetadata: {name: a}\nspec:\n" + fields
     command = ["kubectl", "label", "--local", "-f", "-", "-o", "json", "a=b"]
-    done = subprocess.run(command, input=asked, capture_output=True, text=True, check=True)
-    theirs = {text: json.loads(done.stdout)["spec"][f"f{number}"] for number, text in enumerate(WRITTEN)}
+    done = subprocess.run(command, input=manifest, capture_output=True, text=True, check=True)
+    by_kubectl = {text: json.loads(done.stdout)["spec"][f"f{number}"] for number, text in enumerate(WRITTEN)}
 
-    ours = {text: object_scalar(text, ("spec", "f")) for text in WRITTEN}
+    by_us = {text: object_scalar(text, ("spec", "f")) for text in WRITTEN}
 
-    assert json.dumps(ours) == json.dumps(theirs)
+    assert json.dumps(by_us) == json.dumps(by_kubectl)
 
 
 def test_raw_objects_have_kubectls_values_and_texts_where_kubernetes_takes_texts_only() -> None:
-    found = manifests_of(
+    objects = manifests_of(
         "{apiVersion: v1, kind: ConfigMap, metadata: {name: a, labels: {old: no}}, data: {start: 0022, on: yes},"
         " spec: {defaultMode: 0400, hostNetwork: no, args: [on, 0x1F], env: [{name: A, value: off}], y: 1e3}}"
     )
 
-    assert found["metadata"]["labels"] == {"old": "no"}
-    assert found["data"] == {"start": "0022", "on": "yes"}
-    assert found["spec"] == {
+    assert objects["metadata"]["labels"] == {"old": "no"}
+    assert objects["data"] == {"start": "0022", "on": "yes"}
+    assert objects["spec"] == {
         "defaultMode": 256,
         "hostNetwork": False,
         "args": ["on", "0x1F"],
@@ -74,9 +74,9 @@ def test_raw_objects_have_kubectls_values_and_texts_where_kubernetes_takes_texts
 
 @given(st.sampled_from(WRITTEN) | st.text(st.sampled_from("01._+-eExoyn:"), max_size=5))
 def test_a_written_text_is_read_as_text_by_all_parsers(text: str) -> None:
-    written = to_yaml({"a": [text]})
+    dumped = to_yaml({"a": [text]})
 
-    assert read(written).data == read(written, object_scalar).data == {"a": [text]}
+    assert read(dumped).data == read(dumped, object_scalar).data == {"a": [text]}
 
 
 def test_a_stored_document_keeps_the_texts_of_its_objects() -> None:
@@ -103,7 +103,7 @@ def test_a_number_that_is_not_finite_is_a_mistake() -> None:
     text = f"a: {'9' * 400}.0\nb: {'9' * 5000}\n"
     tree = read(text)
 
-    assert [(one.line, one.found) for one in tree.mistakes] == [(1, "a number that is not finite")]
+    assert [(problem.line, problem.found) for problem in tree.mistakes] == [(1, "a number that is not finite")]
     assert tree.data["b"] == "9" * 5000
     assert read("a: .inf", object_scalar).mistakes[0].found == "a number that is not finite"
 
@@ -132,31 +132,31 @@ LOOK_ALIKES = [
 ]
 
 
-@pytest.mark.parametrize(("old", "new", "line", "found", "allowed"), LOOK_ALIKES)
+@pytest.mark.parametrize(("old", "new", "line", "expected", "allowed"), LOOK_ALIKES)
 def test_a_look_alike_character_is_reported_with_its_column(
-    old: str, new: str, line: int, found: str, allowed: str
+    old: str, new: str, line: int, expected: str, allowed: str
 ) -> None:
     assert old in EXAMPLE
 
-    where, said, cure = refused(EXAMPLE.replace(old, new, 1))
+    where, message, fix = refused(EXAMPLE.replace(old, new, 1))
 
     assert where == line
-    assert found in said
-    assert allowed in cure
+    assert expected in message
+    assert allowed in fix
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "found"),
+    ("old", "new", "expected"),
     [
         ("name: alpha", "name: аlpha", '"аlpha" with `а` (cyrillic small letter a, U+0430)'),
         ("environment: lab", "environment: ｌab", '"ｌab" with `ｌ` (fullwidth latin small letter l, U+FF4C)'),
         ("kind: KubernetesPod", "kind: КubernetesPod", '"КubernetesPod" with `К` (cyrillic capital letter ka, U+041A)'),
     ],
 )
-def test_a_letter_of_another_alphabet_is_named(old: str, new: str, found: str) -> None:
+def test_a_letter_of_another_alphabet_is_named(old: str, new: str, expected: str) -> None:
     with pytest.raises(DocumentError) as caught:
         parse(EXAMPLE.replace(old, new))
-    assert found in [problem.found for problem in caught.value.problems]
+    assert expected in [problem.found for problem in caught.value.problems]
 
 
 def test_a_comment_is_not_blamed_for_the_line_below() -> None:
@@ -178,11 +178,11 @@ WRAPPED = [
 ]
 
 
-@pytest.mark.parametrize(("text", "line", "found"), WRAPPED)
-def test_foreign_lines_are_reported(text: str, line: int, found: str) -> None:
-    where, said, _ = refused(text)
+@pytest.mark.parametrize(("text", "line", "expected"), WRAPPED)
+def test_foreign_lines_are_reported(text: str, line: int, expected: str) -> None:
+    where, message, _ = refused(text)
 
-    assert (where, said.startswith(found)) == (line, True)
+    assert (where, message.startswith(expected)) == (line, True)
 
 
 FOREIGN = [
@@ -197,11 +197,11 @@ FOREIGN = [
 ]
 
 
-@pytest.mark.parametrize(("text", "found"), FOREIGN)
-def test_files_of_other_programs_are_recognised(text: str, found: str) -> None:
-    _, said, allowed = refused(text)
+@pytest.mark.parametrize(("text", "expected"), FOREIGN)
+def test_files_of_other_programs_are_recognised(text: str, expected: str) -> None:
+    _, message, allowed = refused(text)
 
-    assert said == found
+    assert message == expected
     assert allowed.startswith("a document with environment, provider, components")
 
 
@@ -218,6 +218,6 @@ def test_the_result_is_the_same_without_libyaml(monkeypatch: pytest.MonkeyPatch)
         without.delattr(yaml, "CBaseLoader")
         importlib.reload(yaml_nodes)
         assert vars(yaml_nodes)["Parser"].__module__ == "core.model.parsing.yaml_fallback"
-        found = [read_again(text) for text in texts]
+        without_libyaml = [read_again(text) for text in texts]
     importlib.reload(yaml_nodes)
-    assert found == with_it
+    assert without_libyaml == with_it

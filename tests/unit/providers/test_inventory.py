@@ -44,8 +44,8 @@ class Hosts:
     def __init__(self, **answers: HostFacts | Refusal | Unreachable) -> None:
         self.answers = answers
 
-    async def look(self, looked: InventoryHost, spec: MachineSpec, patience: float) -> HostFacts:
-        answer = self.answers.get(looked.name, host())
+    async def inspect(self, inspected: InventoryHost, spec: MachineSpec, patience: float) -> HostFacts:
+        answer = self.answers.get(inspected.name, host())
         if isinstance(answer, Exception):
             raise answer
         return answer
@@ -54,7 +54,7 @@ class Hosts:
 def opened(
     home: Path, environment: str = "lab", hosts: Sequence[InventoryHost] = HOSTS, **answers: Any
 ) -> InventoryCloud:
-    return InventoryCloud(environment, home, hosts, Hosts(**answers).look, ["lab", "prod"])
+    return InventoryCloud(environment, home, hosts, Hosts(**answers).inspect, ["lab", "prod"])
 
 
 @pytest.fixture
@@ -62,7 +62,7 @@ def cloud(tmp_path: Path) -> InventoryCloud:
     return opened(tmp_path)
 
 
-async def test_a_host_of_the_very_role_is_taken_before_one_for_anything(cloud: InventoryCloud) -> None:
+async def test_a_host_with_the_role_is_preferred_to_one_without_roles(cloud: InventoryCloud) -> None:
     machine = await cloud.create(spec("kube-2"), quiet)
     assert (machine.id, machine.address, machine.user, machine.port, machine.jump) == (
         "w", "192.0.2.2", "debian", 2222, "any",
@@ -70,9 +70,7 @@ async def test_a_host_of_the_very_role_is_taken_before_one_for_anything(cloud: I
     assert (await cloud.create(spec("kube-3"), quiet)).id == "any"
 
 
-async def test_a_machine_asked_for_again_is_the_same_host_in_another_process_too(
-    cloud: InventoryCloud, tmp_path: Path
-) -> None:
+async def test_a_machine_keeps_its_host_across_processes(cloud: InventoryCloud, tmp_path: Path) -> None:
     first = await cloud.create(spec("kube-2"), quiet)
     assert await opened(tmp_path).create(spec("kube-2"), quiet) == first
     assert await cloud.machines() == {"kube-2": first}
@@ -86,9 +84,9 @@ async def test_too_few_hosts_are_refused_with_what_to_declare(cloud: InventoryCl
     assert caught.value.fix == "declare another host with role worker or without roles"
 
 
-async def test_preflight_tells_all_that_will_lack_a_host_and_takes_none(cloud: InventoryCloud) -> None:
-    found = await cloud.preflight([spec(f"kube-{number}") for number in range(1, 5)])
-    assert [obstacle.what for obstacle in found] == [
+async def test_preflight_reports_all_machines_without_a_host_and_adopts_none(cloud: InventoryCloud) -> None:
+    obstacles = await cloud.preflight([spec(f"kube-{number}") for number in range(1, 5)])
+    assert [obstacle.what for obstacle in obstacles] == [
         "no host is free for worker kube-3",
         "no host is free for worker kube-4",
     ]
@@ -102,7 +100,7 @@ async def test_a_deleted_machine_frees_its_host(cloud: InventoryCloud) -> None:
     assert (await cloud.create(spec("kube-9"), quiet)).id == "w"
 
 
-async def test_a_host_in_use_by_another_environment_is_passed_over(cloud: InventoryCloud, tmp_path: Path) -> None:
+async def test_a_host_used_by_another_environment_is_skipped(cloud: InventoryCloud, tmp_path: Path) -> None:
     other = opened(tmp_path, "prod")
     assert (await other.create(spec("kube-2"), quiet)).id == "w"
     assert (await cloud.create(spec("kube-2"), quiet)).id == "any"
@@ -110,7 +108,7 @@ async def test_a_host_in_use_by_another_environment_is_passed_over(cloud: Invent
     assert (await cloud.create(spec("kube-3"), quiet)).id == "w"
 
 
-async def test_a_host_named_in_the_wish_is_taken_or_refused(cloud: InventoryCloud) -> None:
+async def test_a_host_named_in_the_spec_is_adopted_or_refused(cloud: InventoryCloud) -> None:
     assert (await cloud.create(spec("kube-2", host="any"), quiet)).id == "any"
     with pytest.raises(Refusal, match="host any is already in use"):
         await cloud.create(spec("kube-3", host="any"), quiet)
@@ -118,7 +116,7 @@ async def test_a_host_named_in_the_wish_is_taken_or_refused(cloud: InventoryClou
         await cloud.create(spec("kube-3", host="x"), quiet)
 
 
-async def test_a_host_of_another_environment_is_told_with_it(tmp_path: Path) -> None:
+async def test_a_host_of_another_environment_is_reported_with_that_environment(tmp_path: Path) -> None:
     prod = opened(tmp_path, "prod", HOSTS[2:])
     await prod.create(spec("kube-1", "control-plane"), quiet)
     with pytest.raises(Refusal, match="no host is free for control-plane kube-1: environment prod uses c"):
@@ -126,18 +124,20 @@ async def test_a_host_of_another_environment_is_told_with_it(tmp_path: Path) -> 
 
 
 @pytest.mark.parametrize("trouble", [LoginRefused("it refuses the key"), Unreachable("no answer")])
-async def test_a_host_that_was_never_entered_stays_free(tmp_path: Path, trouble: Refusal | Unreachable) -> None:
-    with pytest.raises(Trouble, match=trouble.what) as told:
+async def test_a_host_whose_login_failed_stays_free(tmp_path: Path, trouble: Refusal | Unreachable) -> None:
+    with pytest.raises(Trouble, match=trouble.what) as raised:
         await opened(tmp_path, w=trouble).create(spec("kube-2"), quiet)
-    assert not isinstance(told.value, Transient), "it was waited for, and would be again"
+    assert not isinstance(raised.value, Transient), "it was waited for, and would be again"
     assert await opened(tmp_path).machines() == {}
     assert (await opened(tmp_path, "prod").create(spec("kube-2"), quiet)).id == "w"
 
 
-async def test_preflight_tells_which_hosts_cannot_be_used_and_whose_they_are(tmp_path: Path) -> None:
+async def test_preflight_reports_unusable_hosts_and_their_owners(tmp_path: Path) -> None:
     refused = LoginRefused("it refuses the key", where="w", fix="name another")
-    found = await opened(tmp_path, w=refused, any=Unreachable("no answer")).preflight([spec("kube-2"), spec("kube-3")])
-    assert [(one.what, one.fix) for one in found] == [("w: it refuses the key", "name another")]
+    obstacles = await opened(tmp_path, w=refused, any=Unreachable("no answer")).preflight(
+        [spec("kube-2"), spec("kube-3")]
+    )
+    assert [(obstacle.what, obstacle.fix) for obstacle in obstacles] == [("w: it refuses the key", "name another")]
     owned = opened(tmp_path, w=AlreadyOwned({"w": "somebody"}), any=AlreadyOwned({"any": "somebody"}))
     with pytest.raises(AlreadyOwned, match="w, any belong to somebody"):
         await owned.preflight([spec("kube-2"), spec("kube-3")])
@@ -146,7 +146,7 @@ async def test_preflight_tells_which_hosts_cannot_be_used_and_whose_they_are(tmp
 async def test_a_name_is_looked_up_and_the_machine_has_the_address(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def looked_up(name: str, *more: object) -> list[object]:
+    def looked_up(name: str, *args: object) -> list[object]:
         if name != "node.example.org":
             raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
         return [(socket.AF_INET, socket.SOCK_STREAM, 6, "", ("192.0.2.9", 0))]

@@ -24,7 +24,7 @@ def marked(**changes: object) -> HostFacts:
 
 
 @pytest.mark.parametrize(
-    ("facts", "whose"),
+    ("facts", "owner"),
     [
         (host(), ""),
         (marked(), ""),
@@ -43,37 +43,37 @@ def marked(**changes: object) -> HostFacts:
         ),
     ],
 )
-def test_a_machine_says_whose_it_is(facts: HostFacts, whose: str) -> None:
-    assert describe_owner(OURS, facts, known=False) == whose
+def test_the_owner_is_read_from_the_mark(facts: HostFacts, owner: str) -> None:
+    assert describe_owner(OURS, facts, is_recorded=False) == owner
 
 
 def test_a_docker_host_without_a_mark_is_ours_where_our_records_have_it() -> None:
-    assert describe_owner(replace(OURS, authority=""), host(hosts=True), known=True) == ""
+    assert describe_owner(replace(OURS, authority=""), host(hosts=True), is_recorded=True) == ""
 
 
-def test_an_environment_that_went_on_is_the_later_homes() -> None:
+def test_a_moved_environment_belongs_to_the_later_home() -> None:
     later = replace(OURS, home="1" * 12, place="bob@desk:/home/bob", term=1)
-    assert describe_owner(later, marked(), known=True) == ""
-    taken = desired_mark(later, marked())
-    assert taken == later
-    assert "bob@desk" in describe_owner(OURS, host(mark=taken.text), known=True)
+    assert describe_owner(later, marked(), is_recorded=True) == ""
+    taken_over = desired_mark(later, marked())
+    assert taken_over == later
+    assert "bob@desk" in describe_owner(OURS, host(mark=taken_over.text), is_recorded=True)
     # The first home takes the machine back by name. Its workloads stay, and the other home learns of it from the term.
-    assert is_same_machine(OURS, host(mark=taken.text))
-    back = desired_mark(OURS, host(mark=taken.text))
+    assert is_same_machine(OURS, host(mark=taken_over.text))
+    back = desired_mark(OURS, host(mark=taken_over.text))
     assert back == replace(OURS, term=2)
-    assert "ada@desk" in describe_owner(later, host(mark=back.text), known=True)
+    assert "ada@desk" in describe_owner(later, host(mark=back.text), is_recorded=True)
 
 
-def test_keys_that_a_later_version_adds_to_a_mark_are_passed_over() -> None:
+def test_unknown_keys_in_a_mark_are_ignored() -> None:
     assert read_mark(OURS.text.replace(b"{", b'{"colour": "blue",', 1)) == OURS
 
 
-def test_a_mark_is_changed_only_where_it_is_the_one_that_was_seen(tmp_path: Path) -> None:
+def test_a_mark_is_replaced_only_if_it_is_unchanged(tmp_path: Path) -> None:
     script = ownership._CHANGE.replace("/etc/gondolier", str(tmp_path / "etc"))
     file = tmp_path / "etc/owner.json"
 
-    def changed(seen: bytes, wanted: bytes) -> int:
-        lines = b"".join(base64.b64encode(content) + b"\n" for content in (seen, wanted))
+    def changed(seen: bytes, desired: bytes) -> int:
+        lines = b"".join(base64.b64encode(content) + b"\n" for content in (seen, desired))
         return subprocess.run(["sh", "-c", script], input=lines, check=False).returncode
 
     assert (changed(b"", b"first"), file.read_bytes()) == (0, b"first")

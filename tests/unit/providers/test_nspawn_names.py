@@ -24,11 +24,11 @@ def test_names_of_interfaces_and_chains_are_short_enough_for_the_kernel(environm
 
 
 def test_environments_of_the_same_name_in_two_homes_share_nothing() -> None:
-    mine, theirs = Names(HOME, "lab"), Names(Path("/srv/other"), "lab")
-    assert mine.bridge != theirs.bridge
-    assert mine.chain != theirs.chain
-    assert mine.cgroup != theirs.cgroup
-    assert mine.veth("kube-1") != theirs.veth("kube-1")
+    first, second = Names(HOME, "lab"), Names(Path("/srv/other"), "lab")
+    assert first.bridge != second.bridge
+    assert first.chain != second.chain
+    assert first.cgroup != second.cgroup
+    assert first.veth("kube-1") != second.veth("kube-1")
 
 
 def test_a_hardware_address_is_local_unicast_and_stays_the_same() -> None:
@@ -39,7 +39,7 @@ def test_a_hardware_address_is_local_unicast_and_stays_the_same() -> None:
 
 
 @pytest.mark.parametrize("name", ["", "..", "a/b", "Kube", "-a", "a-", "a" * 64, "a.b", "a\n"])
-def test_a_name_that_is_no_host_name_is_refused(name: str) -> None:
+def test_an_invalid_host_name_is_refused(name: str) -> None:
     with pytest.raises(Refusal, match="is not a valid host name"):
         check_hostname(name, "the machine")
 

@@ -49,18 +49,20 @@ def test_every_rule_carries_the_environments_comment_and_stays_in_its_chain() ->
 
 
 def test_a_chain_is_ours_by_its_rules_not_by_its_name() -> None:
-    head = f"-N {NAMES.chain}\n"
-    assert firewall.is_ours(NAMES, head)
-    assert firewall.is_ours(NAMES, f"{head}-A {NAMES.chain} -i gnd-x -m comment --comment gondolier:lab -j ACCEPT\n")
-    assert firewall.is_ours(NAMES, f'{head}-A {NAMES.chain} -i gnd-x -m comment --comment "gondolier:lab" -j ACCEPT\n')
-    assert not firewall.is_ours(NAMES, f"{head}-A {NAMES.chain} -s 192.0.2.0/24 -j DROP\n")
+    header = f"-N {NAMES.chain}\n"
+    assert firewall.is_ours(NAMES, header)
+    assert firewall.is_ours(NAMES, f"{header}-A {NAMES.chain} -i gnd-x -m comment --comment gondolier:lab -j ACCEPT\n")
+    assert firewall.is_ours(
+        NAMES, f'{header}-A {NAMES.chain} -i gnd-x -m comment --comment "gondolier:lab" -j ACCEPT\n'
+    )
+    assert not firewall.is_ours(NAMES, f"{header}-A {NAMES.chain} -s 192.0.2.0/24 -j DROP\n")
 
 
 def test_mount_points_are_read_with_their_spaces() -> None:
     assert Path("/srv/with space") in mounts.mount_points(MOUNTINFO)
 
 
-def test_every_control_group_tree_is_found_once() -> None:
+def test_every_cgroup_hierarchy_is_listed_once() -> None:
     assert cgroups.hierarchies(MOUNTINFO) == [
         Hierarchy(Path("/sys/fs/cgroup/cpu"), 1, frozenset({"rw", "cpu", "cpuacct"})),
         Hierarchy(Path("/sys/fs/cgroup/unified"), 2, frozenset()),
@@ -72,7 +74,7 @@ def test_machines_see_version_two_only_where_nothing_of_version_one_is_mounted()
     assert cgroups.visible_version([Hierarchy(Path("/sys/fs/cgroup"), 2, frozenset())]) == 2
 
 
-def test_a_limit_that_no_tree_can_hold_is_named() -> None:
+def test_a_limit_without_a_controller_is_reported() -> None:
     trees = cgroups.hierarchies(MOUNTINFO)
     assert cgroups.missing_controllers(Limits(memory=1, cpus=1.0), trees[:1]) == ["memory"]
     assert cgroups.missing_controllers(Limits(), trees[:1]) == []
@@ -90,12 +92,12 @@ def test_the_facts_file_is_json_of_properties() -> None:
 
 
 def test_the_host_key_and_the_login_key_are_for_root_alone() -> None:
-    written = seed.files(SEED)
-    assert written["/etc/ssh/gondolier_host_key"] == (0o600, b"PRIVATE")
-    assert written["/root/.ssh/authorized_keys"] == (0o600, b"ssh-ed25519 AAAA me\n")
+    seed_files = seed.files(SEED)
+    assert seed_files["/etc/ssh/gondolier_host_key"] == (0o600, b"PRIVATE")
+    assert seed_files["/root/.ssh/authorized_keys"] == (0o600, b"ssh-ed25519 AAAA me\n")
 
 
-def test_sowing_replaces_links_instead_of_following_them(tmp_path: Path) -> None:
+def test_seeding_replaces_links_instead_of_following_them(tmp_path: Path) -> None:
     outside = tmp_path / "outside"
     outside.write_text("the host's")
     root = tmp_path / "root"
@@ -108,7 +110,7 @@ def test_sowing_replaces_links_instead_of_following_them(tmp_path: Path) -> None
     assert str((root / "etc/systemd/system/systemd-binfmt.service").readlink()) == "/dev/null"
 
 
-def test_sowing_again_keeps_the_machine_id(tmp_path: Path) -> None:
+def test_seeding_again_keeps_the_machine_id(tmp_path: Path) -> None:
     seed.write_seed(SEED, tmp_path)
     first = (tmp_path / "etc/machine-id").read_text()
     seed.write_seed(SEED, tmp_path)
@@ -130,20 +132,20 @@ def test_the_archive_is_the_hosts_own_with_updates_and_security() -> None:
         "cdrom://disk/ bookworm main\n"
         "http://other.invalid/ trixie main\n"
     )
-    found = apt_archive.select_archive(
+    archive = apt_archive.select_archive(
         listed, 'Acquire::Check-Valid-Until "false";\nDir "/";\nAcquire::http::Proxy "http://p:3142";'
     )
-    assert found.mirror == "http://mirror.invalid/debian/"
-    assert found.sources == (
+    assert archive.mirror == "http://mirror.invalid/debian/"
+    assert archive.sources == (
         Source("http://mirror.invalid/debian/", "bookworm", ("main", "contrib")),
         Source("http://mirror.invalid/security/", "bookworm-security", ("main",)),
     )
-    assert found.proxy == "http://p:3142"
-    assert "Dir" not in found.settings
-    assert "Check-Valid-Until" in found.settings
+    assert archive.proxy == "http://p:3142"
+    assert "Dir" not in archive.settings
+    assert "Check-Valid-Until" in archive.settings
 
 
-def test_a_host_without_the_suite_is_told_to_name_an_image() -> None:
+def test_a_host_without_the_suite_needs_an_image() -> None:
     with pytest.raises(Trouble, match="no http or https source of Debian bookworm") as caught:
         apt_archive.select_archive((Source("http://other.invalid/", "noble", ("main",)),), "")
     assert "set `image`" in caught.value.fix
@@ -155,13 +157,13 @@ def test_a_password_in_the_archives_address_is_never_put_on_a_command_line() -> 
     assert "secret" not in str(caught.value)
 
 
-def test_an_image_of_other_packages_has_another_place(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_image_with_other_packages_has_another_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     first = image.image_directory(tmp_path, None)
     monkeypatch.setattr(image, "PACKAGES", (*image.PACKAGES, "bird"))
     assert image.image_directory(tmp_path, None) != first
 
 
-def test_an_image_that_is_no_archive_is_refused(tmp_path: Path) -> None:
+def test_an_image_that_is_not_an_archive_is_refused(tmp_path: Path) -> None:
     with pytest.raises(Refusal, match="neither a directory nor a tar archive"):
         image.image_directory(tmp_path, str(tmp_path / "absent.tar"))
 
@@ -188,11 +190,11 @@ def test_a_record_is_read_as_it_was_written(tmp_path: Path) -> None:
     assert record.limits == Limits(1 << 30, 1.5)
 
 
-def test_a_machine_that_nothing_carries_is_off() -> None:
+def test_a_machine_without_processes_is_stopped() -> None:
     root = Path("/srv/home/nspawn/lab/nowhere/root")
-    found = processes.find_processes({root})[root]
-    assert not found.running
-    assert not found.present
+    machine_processes = processes.find_processes({root})[root]
+    assert not machine_processes.running
+    assert not machine_processes.present
 
 
 @pytest.mark.parametrize(
@@ -212,12 +214,12 @@ def test_sizes_are_read_as_people_write_them(text: str | int, number: int) -> No
 
 
 @pytest.mark.parametrize("text", ["much", "", "2X", "G"])
-def test_a_size_that_is_none_is_refused(text: str) -> None:
+def test_an_invalid_size_is_refused(text: str) -> None:
     with pytest.raises(Refusal, match="not an amount of memory"):
         sizes.memory(text)
 
 
-def test_processors_are_a_number_above_nothing() -> None:
+def test_the_number_of_cpus_must_be_positive() -> None:
     assert sizes.cpus("1.5") == 1.5
     for bad in ("0", "-1", "some"):
         with pytest.raises(Refusal):
@@ -227,7 +229,7 @@ def test_processors_are_a_number_above_nothing() -> None:
 async def test_a_machines_own_root_is_open_to_its_users_whatever_the_umask(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def mounted(*given: Path) -> None:
+    async def mounted(*paths: Path) -> None:
         """Does not mount anything, as the root of an overlay has the mode of its upper directory."""
 
     monkeypatch.setattr(mounts, "mount_overlay", mounted)

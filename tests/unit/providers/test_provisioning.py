@@ -19,13 +19,13 @@ NODE = Node("kube-2", "worker", 1, "10.0.0.12")
 
 def host(**changes: Any) -> HostFacts:
     """The facts of a usable machine, with some changes."""
-    known: dict[str, Any] = {
+    defaults: dict[str, Any] = {
         "arch": "x86_64", "kernel": "6.1", "hostname": "kube-2", "os": "Debian", "os_id": "debian", "os_version": "12",
         "machine_id": "m", "boot_id": "b", "uptime": 1.0, "clock": NOW, "processors": 2, "memory": 4 * 1024**3,
         "free_root": MIN_FREE_SPACE, "free_var_lib": MIN_FREE_SPACE, "cgroup_v1": False, "nameservers": (),
         "machine": {},
     }  # fmt: skip
-    return HostFacts(**known | changes)
+    return HostFacts(**defaults | changes)
 
 
 def test_a_machine_that_can_be_used_passes() -> None:
@@ -72,7 +72,7 @@ class Cloud:
     async def console(self, name: str) -> str:
         return f"booting {name}\n" * 30 + "cloud-init: no datasource\n"
 
-    async def _nothing(self, *given: object) -> None:
+    async def _nothing(self, *args: object) -> None:
         raise AssertionError("not asked here")
 
     network_changes = create_network = port_changes = open_ports = leftover_changes = remove_leftovers = _nothing
@@ -90,7 +90,7 @@ class Context:
     def id(self, phase: str, node: Node) -> str:
         return f"{node.name}/{phase}"
 
-    def step(self, phase: str, title: str, probe: Any, apply: Any, **more: Any) -> Any:
+    def step(self, phase: str, title: str, probe: Any, apply: Any, **extra: Any) -> Any:
         return apply
 
     async def connect(self, node: Node) -> Machine:
@@ -100,7 +100,7 @@ class Context:
     def ownership(self) -> Context:
         return self
 
-    async def claim(self, connection: Machine, *more: object) -> None:
+    async def claim(self, connection: Machine, *extra: object) -> None:
         connection.commands.append("marked")
 
 
@@ -115,14 +115,14 @@ async def reached(machine: Machine, report: Callable[..., None] = quiet) -> None
     await apply(changes, report)
 
 
-async def test_what_is_waited_for_is_told_before_the_wait_is_over() -> None:
-    told: list[str] = []
+async def test_the_reason_for_waiting_is_reported_before_the_wait_ends() -> None:
+    reported: list[str] = []
     with pytest.raises(Trouble):
-        await reached(Machine(answers=False), told.append)
-    assert told == ["waiting for kube-2 to answer over SSH: connection refused"]
+        await reached(Machine(answers=False), reported.append)
+    assert reported == ["waiting for kube-2 to answer over SSH: connection refused"]
 
 
-async def test_a_machine_that_stays_silent_is_told_with_its_console() -> None:
+async def test_an_unreachable_machine_is_reported_with_its_console() -> None:
     with pytest.raises(Trouble, match="did not respond within 240 s") as silent:
         await reached(Machine(answers=False))
     assert "the console ends with:\nbooting kube-2" in silent.value.what

@@ -1,4 +1,7 @@
-"""The providers in a document: one module and one member of the union below for each."""
+"""The providers in a document: one module and one member of the union below for each.
+
+These are only their fields and checks; the code that creates machines is in `core.providers`.
+"""
 
 from __future__ import annotations
 

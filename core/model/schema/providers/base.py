@@ -26,7 +26,7 @@ class ProviderModel(Declared):
     SIMULATED: ClassVar[bool] = False
 
     HAS_CLUSTER: ClassVar[bool] = False
-    """Whether the provider is a cluster that exists, so that the document declares none."""
+    """Whether the provider is an existing cluster, so that the document declares none."""
 
     MOVES_ADDRESSES: ClassVar[bool] = False
     """Whether a machine can take a further address by announcing it, as VRRP does."""

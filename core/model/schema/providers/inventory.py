@@ -76,40 +76,44 @@ class Inventory(ProviderModel):
                 yield ("provider", "machines", index, "address"), IPv4Network(address)
 
     def contradictions(self, components: Components) -> Iterator[Contradiction]:
-        yield from _inventory(self)
+        yield from _check_machines(self)
 
 
-def _inventory(provider: Inventory) -> Iterator[Contradiction]:
-    here: Path = ("provider", "machines")
+def _check_machines(provider: Inventory) -> Iterator[Contradiction]:
+    base_path: Path = ("provider", "machines")
     machines = list(enumerate(provider.machines))
-    yield from repeated((((*here, i, "name"), one.name) for i, one in machines if one.name), "machine name")
-    addresses = (((*here, i, "address"), f"{one.address} port {one.port or 22}") for i, one in machines)
+    yield from repeated(
+        (((*base_path, i, "name"), machine.name) for i, machine in machines if machine.name), "machine name"
+    )
+    addresses = (
+        ((*base_path, i, "address"), f"{machine.address} port {machine.port or 22}") for i, machine in machines
+    )
     yield from repeated(addresses, "address and port of a machine")
-    for i, one in machines:
-        yield from login_contradictions(one, (*here, i))
-    yield from _jumps(provider, here)
+    for i, machine in machines:
+        yield from login_contradictions(machine, (*base_path, i))
+    yield from _check_jumps(provider, base_path)
 
 
-def _jumps(provider: Inventory, here: Path) -> Iterator[Contradiction]:
-    known = {machine.label: machine for machine in provider.machines}
-    labels = tuple((*here, index, "name") for index in range(len(provider.machines)))
+def _check_jumps(provider: Inventory, base_path: Path) -> Iterator[Contradiction]:
+    by_label = {machine.label: machine for machine in provider.machines}
+    labels = tuple((*base_path, index, "name") for index in range(len(provider.machines)))
     for index, machine in enumerate(provider.machines):
-        path = (*here, index, "jump")
-        if machine.jump is not None and machine.jump not in known:
-            allowed = f"the name of a machine of the inventory: {', '.join(known)}"
+        path = (*base_path, index, "jump")
+        if machine.jump is not None and machine.jump not in by_label:
+            allowed = f"the name of a machine of the inventory: {', '.join(by_label)}"
             yield Contradiction(path, f'"{machine.jump}"', allowed, labels)
-        elif _is_circular(machine, known):
-            found = f'"{machine.jump}", which leads back to {machine.label}'
-            yield Contradiction(path, found, "a path that ends at a machine without jump", labels)
+        elif _is_circular(machine, by_label):
+            actual = f'"{machine.jump}", which leads back to {machine.label}'
+            yield Contradiction(path, actual, "a path that ends at a machine without jump", labels)
 
 
-def _is_circular(machine: InventoryMachine, known: dict[str, InventoryMachine]) -> bool:
-    """Whether the `jump` fields lead back to the machine itself."""
+def _is_circular(machine: InventoryMachine, by_label: dict[str, InventoryMachine]) -> bool:
+    """Whether the `jump` fields form a cycle through this machine."""
     seen: set[str] = set()
-    following = machine.jump
-    while following is not None and following in known and following not in seen:
-        if following == machine.label:
+    next_hop = machine.jump
+    while next_hop is not None and next_hop in by_label and next_hop not in seen:
+        if next_hop == machine.label:
             return True
-        seen.add(following)
-        following = known[following].jump
+        seen.add(next_hop)
+        next_hop = by_label[next_hop].jump
     return False

@@ -20,7 +20,7 @@ PublicService = Literal["LoadBalancer", "NodePort"]
 
 
 class Kubeconfig(ProviderModel):
-    """A cluster that somebody else created, as a context of a kubeconfig names it.
+    """An existing cluster, identified by a kubeconfig context.
 
     By default, the kubeconfig is the one that kubectl uses, and the namespace that of the context. `publish` is the
     type of the Services for ports of scope public.
@@ -42,7 +42,7 @@ class Kubeconfig(ProviderModel):
         return self.namespace or ""
 
     def contradictions(self, components: Components) -> Iterator[Contradiction]:
-        for index, part in enumerate(components):
-            if part.kind not in _HOSTED:
+        for index, component in enumerate(components):
+            if component.kind not in _HOSTED:
                 allowed = f"{' or '.join(_HOSTED)}: the cluster of the provider kubeconfig exists, and has no machines"
-                yield Contradiction(("components", index, "kind"), part.kind, allowed, (("provider", "kind"),))
+                yield Contradiction(("components", index, "kind"), component.kind, allowed, (("provider", "kind"),))

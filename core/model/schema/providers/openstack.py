@@ -82,72 +82,78 @@ class OpenStack(ProviderModel):
             yield ("provider", "subnet"), IPv4Network(self.subnet)
 
     def contradictions(self, components: Components) -> Iterator[Contradiction]:
-        yield from _missing_choices(components, self)
-        yield from _openstack(components, self)
+        yield from _check_flavor_and_image(components, self)
+        yield from _check_access(components, self)
 
     def machine_options(
         self, components: Components, component: KubernetesCluster | DockerStandaloneHost, machine: MachineName
     ) -> Options:
         group = component.group(machine.role, machine.pool) if isinstance(component, KubernetesCluster) else None
-        places = (group, component.instance, self)
-        chosen = {name: next(filter(None, (getattr(one, name, None) for one in places)), None) for name in _CHOICES}
-        if not chosen["availability_zone"] and self.spread_zones:
-            place = _place(components, component, machine)
-            chosen["availability_zone"] = self.spread_zones[place % len(self.spread_zones)]
-        chosen["floating"] = "true" if _wants_floating(component, machine) else "false"
+        sources = (group, component.instance, self)
+        options = {
+            name: next(filter(None, (getattr(source, name, None) for source in sources)), None) for name in _CHOICES
+        }
+        if not options["availability_zone"] and self.spread_zones:
+            position = _spread_position(components, component, machine)
+            options["availability_zone"] = self.spread_zones[position % len(self.spread_zones)]
+        options["floating"] = "true" if _wants_floating(component, machine) else "false"
         if isinstance(component, KubernetesCluster):
-            chosen["pod_network"] = component.network
-            chosen["metrics"] = "true" if component.expose_metrics else None
-            chosen["node_ports"] = "true" if component.addons.octavia else None
-        return tuple((name, value) for name, value in chosen.items() if value)
+            options["pod_network"] = component.network
+            options["metrics"] = "true" if component.expose_metrics else None
+            options["node_ports"] = "true" if component.addons.octavia else None
+        return tuple((name, value) for name, value in options.items() if value)
 
 
-def _place(components: Components, part: KubernetesCluster | DockerStandaloneHost, machine: MachineName) -> int:
+def _spread_position(
+    components: Components, component: KubernetesCluster | DockerStandaloneHost, machine: MachineName
+) -> int:
     """A machine's index, from 0, among those that are spread over zones: the machines of a cluster, in the order in
     which etcd's voters are chosen, or all Docker hosts.
     """
-    if isinstance(part, DockerStandaloneHost):
-        return [host.name for host in components if isinstance(host, DockerStandaloneHost)].index(part.name)
-    names = [one.name for one in machines(part)]
+    if isinstance(component, DockerStandaloneHost):
+        return [host.name for host in components if isinstance(host, DockerStandaloneHost)].index(component.name)
+    names = [node.name for node in machines(component)]
     return names.index(machine.name) if machine.name in names else len(names)
 
 
-def _wants_floating(part: KubernetesCluster | DockerStandaloneHost, machine: MachineName) -> bool:
+def _wants_floating(component: KubernetesCluster | DockerStandaloneHost, machine: MachineName) -> bool:
     """Whether the machine gets a floating address."""
-    if isinstance(part, DockerStandaloneHost):
-        return part.floating_ip
-    return part.group(machine.role, machine.pool).floating_ip
+    if isinstance(component, DockerStandaloneHost):
+        return component.floating_ip
+    return component.group(machine.role, machine.pool).floating_ip
 
 
-def _missing_choices(components: Components, provider: OpenStack) -> Iterator[Contradiction]:
+def _check_flavor_and_image(components: Components, provider: OpenStack) -> Iterator[Contradiction]:
     """Every server needs a flavor and an image, either from its component or from the provider."""
-    for index, part in enumerate(components):
-        if not isinstance(part, KubernetesCluster | DockerStandaloneHost):
+    for index, component in enumerate(components):
+        if not isinstance(component, KubernetesCluster | DockerStandaloneHost):
             continue
-        groups = part.groups if isinstance(part, KubernetesCluster) else ()
+        groups = component.groups if isinstance(component, KubernetesCluster) else ()
         for field in ("flavor", "image"):
             everywhere = groups and all(getattr(group, field) for group in groups)
-            if not (getattr(part.instance, field) or getattr(provider, field) or everywhere):
+            if not (getattr(component.instance, field) or getattr(provider, field) or everywhere):
                 path: Path = ("components", index, "instance", field)
                 allowed = f"{field} of the instance or of the provider: OpenStack needs one"
                 yield Contradiction(path, "nothing", allowed, (("provider", field),))
 
 
-def _openstack(components: Components, provider: OpenStack) -> Iterator[Contradiction]:
+def _check_access(components: Components, provider: OpenStack) -> Iterator[Contradiction]:
     """Checks of the access to the machines, and of their network."""
-    here: Path = ("provider",)
+    base_path: Path = ("provider",)
     has_machines = any(isinstance(component, KubernetesCluster | DockerStandaloneHost) for component in components)
     if has_machines and not provider.access:
         allowed = (
             "the networks that may use SSH and the Kubernetes API, as [203.0.113.7/32]; [0.0.0.0/0] means everyone"
         )
-        yield Contradiction((*here, "access"), "nothing", allowed)
+        yield Contradiction((*base_path, "access"), "nothing", allowed)
     if provider.reach == "bastion" and provider.bastion is None:
-        yield Contradiction((*here, "bastion"), "nothing", "a bastion, because reach is bastion", ((*here, "reach"),))
+        yield Contradiction(
+            (*base_path, "bastion"), "nothing", "a bastion, because reach is bastion", ((*base_path, "reach"),)
+        )
     if provider.bastion is not None:
-        yield from login_contradictions(provider.bastion, (*here, "bastion"))
+        yield from login_contradictions(provider.bastion, (*base_path, "bastion"))
     if provider.network is not None and provider.router is not None:
         allowed = "no router, because an existing network is used"
-        yield Contradiction((*here, "router"), f'"{provider.router}"', allowed, ((*here, "network"),))
+        yield Contradiction((*base_path, "router"), f'"{provider.router}"', allowed, ((*base_path, "network"),))
     if provider.network is None:
         yield from subnet_contradictions(components, provider.subnet, _RESERVED)

@@ -12,10 +12,10 @@ from core.model.schema.components import Components, pattern_paths, potential_ma
 def subnet_contradictions(components: Components, subnet: str, reserved: int) -> Iterator[Contradiction]:
     """The subnet must have room for the maximum number of machines; `reserved` addresses are not available to them."""
     network = IPv4Network(subnet)
-    room = network.num_addresses - reserved
+    capacity = network.num_addresses - reserved
     needed = sum(len(names) for _, _, names in potential_machine_names(components))
-    if needed > room:
-        found = f"{network}, which has room for {room} machines"
+    if needed > capacity:
+        actual = f"{network}, which has room for {capacity} machines"
         about = tuple(pattern_paths(*(path for path, _, _ in potential_machine_names(components))))
         allowed = f"a subnet for up to {needed} machines, or smaller maxima"
-        yield Contradiction(("provider", "subnet"), found, allowed, about)
+        yield Contradiction(("provider", "subnet"), actual, allowed, about)

@@ -1,4 +1,4 @@
 """Cinder and Octavia for the add-ons in a cluster: their login and settings.
 
-What they leave in the cloud is cleaned up here when the cluster goes.
+Their remaining cloud objects are cleaned up here when the cluster is removed.
 """

@@ -33,10 +33,10 @@ Sections = Mapping[str, Mapping[str, str | None]]
 class ClusterServices:
     """Implements `CloudServices`. A cluster's login has the environment's mark in its description."""
 
-    def __init__(self, calls: Calls, marks: Marks, catalogue: Offerings, networks: Networks) -> None:
+    def __init__(self, calls: Calls, marks: Marks, offerings: Offerings, networks: Networks) -> None:
         self._calls = calls
         self._marks = marks
-        self._catalogue = catalogue
+        self._offerings = offerings
         self._networks = networks
 
     async def offered(self) -> frozenset[str]:
@@ -90,15 +90,15 @@ class ClusterServices:
 
     async def _has_zoned_volumes(self) -> bool:
         """The driver asks for a volume in the zone of the pod's node, which Cinder refuses if it has no such zone."""
-        of_volumes, of_servers = await asyncio.gather(self._calls.query(_volume_zones), self._catalogue.zones())
+        of_volumes, of_servers = await asyncio.gather(self._calls.query(_volume_zones), self._offerings.zones())
         return of_volumes.issuperset(of_servers)
 
     def _logins(self, cloud: Any, cluster: str) -> list[Any]:
         if _own_credential(cloud):
             return []
         listed = cloud.identity.application_credentials(_token(cloud).user_id)
-        ours = [one for one in listed if one.description == self._marks.description]
-        return [one for one in ours if not cluster or one.name == self._marks.cluster_name(cluster)]
+        marked = [login for login in listed if login.description == self._marks.description]
+        return [login for login in marked if not cluster or login.name == self._marks.cluster_name(cluster)]
 
 
 def settings_text(sections: Sections) -> bytes:
@@ -119,8 +119,8 @@ def _token(cloud: Any) -> Any:
 
 def _offered(cloud: Any) -> frozenset[str]:
     """From the catalog in the token, without a request."""
-    known = _token(cloud).service_catalog.get_endpoints(region_name=cloud.config.region_name or None)
-    return frozenset(name for name, types in _SERVICE_TYPES.items() if any(map(known.get, types)))
+    endpoints = _token(cloud).service_catalog.get_endpoints(region_name=cloud.config.region_name or None)
+    return frozenset(name for name, types in _SERVICE_TYPES.items() if any(map(endpoints.get, types)))
 
 
 def _volume_zones(cloud: Any) -> set[str]:

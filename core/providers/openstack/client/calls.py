@@ -19,15 +19,15 @@ from openstack.warnings import OpenStackWarning
 
 from core.providers.openstack.client.errors import Busy, translate_error
 from core.providers.openstack.client.login import Login
-from core.providers.openstack.client.slow_calls import WaitingNotices
-from core.providers.openstack.client.thread_pool import Threads
+from core.providers.openstack.client.slow_calls import SlowCallNotices
+from core.providers.openstack.client.thread_pool import DaemonThreadPool
 from core.support.backoff import Backoff
 from core.support.errors import Transient, Unreachable
 
 THREADS = 12
 """Concurrent calls: enough to avoid queues, but not so many that they look like an attack."""
 
-PATIENCE = 60.0
+RETRY_TIMEOUT = 60.0
 """Seconds for which queries are retried while the cloud is busy or unreachable."""
 
 LOGIN_TIMEOUT = 20.0
@@ -39,7 +39,7 @@ CONNECT_TIMEOUT = 5.0
 _CLOSE_TIMEOUT = 1.0
 """Seconds that running calls get to finish when the provider is closed."""
 
-_FIRST, _MOST = 0.5, 8.0
+_MIN_BACKOFF, _MAX_BACKOFF = 0.5, 8.0
 
 Result = TypeVar("Result")
 Work = Callable[[Connection], Result]
@@ -54,47 +54,50 @@ class Calls:
     """Runs calls to one cloud; the first one logs in, `close` closes the connections."""
 
     def __init__(
-        self, login: Login, sleep: Callable[[float], Awaitable[None]] = asyncio.sleep, patience: float = PATIENCE
+        self,
+        login: Login,
+        sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
+        retry_timeout: float = RETRY_TIMEOUT,
     ) -> None:
         self.cloud = login.cloud
         self._login = login
         self._sleep = sleep
-        self._patience = patience
-        self._notices = WaitingNotices(login.cloud)
+        self._retry_timeout = retry_timeout
+        self._notices = SlowCallNotices(login.cloud)
         self._local = threading.local()
         self._opened: list[Connection] = []
-        self._threads = Threads(THREADS, "openstack")
+        self._threads = DaemonThreadPool(THREADS, "openstack")
         self._login_task: asyncio.Future[None] | None = None
-        self._known = False
+        self._has_logged_in = False
 
     async def query(self, work: Work[Result]) -> Result:
         """Run a read-only call; it is retried, with growing pauses, while the cloud is busy or unreachable.
 
         Raises:
-            Transient: the cloud is still unavailable when the patience is over.
+            Transient: the cloud is still unavailable when the retry timeout expires.
             NotFound, Conflict, Refusal, Trouble: see `errors`.
         """
-        spent, pauses = 0.0, Backoff(_FIRST, _MOST, 2)
-        with self._notices.watched(self._patience) as question:
+        spent, pauses = 0.0, Backoff(_MIN_BACKOFF, _MAX_BACKOFF, 2)
+        with self._notices.watched(self._retry_timeout) as pending:
             while True:
-                began = time.monotonic()
+                started = time.monotonic()
                 try:
                     return await self.execute(work)
                 except Transient as trouble:
                     wait = max(pauses.take() * (1 + random.random()) / 2, trouble.after)
-                    spent += time.monotonic() - began + wait
-                    question.trouble, question.patience = trouble, self._patience_with(trouble)
-                    if spent > question.patience:
+                    spent += time.monotonic() - started + wait
+                    pending.trouble, pending.retry_timeout = trouble, self._retry_timeout_for(trouble)
+                    if spent > pending.retry_timeout:
                         raise
                 await self._sleep(wait)
 
     async def execute(self, work: Work[Result]) -> Result:
         """Run a call once. It may have taken effect despite a `Transient`, so check before a retry."""
-        entry = await self._ensure_login()
+        attempt = await self._ensure_login()
         try:
             return await self._run(work)
         except Unreachable:
-            if self._login_task is entry:
+            if self._login_task is attempt:
                 self._login_task = None
             raise
 
@@ -102,29 +105,29 @@ class Calls:
         """Close all connections; running calls are abandoned after a moment."""
         await asyncio.to_thread(self._close)
 
-    def _patience_with(self, trouble: Transient) -> float:
-        stranger = not self._known and not isinstance(trouble, Busy)
-        return min(self._patience, LOGIN_TIMEOUT) if stranger else self._patience
+    def _retry_timeout_for(self, trouble: Transient) -> float:
+        is_first_contact = not self._has_logged_in and not isinstance(trouble, Busy)
+        return min(self._retry_timeout, LOGIN_TIMEOUT) if is_first_contact else self._retry_timeout
 
     async def _ensure_login(self) -> asyncio.Future[None]:
         """Wait until the login has succeeded. All calls share one attempt, as the SDK processes logins one by one, and
         each call would wait for the timeout again.
         """
-        entry = self._login_task
-        if entry is None or (entry.done() and (entry.cancelled() or entry.exception())):
-            entry = self._login_task = asyncio.ensure_future(self._log_in_once())
-        await asyncio.shield(entry)
-        return entry
+        attempt = self._login_task
+        if attempt is None or (attempt.done() and (attempt.cancelled() or attempt.exception())):
+            attempt = self._login_task = asyncio.ensure_future(self._log_in_once())
+        await asyncio.shield(attempt)
+        return attempt
 
     async def _log_in_once(self) -> None:
-        within = min(self._patience, LOGIN_TIMEOUT)
+        within = min(self._retry_timeout, LOGIN_TIMEOUT)
         try:
             async with asyncio.timeout(within):
                 await self._run(_log_in)
         except TimeoutError:
-            what, fix = f"no answer to the login within {within:.0f} s", "check whether its API can be reached"
-            raise Unreachable(what, where=f"cloud {self.cloud}", fix=fix) from None
-        self._known = True
+            message, fix = f"no answer to the login within {within:.0f} s", "check whether its API can be reached"
+            raise Unreachable(message, where=f"cloud {self.cloud}", fix=fix) from None
+        self._has_logged_in = True
 
     async def _run(self, work: Work[Result]) -> Result:
         return await asyncio.get_running_loop().run_in_executor(self._threads, self._run_in_thread, work)
@@ -133,20 +136,20 @@ class Calls:
         try:
             return work(self._connection())
         except Exception as error:
-            ours = translate_error(error, self.cloud)
-            if ours is error:
+            translated = translate_error(error, self.cloud)
+            if translated is error:
                 raise
-            raise ours from error
+            raise translated from error
 
     def _connection(self) -> Connection:
-        found: Connection | None = getattr(self._local, "connection", None)
-        if found is None:
-            found = self._local.connection = self._login.connect()
-            session: Any = found.session
+        connection: Connection | None = getattr(self._local, "connection", None)
+        if connection is None:
+            connection = self._local.connection = self._login.connect()
+            session: Any = connection.session
             # The session accepts one number for both, but passes any value on to the HTTP library.
             session.timeout = (CONNECT_TIMEOUT, session.timeout)
-            self._opened.append(found)
-        return found
+            self._opened.append(connection)
+        return connection
 
     def _close(self) -> None:
         self._threads.stop(_CLOSE_TIMEOUT)

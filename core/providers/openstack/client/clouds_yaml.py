@@ -18,7 +18,7 @@ from core.model.parsing.encoding import EncodingError, decode_text
 from core.model.parsing.yaml_reader import UnreadableYaml, read
 from core.support.errors import Refusal
 
-_TEXTS = ("auth", "region_name")
+_STRING_FIELDS = ("auth", "region_name")
 """Fields of a cloud whose values are always text, whatever type YAML would give them."""
 
 
@@ -26,26 +26,26 @@ _YAML_ERRORS = (yaml.YAMLError, ValueError, RecursionError, LookupError, Attribu
 """Exceptions of PyYAML; the last three are for deeply nested brackets and for tags that do not match their values."""
 
 
-def first_file(places: Iterable[str], cloud: str) -> tuple[str, Any] | tuple[None, None]:
+def first_file(paths: Iterable[str], cloud: str) -> tuple[str, Any] | tuple[None, None]:
     """The first of these files that exists, with its content.
 
     Raises:
         Refusal: the file cannot be read, or has no fields for this cloud.
     """
-    for place in places:
-        path = Path(place)
+    for file in paths:
+        path = Path(file)
         try:
             if path.is_file():
-                return place, _parsed(path, cloud)
+                return file, _parsed(path, cloud)
         except PermissionError:
             # As in openstacksdk, the next file is tried, which may be the user's own.
             continue
         except OSError as error:
             raise Refusal(
-                f"it cannot be read: {error.strerror}", where=place, fix="check that it is a file you may read"
+                f"it cannot be read: {error.strerror}", where=file, fix="check that it is a file you may read"
             ) from error
         except Refusal as refusal:
-            refusal.where = place
+            refusal.where = file
             raise
     return None, None
 
@@ -55,18 +55,18 @@ def _parsed(path: Path, cloud: str) -> Any:
         text = decode_text(path.read_bytes())
         if path.suffix == ".json":
             return json.loads(text)
-        found, written = yaml.safe_load(text), yaml.load(text, _Texts)
+        content, verbatim = yaml.safe_load(text), yaml.load(text, _VerbatimLoader)
     except EncodingError as error:
         raise Refusal(f"line {error.line} has {error.found}", fix=error.fix) from None
     except json.JSONDecodeError as error:
         raise Refusal(f"line {error.lineno} is not JSON: {error.msg}", fix="correct it there") from None
     except _YAML_ERRORS as error:
         raise _syntax_error(text, error) from None
-    if found is not None and not isinstance(found, dict):
+    if content is not None and not isinstance(content, dict):
         fix = "take the clouds.yaml that the dashboard offers; after an openrc file in a shell the cloud is `envvars`"
         raise Refusal("it has no field `clouds`", fix=fix)
     _refuse_duplicates(text, cloud)
-    return _as_written(found, written, cloud)
+    return _as_written(content, verbatim, cloud)
 
 
 def _refuse_duplicates(text: str, cloud: str) -> None:
@@ -81,7 +81,7 @@ def _refuse_duplicates(text: str, cloud: str) -> None:
             raise Refusal(f"line {mistake.line} has {mistake.found}", fix=f"write {mistake.allowed}")
 
 
-class _Texts(yaml.SafeLoader):
+class _VerbatimLoader(yaml.SafeLoader):
     """Loads every value as text, exactly as it is written."""
 
     yaml_implicit_resolvers = {  # noqa: RUF012 – declared by PyYAML as each instance's
@@ -106,17 +106,17 @@ def _syntax_error(text: str, error: Exception) -> Refusal:
     return Refusal(f"{line} has a value that YAML cannot read", fix="put it in quotes")
 
 
-def _as_written(found: Any, written: Any, cloud: str) -> Any:
+def _as_written(content: Any, verbatim: Any, cloud: str) -> Any:
     """The content of a file, with the fields of this cloud's login exactly as they are written."""
-    entry, texts = found, written
+    entry, texts = content, verbatim
     for name in ("clouds", cloud):
         if not isinstance(entry, dict) or name not in entry:
-            return found
+            return content
         entry, texts = _fields(entry, name), _fields(texts, name)
     if "auth" in entry:
         _fields(entry, "auth")
-    entry |= {name: texts[name] for name in _TEXTS if name in entry}
-    return found
+    entry |= {name: texts[name] for name in _STRING_FIELDS if name in entry}
+    return content
 
 
 def _fields(parent: dict[str, Any], name: str) -> dict[str, Any]:

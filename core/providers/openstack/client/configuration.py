@@ -22,11 +22,11 @@ def read_cloud(cloud: str, region: str | None, project: str | None, timeout: int
     Raises:
         Refusal: the cloud does not exist, or its entry cannot be used.
     """
-    wanted: dict[str, Any] = {"cloud": cloud, "region_name": region, "api_timeout": timeout, "project_name": project}
+    arguments: dict[str, Any] = {"cloud": cloud, "region_name": region, "api_timeout": timeout, "project_name": project}
     try:
         reader = _Reader(cloud, project, app_name="gondolier", pw_func=_missing_secret)
         _require_cloud(cloud, reader.get_cloud_names(), reader.config_filename)
-        return reader.get_one(**{name: value for name, value in wanted.items() if value is not None})
+        return reader.get_one(**{name: value for name, value in arguments.items() if value is not None})
     except Refusal as refusal:
         refusal.where = refusal.where or f"cloud {cloud}"
         raise
@@ -49,8 +49,8 @@ def _require_cloud(cloud: str, names: Iterable[str], file: str | None) -> None:
 
 def _missing_secret(prompt: str | None = None) -> NoReturn:
     """Called by openstacksdk to prompt for a secret that the settings lack."""
-    word = (prompt or "secret").rstrip(": ").lower()
-    raise Refusal(f"its login has no {word}", fix=f"add `{word}` below `auth`, in clouds.yaml or secure.yaml")
+    field = (prompt or "secret").rstrip(": ").lower()
+    raise Refusal(f"its login has no {field}", fix=f"add `{field}` below `auth`, in clouds.yaml or secure.yaml")
 
 
 class _Reader(OpenStackConfig):
@@ -80,21 +80,21 @@ def _without_microversions(config: dict[str, Any]) -> dict[str, Any]:
     An entry written for other tools may select one in which servers have no tags (`_get_version_request` in
     openstacksdk's openstack/config/cloud_region.py takes `2.1` for a microversion).
     """
-    kept = {name: value for name, value in config.items() if not name.endswith("_default_microversion")}
-    versions = [name for name, value in kept.items() if value and name.endswith("_api_version")]
-    return kept | {name: str(kept[name]).partition(".")[0] for name in versions}
+    settings = {name: value for name, value in config.items() if not name.endswith("_default_microversion")}
+    versions = [name for name, value in settings.items() if value and name.endswith("_api_version")]
+    return settings | {name: str(settings[name]).partition(".")[0] for name in versions}
 
 
 def _with_project(auth: dict[str, Any]) -> dict[str, Any]:
-    found = {name: value for name, value in auth.items() if name not in _PROJECT_IDS}
-    if any(name.startswith("application_credential") for name in found):
-        what = "the cloud's login is an application credential, which is valid for one project only"
+    scoped = {name: value for name, value in auth.items() if name not in _PROJECT_IDS}
+    if any(name.startswith("application_credential") for name in scoped):
+        message = "the cloud's login is an application credential, which is valid for one project only"
         fix = "remove it, or choose a cloud with a user's login"
-        raise Refusal(what, where="provider.project", fix=fix)
-    if not any(name.startswith("project_domain") for name in found):
+        raise Refusal(message, where="provider.project", fix=fix)
+    if not any(name.startswith("project_domain") for name in scoped):
         # Unlike an id, a project's name needs a domain, which is most likely the user's.
-        found |= {ours: found[users] for users, ours in _DOMAINS.items() if users in found}
-    return found
+        scoped |= {project_key: scoped[user_key] for user_key, project_key in _DOMAINS.items() if user_key in scoped}
+    return scoped
 
 
 _PROJECT_IDS = ("project_id", "tenant_id")

@@ -47,8 +47,8 @@ class ServiceMissing(Refusal):
 class Busy(Transient):
     """The cloud is busy; `after` is the number of seconds to wait, 0 if it gave none."""
 
-    def __init__(self, what: str, *, where: str = "", after: float = 0.0) -> None:
-        super().__init__(what, where=where, fix="wait; it will be retried")
+    def __init__(self, message: str, *, where: str = "", after: float = 0.0) -> None:
+        super().__init__(message, where=where, fix="wait; it will be retried")
         self.after = after
 
 
@@ -67,8 +67,8 @@ def translate_error(error: Exception, cloud: str) -> Exception:
     if isinstance(error, auth.HttpError):
         return _translate_login_error(error, where)
     if isinstance(error, auth.SSLError):
-        what = f"untrusted certificate: {_text(error)}"
-        return Refusal(what, where=where, fix="set `cacert` in clouds.yaml")
+        message = f"untrusted certificate: {_text(error)}"
+        return Refusal(message, where=where, fix="set `cacert` in clouds.yaml")
     if isinstance(error, auth.ConnectionError):
         # The nested messages of the HTTP library follow after the address.
         text = _text(error).partition(": HTTP")[0]
@@ -102,12 +102,12 @@ def _translate_other_error(error: Exception, where: str) -> Trouble:
         return Unreachable(f"no answer from {address}", where=where, fix="check whether it can be reached")
     if isinstance(error, OSError):
         return Refusal(_text(error), where=where, fix="correct `cacert`, `cert` and `key` in clouds.yaml")
-    if found := _ARGUMENT.search(str(error)):
-        verb = "does not take" if found[1] == "unexpected" else "needs"
+    if match := _ARGUMENT.search(str(error)):
+        verb = "does not take" if match[1] == "unexpected" else "needs"
         fix = "correct `auth_type` or the fields of `auth`; a login with a password needs no `auth_type`"
-        return Refusal(f"its `auth_type` {verb} `{found[2]}`", where=where, fix=fix)
-    what = f"openstacksdk failed: {type(error).__name__}: {_text(error)}"
-    return Refusal(what, where=where, fix="correct its entry in clouds.yaml; `auth_url` is the address of Keystone")
+        return Refusal(f"its `auth_type` {verb} `{match[2]}`", where=where, fix=fix)
+    message = f"openstacksdk failed: {type(error).__name__}: {_text(error)}"
+    return Refusal(message, where=where, fix="correct its entry in clouds.yaml; `auth_url` is the address of Keystone")
 
 
 def _translate_response(error: sdk.HttpException, where: str) -> Trouble:

@@ -11,41 +11,41 @@ from core.engine.report_context import tell
 from core.support.errors import Transient
 
 NOTICE_DELAY = 5.0
-"""Seconds after which the user is told about a slow call."""
+"""Seconds after which a slow call is reported."""
 
 
 @dataclass(slots=True)
 class PendingCall:
-    """A call that is retried for up to `patience` seconds; `trouble` is the reason for the last retry."""
+    """A call that is retried for up to `retry_timeout` seconds; `trouble` is the reason for the last retry."""
 
-    patience: float
+    retry_timeout: float
     trouble: Transient | None = None
 
 
-class WaitingNotices:
+class SlowCallNotices:
     """Reports slow calls, once for all that wait at the same time for the same reason."""
 
     def __init__(self, cloud: str) -> None:
         self._cloud = cloud
-        self._told: dict[type[Transient] | None, float] = {}
+        self._muted_until: dict[type[Transient] | None, float] = {}
 
     @contextmanager
-    def watched(self, patience: float) -> Iterator[PendingCall]:
+    def watched(self, retry_timeout: float) -> Iterator[PendingCall]:
         """Report the call in this block if it is slow."""
-        question = PendingCall(patience)
-        timer = asyncio.get_running_loop().call_later(NOTICE_DELAY, self._tell, question)
+        call = PendingCall(retry_timeout)
+        timer = asyncio.get_running_loop().call_later(NOTICE_DELAY, self._notify, call)
         try:
-            yield question
+            yield call
         finally:
             timer.cancel()
 
-    def _tell(self, question: PendingCall) -> None:
-        trouble = question.trouble
+    def _notify(self, call: PendingCall) -> None:
+        trouble = call.trouble
         reason, now = type(trouble) if trouble else None, asyncio.get_running_loop().time()
-        if now < self._told.get(reason, now):
+        if now < self._muted_until.get(reason, now):
             return
-        self._told[reason] = now + question.patience
+        self._muted_until[reason] = now + call.retry_timeout
         if trouble is None:
             tell(f"cloud {self._cloud}: no answer for {NOTICE_DELAY:.0f} s; still waiting")
         else:
-            tell(f"cloud {self._cloud}: {trouble.what}; retrying for at most {question.patience:.0f} s", "warning")
+            tell(f"cloud {self._cloud}: {trouble.what}; retrying for at most {call.retry_timeout:.0f} s", "warning")

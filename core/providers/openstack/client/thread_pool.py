@@ -10,66 +10,66 @@ from functools import partial
 from queue import Empty, SimpleQueue
 from typing import Any, ParamSpec, TypeVar
 
-Given = ParamSpec("Given")
+Params = ParamSpec("Params")
 Result = TypeVar("Result")
 
-_Order = tuple[Future[Any], Callable[[], Any]]
+_Job = tuple[Future[Any], Callable[[], Any]]
 
 
-class Threads(Executor):
+class DaemonThreadPool(Executor):
     """A pool of at most `most` threads, started as needed.
 
     Unlike those of the standard library's pool they are daemon threads, for which the interpreter does not wait.
     """
 
-    def __init__(self, most: int, name: str) -> None:
-        self._most = most
+    def __init__(self, max_workers: int, name: str) -> None:
+        self._max_workers = max_workers
         self._name = name
-        self._orders: SimpleQueue[_Order | None] = SimpleQueue()
+        self._jobs: SimpleQueue[_Job | None] = SimpleQueue()
         self._idle = threading.Semaphore(0)
         self._started: list[threading.Thread] = []
         self._lock = threading.Lock()
-        self._ended = False
+        self._stopped = False
 
-    def submit(self, fn: Callable[Given, Result], /, *args: Given.args, **kwargs: Given.kwargs) -> Future[Result]:
+    def submit(self, fn: Callable[Params, Result], /, *args: Params.args, **kwargs: Params.kwargs) -> Future[Result]:
         """Run the call in the next free thread. Raises `RuntimeError` after `stop`."""
         future: Future[Result] = Future()
         with self._lock:
-            if self._ended:
+            if self._stopped:
                 raise RuntimeError("the threads were stopped")
-            self._orders.put((future, partial(fn, *args, **kwargs)))
-            if len(self._started) < self._most and not self._idle.acquire(blocking=False):
-                self._begin()
+            self._jobs.put((future, partial(fn, *args, **kwargs)))
+            if len(self._started) < self._max_workers and not self._idle.acquire(blocking=False):
+                self._start_thread()
         return future
 
-    def stop(self, within: float) -> None:
-        """Accept no more calls; return when all threads have ended, or after `within` seconds."""
+    def stop(self, timeout: float) -> None:
+        """Accept no more calls; return when all threads have ended, or after `timeout` seconds."""
         with self._lock:
-            self._ended = True
-            self._drop()
+            self._stopped = True
+            self._cancel_pending()
             for _ in self._started:
-                self._orders.put(None)
-        ends = time.monotonic() + within
+                self._jobs.put(None)
+        deadline = time.monotonic() + timeout
         for thread in self._started:
-            thread.join(max(0.0, ends - time.monotonic()))
+            thread.join(max(0.0, deadline - time.monotonic()))
 
-    def _begin(self) -> None:
+    def _start_thread(self) -> None:
         thread = threading.Thread(target=self._serve, name=f"{self._name}-{len(self._started)}", daemon=True)
         self._started.append(thread)
         thread.start()
 
-    def _drop(self) -> None:
+    def _cancel_pending(self) -> None:
         while True:
             try:
-                order = self._orders.get_nowait()
+                job = self._jobs.get_nowait()
             except Empty:
                 return
-            if order is not None:
-                order[0].cancel()
+            if job is not None:
+                job[0].cancel()
 
     def _serve(self) -> None:
-        while (order := self._next()) is not None:
-            future, work = order
+        while (job := self._next()) is not None:
+            future, work = job
             if not future.set_running_or_notify_cancel():
                 continue
             try:
@@ -77,9 +77,9 @@ class Threads(Executor):
             except BaseException as error:
                 future.set_exception(error)
 
-    def _next(self) -> _Order | None:
+    def _next(self) -> _Job | None:
         try:
-            return self._orders.get_nowait()
+            return self._jobs.get_nowait()
         except Empty:
             self._idle.release()
-            return self._orders.get()
+            return self._jobs.get()

@@ -16,26 +16,26 @@ from core.providers.openstack.objects.ownership import deletion, get_owned, has_
 from core.providers.openstack.objects.records import Server
 from core.support.errors import Trouble
 
-MAX_LOOKS, _BETWEEN = 45, 2.0
+MAX_POLLS, _POLL_INTERVAL = 45, 2.0
 """The number of checks for the deletion of a volume, and the seconds between them."""
 
 Pause = Callable[[float], Awaitable[None]]
 
 
-def boot_source(wanted: OpenStack, image: str) -> dict[str, Any]:
+def boot_source(provider: OpenStack, image: str) -> dict[str, Any]:
     """The arguments of a server's creation for its boot device: the image, or a volume created from it."""
-    if wanted.boot_volume is None:
+    if provider.boot_volume is None:
         return {"image_id": image}
     device: dict[str, Any] = {
         "boot_index": 0,
         "uuid": image,
         "source_type": "image",
         "destination_type": "volume",
-        "volume_size": wanted.boot_volume,
+        "volume_size": provider.boot_volume,
         "delete_on_termination": True,
     }
-    if wanted.volume_type is not None:
-        device["volume_type"] = wanted.volume_type
+    if provider.volume_type is not None:
+        device["volume_type"] = provider.volume_type
     return {"block_device_mapping": [device]}
 
 
@@ -98,28 +98,30 @@ class Volumes:
     def _mark(self, cloud: Any, server: Server, id: str) -> None:
         get_owned(cloud, self._marks, "server", server.id)
         volume = cloud.block_storage.get_volume(id)
-        boots = volume.is_bootable and any(one.get("server_id") == server.id for one in volume.attachments or ())
+        boots = volume.is_bootable and any(
+            attachment.get("server_id") == server.id for attachment in volume.attachments or ()
+        )
         # Nobody can have attached a data volume to a server that never ran.
         if (boots or not server.launched) and not has_mark(self._marks, "volume", volume):
             cloud.block_storage.set_volume_metadata(volume, **self._marks.volume)
 
     async def _ensure_deleted(self, id: str, owner: str, report: Report) -> None:
-        ordered, volume = False, await self._look(id)
-        for _ in range(MAX_LOOKS):
+        requested, volume = False, await self._get(id)
+        for _ in range(MAX_POLLS):
             if volume is None:
                 return
             if not has_mark(self._marks, "volume", volume):
                 report(f"volume {id} of {owner} does not belong to the environment and is kept", "warning")
                 return
-            if volume.status in ("available", "error") and not ordered:
+            if volume.status in ("available", "error") and not requested:
                 report(f"removing volume {id}, left over from {owner}", "warning")
                 await self._delete(id)
-                ordered = True
-            await self._pause(_BETWEEN)
-            volume = await self._look(id)
+                requested = True
+            await self._pause(_POLL_INTERVAL)
+            volume = await self._get(id)
         if volume is not None:
-            what = f"volume {id} of {owner}, which was deleted, is still {volume.status}"
-            raise Trouble(what, fix="ask the cloud's operator why it cannot be deleted")
+            message = f"volume {id} of {owner}, which was deleted, is still {volume.status}"
+            raise Trouble(message, fix="ask the cloud's operator why it cannot be deleted")
 
     async def _delete(self, id: str) -> None:
         try:
@@ -127,7 +129,7 @@ class Volumes:
         except NotFound:
             return
 
-    async def _look(self, id: str) -> Any:
+    async def _get(self, id: str) -> Any:
         """The SDK's object of a volume, None if it does not exist."""
         try:
             return await self._calls.query(lambda cloud: cloud.block_storage.get_volume(id))

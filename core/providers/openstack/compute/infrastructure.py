@@ -10,7 +10,7 @@ from core.model.schema.providers import OpenStack
 from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.compute.server_groups import ServerGroups
 from core.providers.openstack.networking.networks import Networks, PortLocation
-from core.providers.openstack.networking.security_groups import Groups, RoleSpec
+from core.providers.openstack.networking.security_groups import RoleSpec, SecurityGroups
 from core.providers.openstack.networking.security_rules import TABLE
 from core.providers.openstack.objects.listing import list_infrastructure
 from core.providers.openstack.objects.names import Marks
@@ -39,45 +39,45 @@ class InfrastructureManager:
         self,
         calls: Calls,
         marks: Marks,
-        wanted: OpenStack,
+        provider: OpenStack,
         *,
         networks: Networks,
-        groups: Groups,
+        groups: SecurityGroups,
         server_groups: ServerGroups,
     ) -> None:
         self._calls = calls
         self._marks = marks
-        self._wanted = wanted
+        self._provider = provider
         self._networks = networks
         self._groups = groups
         self._server_groups = server_groups
         self._ensuring = asyncio.Lock()
-        self._looking = asyncio.Lock()
+        self._listing = asyncio.Lock()
         self._locating = asyncio.Lock()
         self._last: tuple[float, Infrastructure] | None = None
         self._location: PortLocation | None = None
 
-    async def look(self, *, fresh: bool = False) -> Infrastructure:
+    async def current(self, *, fresh: bool = False) -> Infrastructure:
         """The current infrastructure, from a recent listing unless `fresh`."""
         now = asyncio.get_running_loop().time
-        async with self._looking:
+        async with self._listing:
             if fresh or self._last is None or now() - self._last[0] > _CACHE_SECONDS:
-                found = await list_infrastructure(self._calls, self._marks, own_network=self._networks.own)
-                self._last = now(), found
+                infrastructure = await list_infrastructure(self._calls, self._marks, own_network=self._networks.own)
+                self._last = now(), infrastructure
             return self._last[1]
 
-    def forget(self) -> None:
+    def invalidate(self) -> None:
         """Discard the last listing after a change."""
         self._last = None
 
-    async def everything(self) -> Infrastructure:
+    async def list_all(self) -> Infrastructure:
         """Everything with the environment's mark, including a network that the document no longer declares."""
         return await list_infrastructure(self._calls, self._marks, own_network=True)
 
-    async def range(self) -> str:
+    async def cidr(self) -> str:
         """The CIDR of the machines' network."""
         if self._networks.own:
-            return self._wanted.subnet
+            return self._provider.subnet
         # If many components are planned at once, only the first queries the cloud.
         async with self._locating:
             if self._location is None:
@@ -86,7 +86,7 @@ class InfrastructureManager:
 
     async def changes(self, specs: list[RoleSpec]) -> list[Change]:
         """The changes needed for these roles."""
-        return await self._changes(specs, await self.look())
+        return await self._changes(specs, await self.current())
 
     async def ensure(self, specs: list[RoleSpec], report: Report) -> None:
         """Create or correct the infrastructure, after a fresh listing."""
@@ -97,7 +97,7 @@ class InfrastructureManager:
         """The placement of a machine with this role; missing infrastructure is created first."""
         # If many machines are created at once, the first creates the infrastructure and the others use it.
         async with self._ensuring:
-            infrastructure = await (self._ensure([spec], report) if self._location is None else self.look())
+            infrastructure = await (self._ensure([spec], report) if self._location is None else self.current())
             if any(infrastructure.group(name) is None for name in self._groups.names_of(spec)):
                 infrastructure = await self._ensure([spec], report)
         return self._placement(spec, infrastructure)
@@ -111,23 +111,23 @@ class InfrastructureManager:
         """Approximately how much of each network quota will be used; rules are counted by the table."""
         groups = {name for spec in specs for name in self._groups.names_of(spec)}
         missing = [name for name in groups if infrastructure.group(name) is None]
-        found = {
+        counts = {
             "security groups": len(missing),
             "security group rules": sum(2 + len(TABLE[spec.role]) + 2 for spec in specs) if missing else 0,
             "server groups": len(self._server_groups.changes(specs, infrastructure)),
         }
         if self._networks.own and not infrastructure.networks:
-            found |= {"networks": 1, "subnets": 1, "routers": 0 if self._wanted.router else 1, "ports": 2}
-        return found
+            counts |= {"networks": 1, "subnets": 1, "routers": 0 if self._provider.router else 1, "ports": 2}
+        return counts
 
     async def _changes(self, specs: list[RoleSpec], infrastructure: Infrastructure) -> list[Change]:
-        found = await self._networks.changes(infrastructure)
-        found += self._groups.changes(specs, infrastructure, await self.range())
-        return found + self._server_groups.changes(specs, infrastructure)
+        changes = await self._networks.changes(infrastructure)
+        changes += self._groups.changes(specs, infrastructure, await self.cidr())
+        return changes + self._server_groups.changes(specs, infrastructure)
 
     async def _ensure(self, specs: list[RoleSpec], report: Report) -> Infrastructure:
         """Create what is missing and return the resulting infrastructure."""
-        infrastructure = await self.look(fresh=True)
+        infrastructure = await self.current(fresh=True)
         if not await self._changes(specs, infrastructure):
             self._location = await self._networks.ensure(infrastructure, report)
             return infrastructure
@@ -136,8 +136,8 @@ class InfrastructureManager:
             await self._groups.ensure(specs, infrastructure, self._location.cidr, report)
             await self._server_groups.ensure(specs, infrastructure, report)
         finally:
-            self.forget()
-        return await self.look()
+            self.invalidate()
+        return await self.current()
 
     def _placement(self, spec: RoleSpec, infrastructure: Infrastructure) -> Placement:
         if self._location is None:

@@ -27,9 +27,9 @@ from core.support.errors import Refusal, Transient, Trouble
 
 async def server_fields(
     spec: MachineSpec,
-    wanted: OpenStack,
+    provider: OpenStack,
     marks: Marks,
-    catalogue: Offerings,
+    offerings: Offerings,
     *,
     placement: Placement,
     port: Port,
@@ -42,24 +42,24 @@ async def server_fields(
     """
     options = dict(spec.options)
     flavor, image, keys = await asyncio.gather(
-        catalogue.flavor(_required_option(spec, options, "flavor")),
-        catalogue.image(_required_option(spec, options, "image")),
-        _login_keys(spec, options, catalogue),
+        offerings.flavor(_required_option(spec, options, "flavor")),
+        offerings.image(_required_option(spec, options, "image")),
+        _login_keys(spec, options, offerings),
     )
-    found: dict[str, Any] = {
+    fields: dict[str, Any] = {
         "name": marks.server_name(spec.name, generation),
         "flavor_id": flavor.id,
         "networks": [{"port": port.id}],
-        "user_data": encoded(cloud_config(_first_boot(spec, wanted, marks, generation, keys))),
+        "user_data": encoded(cloud_config(_first_boot(spec, provider, marks, generation, keys))),
         "config_drive": True,
         "metadata": marks.metadata(spec.component, role_spec(spec).role, spec.name, generation),
         "tags": marks.tags,
-        **boot_source(wanted, image.id),
+        **boot_source(provider, image.id),
     }
-    found |= {name: options[key] for key, name in _PASSED_OPTIONS.items() if options.get(key)}
+    fields |= {name: options[key] for key, name in _PASSED_OPTIONS.items() if options.get(key)}
     if placement.server_group is not None:
-        found["scheduler_hints"] = {"group": placement.server_group}
-    return found
+        fields["scheduler_hints"] = {"group": placement.server_group}
+    return fields
 
 
 _PASSED_OPTIONS = {"key_pair": "key_name", "availability_zone": "availability_zone"}
@@ -81,8 +81,8 @@ async def create_server(calls: Calls, marks: Marks, fields: dict[str, Any]) -> S
 
     try:
         server = await calls.execute(create)
-    except Conflict as taken:
-        raise Transient(f"server {fields['name']} cannot be created: {taken.what}") from taken
+    except Conflict as conflict:
+        raise Transient(f"server {fields['name']} cannot be created: {conflict.what}") from conflict
     # The reply has only the id; the SDK fills in the fields that it sent.
     if not has_mark(marks, "server", await calls.query(lambda cloud: cloud.compute.get_server(server.id))):
         await calls.execute(lambda cloud: cloud.compute.delete_server(server.id))
@@ -96,8 +96,8 @@ async def reattach_port(calls: Calls, marks: Marks, servers: list[Server], port:
     if server is None or state(server) != "running" or port.device == server.id:
         return
     if port.device:
-        what = f"port {port.name} belongs to server {port.device}, not to {server.name}"
-        raise Refusal(what, where=server.machine, fix="detach it there, then deploy again")
+        message = f"port {port.name} belongs to server {port.device}, not to {server.name}"
+        raise Refusal(message, where=server.machine, fix="detach it there, then deploy again")
     report(f"server {server.name} has lost its port: attaching {port.name} with address {port.address}", "warning")
 
     def attach(cloud: Any) -> None:
@@ -107,18 +107,20 @@ async def reattach_port(calls: Calls, marks: Marks, servers: list[Server], port:
     await calls.execute(attach)
 
 
-async def _login_keys(spec: MachineSpec, options: dict[str, str], catalogue: Offerings) -> list[str]:
+async def _login_keys(spec: MachineSpec, options: dict[str, str], offerings: Offerings) -> list[str]:
     """Public keys for the machines' user. A key pair is added here because Nova would install it only for root."""
     name = options.get("key_pair")
-    return [spec.login_key, *([await catalogue.public_key(name)] if name else [])]
+    return [spec.login_key, *([await offerings.public_key(name)] if name else [])]
 
 
-def _first_boot(spec: MachineSpec, wanted: OpenStack, marks: Marks, generation: int, keys: Sequence[str]) -> FirstBoot:
+def _first_boot(
+    spec: MachineSpec, provider: OpenStack, marks: Marks, generation: int, keys: Sequence[str]
+) -> FirstBoot:
     try:
         private = spec.host_key.read_text(encoding="utf-8")
         return FirstBoot(
             name=spec.name,
-            user=wanted.user,
+            user=provider.user,
             host_key=private,
             host_public=_public_key(private),
             login_keys=keys,

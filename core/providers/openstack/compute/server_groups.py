@@ -20,10 +20,10 @@ POLICIES = {"soft": "soft-anti-affinity", "hard": "anti-affinity"}
 class ServerGroups:
     """Checks and creates the server groups of an environment; without anti-affinity there are none."""
 
-    def __init__(self, calls: Calls, marks: Marks, wanted: OpenStack) -> None:
+    def __init__(self, calls: Calls, marks: Marks, provider: OpenStack) -> None:
         self._calls = calls
         self._marks = marks
-        self._policy = POLICIES.get(wanted.anti_affinity)
+        self._policy = POLICIES.get(provider.anti_affinity)
 
     def name_of(self, component: str) -> str:
         """The name of a component's group."""
@@ -38,7 +38,7 @@ class ServerGroups:
         """Create missing groups."""
         for name in self._missing(specs, infrastructure):
             report(f"creating server group {name}: {self._policy}")
-            await self._make({"name": name, "policy": self._policy})
+            await self._create({"name": name, "policy": self._policy})
 
     async def delete(self, group: ServerGroup) -> None:
         """Remove a group, if it still exists."""
@@ -58,5 +58,5 @@ class ServerGroups:
         names = dict.fromkeys(self.name_of(spec.component) for spec in specs)
         return [name for name in names if infrastructure.server_group(name) is None]
 
-    async def _make(self, fields: dict[str, Any]) -> None:
+    async def _create(self, fields: dict[str, Any]) -> None:
         await self._calls.execute(lambda cloud: cloud.compute.create_server_group(**fields))

@@ -60,7 +60,7 @@ SOFT_DELETED = "SOFT_DELETED"
 Source: `soft_delete_instance` in nova/compute/manager.py."""
 
 _NO_HOST = "No valid host"
-_FIRST_LOOK, _LONGEST = 0.5, 3.0
+_MIN_POLL_INTERVAL, _MAX_POLL_INTERVAL = 0.5, 3.0
 _CHEAP_CHECKS = 20
 """The number of cheap status checks after which a server in creation is queried by its id."""
 
@@ -90,21 +90,21 @@ def current_server(machine: str, servers: list[Server]) -> Server | None:
 
 def require_reachable(servers: list[Server]) -> None:
     """Raises `Transient` if the Nova cell of one of these servers does not answer."""
-    if unseen := [server.id for server in servers if server.status == UNREACHABLE]:
-        raise unreachable_error(*unseen)
+    if unreachable := [server.id for server in servers if server.status == UNREACHABLE]:
+        raise unreachable_error(*unreachable)
 
 
 def _broken_server(machine: str, server: Server) -> Refusal:
     """The error for a failed server that has run: it has a node's data, so that only the user may discard it."""
-    what = (
+    message = (
         f"server {server.name} has run before and is now {server.status}: {server.fault or 'the cloud gave no reason'}"
     )
     fix = "have it repaired, or delete the server and deploy again to replace the machine"
-    return Refusal(what, where=machine, fix=fix)
+    return Refusal(message, where=machine, fix=fix)
 
 
 def _polling_pauses() -> Backoff:
-    return Backoff(_FIRST_LOOK, _LONGEST, 1.4)
+    return Backoff(_MIN_POLL_INTERVAL, _MAX_POLL_INTERVAL, 1.4)
 
 
 class Servers:
@@ -119,45 +119,45 @@ class Servers:
         self._pause = pause
 
     async def ensure_running(
-        self, machine: str, found: list[Server], first: int, make: CreateServer, report: Report
+        self, machine: str, existing: list[Server], first: int, create: CreateServer, report: Report
     ) -> Server:
-        """The machine's running server; `make` creates one of a given generation, starting with `first`.
+        """The machine's running server; `create` creates one of a given generation, starting with `first`.
 
         Raises:
             Refusal: the cloud has no capacity, or there are several servers for the machine.
             Trouble: several new servers failed in succession; the message has the last fault.
         """
-        server = current_server(machine, found)
-        for old in found:
+        server = current_server(machine, existing)
+        for old in existing:
             replaced = server is not None and old.generation < server.generation and state(old) != "gone"
             # Otherwise it would hold the machine's port for hours.
             if replaced or old.status == SOFT_DELETED:
                 await self.delete(old, report)
-        tried = server or await make(first)
+        candidate = server or await create(first)
         for attempt in range(1, MAX_ATTEMPTS + 1):
-            tried = await self._recover(machine, await self.wait_until_settled(tried), report)
-            if state(tried) == "running":
-                return tried
-            if tried.launched:
-                raise _broken_server(machine, tried)
-            await self._give_up(machine, tried, report)
+            candidate = await self._recover(machine, await self.wait_until_settled(candidate), report)
+            if state(candidate) == "running":
+                return candidate
+            if candidate.launched:
+                raise _broken_server(machine, candidate)
+            await self._discard_failed(machine, candidate, report)
             if attempt < MAX_ATTEMPTS:
-                tried = await make(tried.generation + 1)
+                candidate = await create(candidate.generation + 1)
         raise Trouble(
-            f"{MAX_ATTEMPTS} new servers failed in succession; last fault: {tried.fault or 'none given'}",
+            f"{MAX_ATTEMPTS} new servers failed in succession; last fault: {candidate.fault or 'none given'}",
             where=machine,
             fix="ask the cloud's operator, or choose another flavor, image or zone",
         )
 
     async def wait_until_settled(self, server: Server) -> Server:
         """The server after its current transition; the caller limits the time."""
-        pauses, looks = _polling_pauses(), 0
+        pauses, polls = _polling_pauses(), 0
         while state(server) == "building":
             require_reachable([server])
             await self._pause(pauses.take())
-            looks += 1
+            polls += 1
             # If the cloud ignores the status filter, the server would be listed as building for ever.
-            if server.id not in await self._building.answer() or looks % _CHEAP_CHECKS == 0:
+            if server.id not in await self._building.answer() or polls % _CHEAP_CHECKS == 0:
                 server = await self.refresh(server)
         return server
 
@@ -167,10 +167,10 @@ class Servers:
         Raises:
             Transient: it was deleted in the meantime.
         """
-        found = await self._find(server)
-        if found is None or state(found) == "gone":
+        current = await self._find(server)
+        if current is None or state(current) == "gone":
             raise Transient(f"server {server.name} was deleted in the meantime", where=server.machine)
-        return found
+        return current
 
     async def delete(self, server: Server, report: Report) -> None:
         """Delete a server and wait until it is gone.
@@ -180,18 +180,18 @@ class Servers:
         """
         report(f"deleting server {server.name}")
         await self._volumes.mark(server)
-        await self._order_deletion(server)
+        await self._request_deletion(server)
         waited, pauses = 0.0, _polling_pauses()
         while waited < DELETION_TIMEOUT:
-            found = await self._find(server)
-            if found is None:
+            current = await self._find(server)
+            if current is None:
                 await self._volumes.ensure_deleted(server, report)
                 return
-            if found.status == SOFT_DELETED:
+            if current.status == SOFT_DELETED:
                 report(f"server {server.name} is only soft-deleted: deleting it permanently")
-                await self._order_deletion(server, force=True)
-            if state(found) == "error" and state(server) != "error":
-                raise Transient(f"server {server.name} was not deleted: {found.fault or 'no reason given'}")
+                await self._request_deletion(server, force=True)
+            if state(current) == "error" and state(server) != "error":
+                raise Transient(f"server {server.name} was not deleted: {current.fault or 'no reason given'}")
             wait = pauses.take()
             await self._pause(wait)
             waited += wait
@@ -204,10 +204,10 @@ class Servers:
         )
         return str(answer.get("output", "")) if isinstance(answer, Mapping) else str(answer)
 
-    async def _order_deletion(self, server: Server, *, force: bool = False) -> None:
+    async def _request_deletion(self, server: Server, *, force: bool = False) -> None:
         def delete(cloud: Any) -> None:
-            found = get_owned(cloud, self._marks, "server", server.id)
-            cloud.compute.delete_server(found, ignore_missing=True, force=force)
+            owned = get_owned(cloud, self._marks, "server", server.id)
+            cloud.compute.delete_server(owned, ignore_missing=True, force=force)
 
         try:
             await self._calls.execute(delete)
@@ -217,31 +217,31 @@ class Servers:
 
     async def _find(self, server: Server) -> Server | None:
         """The server's current state, None if it is gone; concurrent callers share a listing."""
-        for one in await self._all.answer():
-            if one.id == server.id:
-                return None if one.status == "DELETED" else one
+        for listed in await self._all.answer():
+            if listed.id == server.id:
+                return None if listed.status == "DELETED" else listed
         try:
-            found = await self._calls.query(
+            current = await self._calls.query(
                 lambda cloud: server_row(get_owned(cloud, self._marks, "server", server.id))
             )
         except NotFound:
             return None
-        return None if found.status == "DELETED" else found
+        return None if current.status == "DELETED" else current
 
     async def _recover(self, machine: str, server: Server, report: Report) -> Server:
-        revival = _RECOVERY_CALLS.get(server.status)
-        if revival is None or (server.status == "ERROR" and not server.launched):
+        recovery = _RECOVERY_CALLS.get(server.status)
+        if recovery is None or (server.status == "ERROR" and not server.launched):
             return server
-        call, word = revival
-        why = f" ({server.fault})" if server.fault else ""
-        report(f"server {server.name} is {server.status}{why}: it is {word}", "warning" if why else "info")
+        call, action = recovery
+        reason = f" ({server.fault})" if server.fault else ""
+        report(f"server {server.name} is {server.status}{reason}: it is {action}", "warning" if reason else "info")
         kind = ("HARD",) if call == "reboot_server" else ()
         try:
             await self._calls.execute(
                 lambda cloud: getattr(cloud.compute, call)(get_owned(cloud, self._marks, "server", server.id), *kind)
             )
-        except Conflict as taken:
-            raise Transient(taken.what, where=machine) from taken
+        except Conflict as conflict:
+            raise Transient(conflict.what, where=machine) from conflict
         return await self._wait_for_change(server)
 
     async def _wait_for_change(self, server: Server) -> Server:
@@ -254,7 +254,7 @@ class Servers:
             server = await self.refresh(server)
         return await self.wait_until_settled(server)
 
-    async def _give_up(self, machine: str, server: Server, report: Report) -> None:
+    async def _discard_failed(self, machine: str, server: Server, report: Report) -> None:
         fault = server.fault or "the cloud gave no reason"
         report(f"new server {server.name} failed: {fault}", "warning")
         await self.delete(server, report)

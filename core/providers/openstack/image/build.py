@@ -32,14 +32,14 @@ async def bake(artifacts: Artifacts, target: Path, minors: Sequence[str], arch: 
     """
     if arch not in ARCHITECTURES:
         raise Refusal(f"architecture {arch} is not supported", fix=f"use one of {', '.join(ARCHITECTURES)}")
-    wanted = dict.fromkeys(one for minor in minors for one in releases(artifacts, minor))
-    for name, version in wanted:
+    required = dict.fromkeys(release for minor in minors for release in releases(artifacts, minor))
+    for name, version in required:
         await artifacts.fetch(name, version, arch)
     try:
-        await asyncio.to_thread(_write, artifacts, target, list(wanted), arch, distribution)
+        await asyncio.to_thread(_write, artifacts, target, list(required), arch, distribution)
     except OSError as error:
         raise Trouble(f"the files for the image cannot be written: {error.strerror}", where=str(target)) from error
-    names = tuple(f"{name} {version}" for name, version in wanted)
+    names = tuple(f"{name} {version}" for name, version in required)
     return ImageBuild(target, names, f"sh {shlex.quote(str(target / 'build.sh'))}")
 
 
@@ -48,7 +48,9 @@ def releases(artifacts: Artifacts, minor: str) -> list[tuple[str, str]]:
     return artifacts.table.artifacts(artifacts.versions(minor))
 
 
-def _write(artifacts: Artifacts, target: Path, wanted: Sequence[tuple[str, str]], arch: str, distribution: str) -> None:
+def _write(
+    artifacts: Artifacts, target: Path, required: Sequence[tuple[str, str]], arch: str, distribution: str
+) -> None:
     baked, elements = target / "artifacts", target / "elements"
     for directory in (baked, elements):
         shutil.rmtree(directory, ignore_errors=True)
@@ -58,7 +60,7 @@ def _write(artifacts: Artifacts, target: Path, wanted: Sequence[tuple[str, str]]
     for script in elements.glob("*/*.d/*"):
         script.chmod(0o755)
     members = []
-    for name, version in wanted:
+    for name, version in required:
         entry = read_entry(artifacts.cache, artifacts.table.release(name, version, arch).path)
         for member in entry.members.values() if entry else ():
             _copy(artifacts.cache / member.place, baked / member.place)
@@ -84,5 +86,7 @@ def _script(target: Path, arch: str, distribution: str) -> str:
     }
     lines = [f"export {name}={shlex.quote(value)}" for name, value in exported.items()]
     image = shlex.quote(str(target / f"gondolier-{distribution}"))
-    order = f"exec {BUILDER} -a {ARCHITECTURES[arch]} -o {image} {' '.join(elements)} cloud-init-datasources {ELEMENT}"
-    return "\n".join(["#!/bin/sh", "set -eu", *lines, order, ""])
+    command = (
+        f"exec {BUILDER} -a {ARCHITECTURES[arch]} -o {image} {' '.join(elements)} cloud-init-datasources {ELEMENT}"
+    )
+    return "\n".join(["#!/bin/sh", "set -eu", *lines, command, ""])

@@ -30,32 +30,34 @@ class PortLocation:
 class Networks:
     """Checks and creates the machines' network; existing networks and routers are used but never changed."""
 
-    def __init__(self, calls: Calls, creator: Creator, marks: Marks, wanted: OpenStack) -> None:
+    def __init__(self, calls: Calls, creator: Creator, marks: Marks, provider: OpenStack) -> None:
         self._calls = calls
         self._creator = creator
         self._marks = marks
-        self._wanted = wanted
+        self._provider = provider
         self._external: Network | None = None
         self._finding = asyncio.Lock()
 
     @property
     def own(self) -> bool:
         """Whether the network is the environment's own."""
-        return self._wanted.network is None
+        return self._provider.network is None
 
     async def changes(self, infrastructure: Infrastructure) -> list[Change]:
         """The missing parts of the environment's own network."""
         if not self.own:
             return []
-        found = []
+        changes = []
         network, subnet = _existing_network(infrastructure)
         if network is None:
-            found.append(Change("create", f"network {self._marks.name('net')}"))
+            changes.append(Change("create", f"network {self._marks.name('net')}"))
         if subnet is None:
-            found.append(Change("create", f"subnet {self._marks.name('subnet')}", after=self._wanted.subnet))
+            changes.append(Change("create", f"subnet {self._marks.name('subnet')}", after=self._provider.subnet))
         if not _has_router(network, infrastructure) and await self._wants_router():
-            found.append(Change("create", f"router interface of {self._marks.name('net')}", after=self._way_out()))
-        return found
+            changes.append(
+                Change("create", f"router interface of {self._marks.name('net')}", after=self._router_label())
+            )
+        return changes
 
     async def ensure(self, infrastructure: Infrastructure, report: Report) -> PortLocation:
         """Create what is missing and return the location for ports.
@@ -63,21 +65,21 @@ class Networks:
         Raises:
             Refusal: a network, subnet or router that the document names does not exist.
         """
-        if self._wanted.network is not None:
-            return await self._existing(self._wanted.network)
+        if self._provider.network is not None:
+            return await self._existing(self._provider.network)
         network, subnet = _existing_network(infrastructure)
-        network = network or network_row(await self._make_network(report))
-        subnet = subnet or subnet_row(await self._make_subnet(network, report))
+        network = network or network_row(await self._create_network(report))
+        subnet = subnet or subnet_row(await self._create_subnet(network, report))
         if not _has_router(network, infrastructure) and await self._wants_router():
-            await self._join(infrastructure, subnet, report)
+            await self._attach_to_router(infrastructure, subnet, report)
         return PortLocation(network.id, subnet.id, subnet.cidr)
 
     async def check(self) -> None:
         """Raises `Refusal` if a network or router that the document names does not exist."""
-        if self._wanted.network is not None:
-            await self._existing(self._wanted.network)
-        elif self._wanted.router is not None:
-            await self._named("routers", self._wanted.router, router_row)
+        if self._provider.network is not None:
+            await self._existing(self._provider.network)
+        elif self._provider.router is not None:
+            await self._named("routers", self._provider.router, router_row)
 
     async def external(self) -> Network | None:
         """The network of floating addresses: the one in the document, else the only one; None if there is none.
@@ -91,96 +93,102 @@ class Networks:
             return self._external
 
     async def _find_external(self) -> Network | None:
-        outside = await self._calls.query(
-            lambda cloud: [network_row(one) for one in cloud.network.networks(is_router_external=True)]
+        external = await self._calls.query(
+            lambda cloud: [network_row(network) for network in cloud.network.networks(is_router_external=True)]
         )
-        outside = [one for one in outside if one.external]
-        name = self._wanted.external_network
-        fitting = [one for one in outside if name is None or name in (one.name, one.id)]
-        if len(fitting) == 1:
-            return fitting[0]
-        known = ", ".join(sorted(one.name for one in outside)) or "none"
+        external = [network for network in external if network.external]
+        name = self._provider.external_network
+        matching = [network for network in external if name is None or name in (network.name, network.id)]
+        if len(matching) == 1:
+            return matching[0]
+        available = ", ".join(sorted(network.name for network in external)) or "none"
         if name is not None:
-            what = f"external network {name} does not exist" if not fitting else f"several networks are named {name}"
-            raise Refusal(what, where=self._where, fix=f"set provider.external_network to one of {known}, or to an id")
-        if fitting:
+            message = (
+                f"external network {name} does not exist" if not matching else f"several networks are named {name}"
+            )
+            raise Refusal(
+                message, where=self._where, fix=f"set provider.external_network to one of {available}, or to an id"
+            )
+        if matching:
             raise Refusal(
                 "there are several external networks",
                 where=self._where,
-                fix=f"set provider.external_network to one of {known}",
+                fix=f"set provider.external_network to one of {available}",
             )
         return None
 
     async def _existing(self, name: str) -> PortLocation:
         network = await self._named("networks", name, network_row)
         subnets = await self._calls.query(
-            lambda cloud: [subnet_row(one) for one in cloud.network.subnets(network_id=network.id, ip_version=4)]
+            lambda cloud: [subnet_row(subnet) for subnet in cloud.network.subnets(network_id=network.id, ip_version=4)]
         )
-        subnets = [one for one in subnets if one.network == network.id and ":" not in one.cidr]
+        subnets = [subnet for subnet in subnets if subnet.network == network.id and ":" not in subnet.cidr]
         if not subnets:
             raise Refusal(f"network {name} has no IPv4 subnet", where=self._where, fix="choose another network")
-        best = min(subnets, key=lambda one: (one.cidr != self._wanted.subnet, one.cidr))
+        best = min(subnets, key=lambda subnet: (subnet.cidr != self._provider.subnet, subnet.cidr))
         return PortLocation(network.id, best.id, best.cidr)
 
     async def _named(self, kind: str, name: str, row: Any) -> Any:
         """The object with this name or id. Raises `Refusal` if there is none or if the name is ambiguous."""
 
-        def found(cloud: Any) -> list[Any]:
-            by_name = [row(one) for one in getattr(cloud.network, kind)(name=name) if one.name == name]
-            return by_name or [row(one) for one in getattr(cloud.network, kind)(id=name) if one.id == name]
+        def search(cloud: Any) -> list[Any]:
+            by_name = [row(resource) for resource in getattr(cloud.network, kind)(name=name) if resource.name == name]
+            return by_name or [
+                row(resource) for resource in getattr(cloud.network, kind)(id=name) if resource.id == name
+            ]
 
-        listed = await self._calls.query(found)
+        listed = await self._calls.query(search)
         if len(listed) != 1:
-            what = f"{len(listed) or 'no'} {kind} are named {name}"
-            raise Refusal(what, where=self._where, fix="set an existing, unique name or an id")
+            message = f"{len(listed) or 'no'} {kind} are named {name}"
+            raise Refusal(message, where=self._where, fix="set an existing, unique name or an id")
         return listed[0]
 
     @property
     def _where(self) -> str:
-        return f"cloud {self._wanted.cloud}"
+        return f"cloud {self._provider.cloud}"
 
     async def _wants_router(self) -> bool:
-        return self._wanted.router is not None or await self.external() is not None
+        return self._provider.router is not None or await self.external() is not None
 
-    def _way_out(self) -> str:
-        return f"router {self._wanted.router or self._marks.name('router')}"
+    def _router_label(self) -> str:
+        return f"router {self._provider.router or self._marks.name('router')}"
 
-    async def _make_network(self, report: Report) -> Any:
+    async def _create_network(self, report: Report) -> Any:
         report(f"creating network {self._marks.name('net')}")
         return await self._creator.create("network", name=self._marks.name("net"))
 
-    async def _make_subnet(self, network: Network, report: Report) -> Any:
-        report(f"creating subnet {self._marks.name('subnet')}: {self._wanted.subnet}")
+    async def _create_subnet(self, network: Network, report: Report) -> Any:
+        report(f"creating subnet {self._marks.name('subnet')}: {self._provider.subnet}")
         return await self._creator.create(
             "subnet",
             on=("network", network.id),
             name=self._marks.name("subnet"),
             network_id=network.id,
             ip_version=4,
-            cidr=self._wanted.subnet,
-            dns_nameservers=list(self._wanted.nameservers),
+            cidr=self._provider.subnet,
+            dns_nameservers=list(self._provider.nameservers),
         )
 
-    async def _join(self, infrastructure: Infrastructure, subnet: Subnet, report: Report) -> None:
+    async def _attach_to_router(self, infrastructure: Infrastructure, subnet: Subnet, report: Report) -> None:
         router = await self._router(infrastructure, report)
-        if self._wanted.router is not None:
+        if self._provider.router is not None:
             # Tagged before the interface exists, as only this tag allows its removal later.
             await self._creator.tag("subnet", subnet.id, f"{ROUTER}={router.id}")
         try:
             await self._calls.execute(lambda cloud: self._add_interface(cloud, router, subnet))
         except (Conflict, Refusal) as refused:
-            if not await self._is_joined(router, subnet):
-                what = f"subnet {subnet.name} cannot be attached to router {router.name}: {refused.what}"
+            if not await self._is_attached(router, subnet):
+                message = f"subnet {subnet.name} cannot be attached to router {router.name}: {refused.what}"
                 fix = "check that nothing else uses the subnet's gateway address, then deploy again"
-                raise Refusal(what, where=self._where, fix=refused.fix or fix) from refused
+                raise Refusal(message, where=self._where, fix=refused.fix or fix) from refused
         report(f"subnet {subnet.name} attached to router {router.name}")
 
     def _add_interface(self, cloud: Any, router: Router, subnet: Subnet) -> None:
-        if self._wanted.router is None:
+        if self._provider.router is None:
             get_owned(cloud, self._marks, "router", router.id)
         cloud.network.add_interface_to_router(router.id, subnet=get_owned(cloud, self._marks, "subnet", subnet.id).id)
 
-    async def _is_joined(self, router: Router, subnet: Subnet) -> bool:
+    async def _is_attached(self, router: Router, subnet: Subnet) -> bool:
         """Whether the interface exists already, from a call whose response was lost; Neutron then answers 400.
 
         409 means that the gateway's address is in use (`add_router_interface` in its neutron/db/l3_db.py).
@@ -189,16 +197,16 @@ class Networks:
         return any((interface.router, interface.network) == (router.id, subnet.network) for interface in interfaces)
 
     async def _router(self, infrastructure: Infrastructure, report: Report) -> Router:
-        if self._wanted.router is not None:
-            named: Router = await self._named("routers", self._wanted.router, router_row)
+        if self._provider.router is not None:
+            named: Router = await self._named("routers", self._provider.router, router_row)
             return named
         if infrastructure.routers:
             return infrastructure.routers[0]
-        outside = await self.external()
-        if outside is None:
+        external = await self.external()
+        if external is None:
             raise NotFound("there is no external network", where=self._where)
-        report(f"creating router {self._marks.name('router')} to {outside.name}")
-        gateway = {"network_id": outside.id}
+        report(f"creating router {self._marks.name('router')} to {external.name}")
+        gateway = {"network_id": external.id}
         return router_row(
             await self._creator.create("router", name=self._marks.name("router"), external_gateway_info=gateway)
         )

@@ -13,7 +13,7 @@ from core.providers.openstack.objects.creation import Creator
 from core.providers.openstack.objects.listing import port_row
 from core.providers.openstack.objects.names import MACHINE, Marks
 from core.providers.openstack.objects.ownership import deletion, get_owned
-from core.providers.openstack.objects.records import Machines, Port
+from core.providers.openstack.objects.records import MachineResources, Port
 from core.support.errors import Refusal
 
 
@@ -35,21 +35,23 @@ class Ports:
         self._creator = creator
         self._marks = marks
 
-    async def ensure(self, spec: PortSpec, found: Machines, report: Report) -> Port:
+    async def ensure(self, spec: PortSpec, resources: MachineResources, report: Report) -> Port:
         """The machine's port with exactly its groups, created if it is missing.
 
         Raises:
             Refusal: the address is already in use.
         """
         name = self._marks.port_name(spec.machine)
-        there = [port for port in found.ports if port.name == name]
-        if len(there) > 1:
-            ids = ", ".join(port.id for port in there)
-            raise Refusal(f"there are {len(there)} ports {name}: {ids}", where=spec.machine, fix="remove all but one")
-        if not there:
-            return await self._make(spec, name, report)
-        await self.set_groups(spec.machine, there[0], spec.groups, report)
-        return there[0]
+        existing = [port for port in resources.ports if port.name == name]
+        if len(existing) > 1:
+            ids = ", ".join(port.id for port in existing)
+            raise Refusal(
+                f"there are {len(existing)} ports {name}: {ids}", where=spec.machine, fix="remove all but one"
+            )
+        if not existing:
+            return await self._create(spec, name, report)
+        await self.set_groups(spec.machine, existing[0], spec.groups, report)
+        return existing[0]
 
     async def set_groups(self, machine: str, port: Port, groups: tuple[str, ...], report: Report) -> None:
         """Set a port's groups, if they differ."""
@@ -69,10 +71,10 @@ class Ports:
         except NotFound:
             return
 
-    async def _make(self, spec: PortSpec, name: str, report: Report) -> Port:
+    async def _create(self, spec: PortSpec, name: str, report: Report) -> Port:
         fixed = {"subnet_id": spec.location.subnet} | ({"ip_address": spec.address} if spec.address else {})
         try:
-            made = await self._creator.create(
+            created = await self._creator.create(
                 "port",
                 name=name,
                 network_id=spec.location.network,
@@ -80,13 +82,13 @@ class Ports:
                 security_groups=list(spec.groups),
                 tags=(f"{MACHINE}={spec.machine}",),
             )
-        except Conflict as taken:
-            raise _address_error(spec, taken) from taken
+        except Conflict as conflict:
+            raise _address_error(spec, conflict) from conflict
         except Forbidden as forbidden:
             if spec.address is None:
                 raise
             raise await self._owner_only_error(spec, name) from forbidden
-        port = port_row(made)
+        port = port_row(created)
         report(f"port of {spec.machine} has address {port.address}")
         return port
 
@@ -96,15 +98,17 @@ class Ports:
         Source: `create_port:fixed_ips:ip_address` in neutron/conf/policies/port.py.
         """
         project = await self._calls.query(lambda cloud: cloud.session.get_project_id())
-        what = f"its port was deleted, and only the owner of the network may create one with its address {spec.address}"
-        order = f"openstack port create --network {spec.location.network} --fixed-ip ip-address={spec.address}"
-        order += f" --project {project} --description '{self._marks.description}' {name}"
-        return Refusal(what, where=spec.machine, fix=f"ask the owner to run `{order}`, then deploy again")
+        message = (
+            f"its port was deleted, and only the owner of the network may create one with its address {spec.address}"
+        )
+        command = f"openstack port create --network {spec.location.network} --fixed-ip ip-address={spec.address}"
+        command += f" --project {project} --description '{self._marks.description}' {name}"
+        return Refusal(message, where=spec.machine, fix=f"ask the owner to run `{command}`, then deploy again")
 
 
-def _address_error(spec: PortSpec, taken: Conflict) -> Refusal:
+def _address_error(spec: PortSpec, conflict: Conflict) -> Refusal:
     if spec.address is None:
         fix = "remove unused ports there, or choose a larger network"
-        return Refusal(f"{spec.location.cidr} has no free address for it: {taken.what}", where=spec.machine, fix=fix)
+        return Refusal(f"{spec.location.cidr} has no free address for it: {conflict.what}", where=spec.machine, fix=fix)
     fix = f"free {spec.address}, or destroy the environment and deploy it again"
-    return Refusal(f"its address is in use: {taken.what}", where=spec.machine, fix=fix)
+    return Refusal(f"its address is in use: {conflict.what}", where=spec.machine, fix=fix)

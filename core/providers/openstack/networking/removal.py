@@ -11,10 +11,10 @@ from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import Conflict, NotFound
 from core.providers.openstack.objects.names import Marks
 from core.providers.openstack.objects.ownership import deletion, get_owned
-from core.providers.openstack.objects.records import Group, Infrastructure, Machines, RouterInterface
+from core.providers.openstack.objects.records import Infrastructure, MachineResources, RouterInterface, SecurityGroup
 from core.support.errors import Transient
 
-Removing = Callable[[Any], Any]
+RemoveCall = Callable[[Any], Any]
 
 
 async def remove_infrastructure(calls: Calls, marks: Marks, infrastructure: Infrastructure, report: Report) -> None:
@@ -23,10 +23,10 @@ async def remove_infrastructure(calls: Calls, marks: Marks, infrastructure: Infr
     Raises:
         Transient: something is still in use by other ports.
     """
-    ours = _own_interfaces(infrastructure)
-    for interface in ours:
+    own_interfaces = _own_interfaces(infrastructure)
+    for interface in own_interfaces:
         await _remove(calls, f"interface of router {interface.router}", _interface(marks, interface), report)
-    others = [interface for interface in infrastructure.interfaces if interface not in ours]
+    others = [interface for interface in infrastructure.interfaces if interface not in own_interfaces]
     for router in infrastructure.routers:
         users = [f"network {interface.network}" for interface in others if interface.router == router.id]
         await _remove(calls, f"router {router.name}", deletion(marks, "router", router.id), report, users)
@@ -53,7 +53,7 @@ def _own_interfaces(infrastructure: Infrastructure) -> list[RouterInterface]:
     ]
 
 
-async def remove_groups(calls: Calls, marks: Marks, groups: list[Group], report: Report) -> None:
+async def remove_groups(calls: Calls, marks: Marks, groups: list[SecurityGroup], report: Report) -> None:
     """Remove security groups concurrently, as their rules may refer to each other."""
     await asyncio.gather(
         *(
@@ -63,33 +63,33 @@ async def remove_groups(calls: Calls, marks: Marks, groups: list[Group], report:
     )
 
 
-def describe_remaining(machines: Machines, infrastructure: Infrastructure) -> list[str]:
+def describe_remaining(machines: MachineResources, infrastructure: Infrastructure) -> list[str]:
     """Descriptions of the remaining objects, empty if everything was removed."""
     return [
-        *(f"server {one.name}" for one in machines.servers),
-        *(f"port {one.name}" for one in machines.ports),
-        *(f"floating address {one.address}" for one in machines.floating),
-        *(f"router {one.name}" for one in infrastructure.routers),
-        *(f"subnet {one.name}" for one in infrastructure.subnets),
-        *(f"network {one.name}" for one in infrastructure.networks),
-        *(f"security group {one.name}" for one in infrastructure.groups),
-        *(f"server group {one.name}" for one in infrastructure.server_groups),
+        *(f"server {server.name}" for server in machines.servers),
+        *(f"port {port.name}" for port in machines.ports),
+        *(f"floating address {floating.address}" for floating in machines.floating),
+        *(f"router {router.name}" for router in infrastructure.routers),
+        *(f"subnet {subnet.name}" for subnet in infrastructure.subnets),
+        *(f"network {network.name}" for network in infrastructure.networks),
+        *(f"security group {group.name}" for group in infrastructure.groups),
+        *(f"server group {group.name}" for group in infrastructure.server_groups),
     ]
 
 
-async def _remove(calls: Calls, what: str, remove: Removing, report: Report, users: Sequence[str] = ()) -> None:
+async def _remove(calls: Calls, label: str, remove: RemoveCall, report: Report, users: Sequence[str] = ()) -> None:
     try:
         await calls.execute(remove)
     except NotFound:
         return
-    except Conflict as taken:
+    except Conflict as conflict:
         by = f" by {', '.join(users)}" if users else ""
         fix = "detach that, then destroy again" if users else ""
-        raise Transient(f"{what} is still in use{by}: {taken.what}", where=taken.where, fix=fix) from taken
-    report(f"{what} removed")
+        raise Transient(f"{label} is still in use{by}: {conflict.what}", where=conflict.where, fix=fix) from conflict
+    report(f"{label} removed")
 
 
-def _interface(marks: Marks, interface: RouterInterface) -> Removing:
+def _interface(marks: Marks, interface: RouterInterface) -> RemoveCall:
     """The call that removes an interface. It checks the network's mark, as the router may belong to somebody else."""
 
     def remove(cloud: Any) -> None:

@@ -15,9 +15,9 @@ from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.errors import Conflict, NotFound
 from core.providers.openstack.networking.security_rules import (
     TABLE,
+    DesiredRule,
     Difference,
     Source,
-    WantedRule,
     published_difference,
     published_rules,
     role_difference,
@@ -27,7 +27,7 @@ from core.providers.openstack.objects.creation import Creator
 from core.providers.openstack.objects.listing import group_row
 from core.providers.openstack.objects.names import Marks
 from core.providers.openstack.objects.ownership import get_owned
-from core.providers.openstack.objects.records import Group, Infrastructure
+from core.providers.openstack.objects.records import Infrastructure, SecurityGroup
 
 _MEMBERS = "members"
 
@@ -61,14 +61,14 @@ def role_spec(spec: MachineSpec) -> RoleSpec:
     return RoleSpec(spec.component, role, options.get("pod_network", ""), "metrics" in options, "node_ports" in options)
 
 
-class Groups:
+class SecurityGroups:
     """Compares and updates the security groups of an environment; `network` is the CIDR of the machines."""
 
-    def __init__(self, calls: Calls, creator: Creator, marks: Marks, wanted: OpenStack) -> None:
+    def __init__(self, calls: Calls, creator: Creator, marks: Marks, provider: OpenStack) -> None:
         self._calls = calls
         self._creator = creator
         self._marks = marks
-        self._wanted = wanted
+        self._provider = provider
 
     def names_of(self, spec: RoleSpec) -> tuple[str, str]:
         """The names of the groups for a machine."""
@@ -76,29 +76,29 @@ class Groups:
 
     def changes(self, specs: Sequence[RoleSpec], infrastructure: Infrastructure, network: str) -> list[Change]:
         """Missing groups, and missing or surplus rules of existing groups."""
-        found = [Change("create", f"security group {name}") for name in self._missing(specs, infrastructure)]
+        changes = [Change("create", f"security group {name}") for name in self._missing(specs, infrastructure)]
         for spec in specs:
             group = infrastructure.group(self._name(spec.component, spec.role))
             if group is not None:
-                found += _rule_changes(group, self._difference(spec, group, infrastructure, network), infrastructure)
-        return found
+                changes += _rule_changes(group, self._difference(spec, group, infrastructure, network), infrastructure)
+        return changes
 
     async def ensure(
         self, specs: Sequence[RoleSpec], infrastructure: Infrastructure, network: str, report: Report
     ) -> None:
         """Create missing groups and update the rules of all."""
-        made = await asyncio.gather(*(self._make(name, report) for name in self._missing(specs, infrastructure)))
-        there = Infrastructure(groups=(*infrastructure.groups, *made))
-        await asyncio.gather(*(self._rule(spec, there, network, report) for spec in specs))
+        created = await asyncio.gather(*(self._create(name, report) for name in self._missing(specs, infrastructure)))
+        updated = Infrastructure(groups=(*infrastructure.groups, *created))
+        await asyncio.gather(*(self._reconcile_rules(spec, updated, network, report) for spec in specs))
 
     def port_changes(
         self, component: str, ports: Sequence[OpenPort], infrastructure: Infrastructure, network: str
     ) -> list[Change]:
         """The changes of rules after which exactly these ports are open."""
-        found: list[Change] = []
+        changes: list[Change] = []
         for group in self._publishing_groups(component, infrastructure):
-            found += _rule_changes(group, self._published(ports, group, network), infrastructure)
-        return found
+            changes += _rule_changes(group, self._published(ports, group, network), infrastructure)
+        return changes
 
     async def open_ports(
         self, component: str, ports: Sequence[OpenPort], infrastructure: Infrastructure, network: str, report: Report
@@ -107,7 +107,7 @@ class Groups:
         for group in self._publishing_groups(component, infrastructure):
             await self._update_rules(group, self._published(ports, group, network), infrastructure, report)
 
-    def of(self, component: str, infrastructure: Infrastructure) -> list[Group]:
+    def of(self, component: str, infrastructure: Infrastructure) -> list[SecurityGroup]:
         """The existing groups of a component."""
         names = {self._name(component, part) for part in (_MEMBERS, *TABLE)}
         return [group for group in infrastructure.groups if group.name in names]
@@ -115,75 +115,79 @@ class Groups:
     def _name(self, component: str, part: str) -> str:
         return self._marks.name(component, part)
 
-    def _publishing_groups(self, component: str, infrastructure: Infrastructure) -> list[Group]:
-        found = (infrastructure.group(self._name(component, role)) for role in PUBLISHING_ROLES)
-        return [group for group in found if group is not None]
+    def _publishing_groups(self, component: str, infrastructure: Infrastructure) -> list[SecurityGroup]:
+        groups = (infrastructure.group(self._name(component, role)) for role in PUBLISHING_ROLES)
+        return [group for group in groups if group is not None]
 
     def _missing(self, specs: Sequence[RoleSpec], infrastructure: Infrastructure) -> list[str]:
         names = dict.fromkeys(name for spec in specs for name in self.names_of(spec))
         return [name for name in names if infrastructure.group(name) is None]
 
-    async def _make(self, name: str, report: Report) -> Group:
+    async def _create(self, name: str, report: Report) -> SecurityGroup:
         report(f"creating security group {name}")
         return group_row(await self._creator.create("security_group", name=name))
 
-    async def _rule(self, spec: RoleSpec, infrastructure: Infrastructure, network: str, report: Report) -> None:
+    async def _reconcile_rules(
+        self, spec: RoleSpec, infrastructure: Infrastructure, network: str, report: Report
+    ) -> None:
         group = infrastructure.group(self._name(spec.component, spec.role))
         if group is not None:
             await self._update_rules(
                 group, self._difference(spec, group, infrastructure, network), infrastructure, report
             )
 
-    def _difference(self, spec: RoleSpec, group: Group, infrastructure: Infrastructure, network: str) -> Difference:
+    def _difference(
+        self, spec: RoleSpec, group: SecurityGroup, infrastructure: Infrastructure, network: str
+    ) -> Difference:
         def sources(source: Source) -> Sequence[str]:
             if source is Source.OPERATORS:
-                return self._wanted.access
+                return self._provider.access
             if source is Source.NETWORK:
                 return (network,)
             part = _MEMBERS if source is Source.MEMBERS else "control-plane"
-            found = infrastructure.group(self._name(spec.component, part))
-            return (found.id,) if found else ()
+            source_group = infrastructure.group(self._name(spec.component, part))
+            return (source_group.id,) if source_group else ()
 
-        inside = self._wanted.reach in ("floating", "gateway")
+        through_gateway = self._provider.reach in ("floating", "gateway")
         rules = role_rules(
             spec.role,
             spec.pod_network,
             sources,
-            through_gateway=inside,
+            through_gateway=through_gateway,
             metrics=spec.metrics,
             node_ports=spec.node_ports,
         )
         return role_difference(rules, group.rules)
 
-    def _published(self, ports: Sequence[OpenPort], group: Group, network: str) -> Difference:
-        return published_difference(published_rules(ports, network, self._wanted.public_access), group.rules)
+    def _published(self, ports: Sequence[OpenPort], group: SecurityGroup, network: str) -> Difference:
+        return published_difference(published_rules(ports, network, self._provider.public_access), group.rules)
 
     async def _update_rules(
-        self, group: Group, difference: Difference, infrastructure: Infrastructure, report: Report
+        self, group: SecurityGroup, difference: Difference, infrastructure: Infrastructure, report: Report
     ) -> None:
-        for wanted in difference.missing:
-            report(f"security group {group.name} allows {_readable(wanted.rule, infrastructure)}")
+        for desired in difference.missing:
+            report(f"security group {group.name} allows {_readable(desired.rule, infrastructure)}")
         for live in difference.surplus:
             report(f"security group {group.name} no longer allows {_readable(live.rule, infrastructure)}", "warning")
         await self._open(group, difference.missing)
         await asyncio.gather(*(self._close(group, live.id) for live in difference.surplus))
 
-    async def _open(self, group: Group, rules: Sequence[WantedRule]) -> None:
+    async def _open(self, group: SecurityGroup, rules: Sequence[DesiredRule]) -> None:
         """Create rules in one call; one by one if some exist already, from a call whose response was lost."""
-        fields = [_fields(group, wanted) for wanted in rules]
+        fields = [_fields(group, desired) for desired in rules]
         try:
             if fields:
                 await self._change(group, lambda cloud: list(cloud.network.create_security_group_rules(fields)))
         except Conflict:
-            await asyncio.gather(*(self._open_one(group, one) for one in fields))
+            await asyncio.gather(*(self._open_one(group, rule_fields) for rule_fields in fields))
 
-    async def _open_one(self, group: Group, fields: dict[str, Any]) -> None:
+    async def _open_one(self, group: SecurityGroup, fields: dict[str, Any]) -> None:
         try:
             await self._change(group, lambda cloud: cloud.network.create_security_group_rule(**fields))
         except Conflict:
             return
 
-    async def _close(self, group: Group, rule: str) -> None:
+    async def _close(self, group: SecurityGroup, rule: str) -> None:
         def remove(cloud: Any) -> None:
             cloud.network.delete_security_group_rule(rule, ignore_missing=True)
 
@@ -192,7 +196,7 @@ class Groups:
         except NotFound:
             return
 
-    async def _change(self, group: Group, work: Callable[[Any], object]) -> None:
+    async def _change(self, group: SecurityGroup, work: Callable[[Any], object]) -> None:
         """Change the rules of a group after checking the group's mark, as rules have none."""
 
         def change(cloud: Any) -> None:
@@ -202,9 +206,9 @@ class Groups:
         await self._calls.execute(change)
 
 
-def _fields(group: Group, wanted: WantedRule) -> dict[str, Any]:
+def _fields(group: SecurityGroup, desired: DesiredRule) -> dict[str, Any]:
     """The arguments of the SDK's call that creates a rule."""
-    rule = wanted.rule
+    rule = desired.rule
     return {
         "security_group_id": group.id,
         "direction": "ingress",
@@ -212,20 +216,23 @@ def _fields(group: Group, wanted: WantedRule) -> dict[str, Any]:
         "protocol": rule.protocol,
         "port_range_min": rule.first,
         "port_range_max": rule.last,
-        "description": wanted.purpose,
+        "description": desired.purpose,
         "remote_ip_prefix" if "/" in rule.source else "remote_group_id": rule.source,
     }
 
 
-def _rule_changes(group: Group, difference: Difference, infrastructure: Infrastructure) -> list[Change]:
-    made = [_change("create", group, _readable(one.rule, infrastructure), one.purpose) for one in difference.missing]
-    return made + [
-        _change("delete", group, _readable(one.rule, infrastructure), one.purpose or "added by hand")
-        for one in difference.surplus
+def _rule_changes(group: SecurityGroup, difference: Difference, infrastructure: Infrastructure) -> list[Change]:
+    additions = [
+        _change("create", group, _readable(desired.rule, infrastructure), desired.purpose)
+        for desired in difference.missing
+    ]
+    return additions + [
+        _change("delete", group, _readable(live.rule, infrastructure), live.purpose or "added by hand")
+        for live in difference.surplus
     ]
 
 
-def _change(action: str, group: Group, rule: str, purpose: str) -> Change:
+def _change(action: str, group: SecurityGroup, rule: str, purpose: str) -> Change:
     subject = f"rule {rule} of security group {group.name}"
     if action == "create":
         return Change("create", subject, after=purpose)

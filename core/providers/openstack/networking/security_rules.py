@@ -78,7 +78,9 @@ METRICS: Mapping[Role, tuple[AllowedTraffic, ...]] = {
 }
 """What a cluster's pods may reach in addition if it exposes metrics."""
 
-_NODE_PORTS = tuple(AllowedTraffic("load balancers", one, 30000, 32767, Source.NETWORK) for one in ("tcp", "udp"))
+_NODE_PORTS = tuple(
+    AllowedTraffic("load balancers", protocol, 30000, 32767, Source.NETWORK) for protocol in ("tcp", "udp")
+)
 """Octavia's amphorae connect to node ports from an address in the machines' network."""
 
 OVERLAYS: Mapping[str, AllowedTraffic] = {
@@ -87,11 +89,11 @@ OVERLAYS: Mapping[str, AllowedTraffic] = {
 }
 
 Sources = Callable[[Source], Sequence[str]]
-"""Networks and group ids that a source stands for."""
+"""Resolves a source to networks and group ids."""
 
 
 @dataclass(frozen=True, slots=True)
-class WantedRule:
+class DesiredRule:
     """A desired rule; `purpose` is its description."""
 
     rule: Rule
@@ -106,7 +108,7 @@ def role_rules(
     through_gateway: bool,
     metrics: bool = False,
     node_ports: bool = False,
-) -> list[WantedRule]:
+) -> list[DesiredRule]:
     """The rules of a role; `pod_network` is empty for machines without one."""
     openings = [*TABLE[role], *(METRICS[role] if metrics else ())]
     if node_ports and role == "worker":
@@ -116,53 +118,53 @@ def role_rules(
     if through_gateway:
         openings.append(_SSH_INSIDE)
     return _unique(
-        WantedRule(Rule(one.protocol, one.first, one.last, source), OWN + one.purpose)
-        for one in openings
-        for source in sources(one.source)
+        DesiredRule(Rule(traffic.protocol, traffic.first, traffic.last, source), OWN + traffic.purpose)
+        for traffic in openings
+        for source in sources(traffic.source)
     )
 
 
-def published_rules(ports: Iterable[OpenPort], network: str, world: Sequence[str]) -> list[WantedRule]:
-    """The rules for published ports: from the machines' network and, for public ones, from `world`."""
-    found = []
+def published_rules(ports: Iterable[OpenPort], network: str, public_networks: Sequence[str]) -> list[DesiredRule]:
+    """The rules for published ports: from the machines' network and, for public ones, from `public_networks`."""
+    rules = []
     for port in sorted(ports):
-        outside = world if port.public else ()
+        external = public_networks if port.public else ()
         # 0.0.0.0/0 includes the machines' network.
-        for source in outside if ANYWHERE in outside else (network, *outside):
-            found.append(WantedRule(Rule(port.protocol.lower(), port.port, port.port, source), PUBLISHED))
-    return _unique(found)
+        for source in external if ANYWHERE in external else (network, *external):
+            rules.append(DesiredRule(Rule(port.protocol.lower(), port.port, port.port, source), PUBLISHED))
+    return _unique(rules)
 
 
-def _unique(rules: Iterable[WantedRule]) -> list[WantedRule]:
+def _unique(rules: Iterable[DesiredRule]) -> list[DesiredRule]:
     """Each rule once, with the description of its first occurrence."""
-    found: dict[Rule, WantedRule] = {}
-    for wanted in rules:
-        found.setdefault(wanted.rule, wanted)
-    return list(found.values())
+    by_rule: dict[Rule, DesiredRule] = {}
+    for desired in rules:
+        by_rule.setdefault(desired.rule, desired)
+    return list(by_rule.values())
 
 
 @dataclass(frozen=True, slots=True)
 class Difference:
     """The missing and the surplus rules of a group."""
 
-    missing: tuple[WantedRule, ...]
+    missing: tuple[DesiredRule, ...]
     surplus: tuple[LiveRule, ...]
 
     def __bool__(self) -> bool:
         return bool(self.missing or self.surplus)
 
 
-def role_difference(wanted: Sequence[WantedRule], live: Sequence[LiveRule]) -> Difference:
+def role_difference(desired: Sequence[DesiredRule], live: Sequence[LiveRule]) -> Difference:
     """The difference in a role's rules, which ignores published ports but includes rules added by hand."""
-    return _difference(wanted, [one for one in live if one.purpose != PUBLISHED])
+    return _difference(desired, [entry for entry in live if entry.purpose != PUBLISHED])
 
 
-def published_difference(wanted: Sequence[WantedRule], live: Sequence[LiveRule]) -> Difference:
+def published_difference(desired: Sequence[DesiredRule], live: Sequence[LiveRule]) -> Difference:
     """The difference in the rules for published ports."""
-    return _difference(wanted, [one for one in live if one.purpose == PUBLISHED])
+    return _difference(desired, [entry for entry in live if entry.purpose == PUBLISHED])
 
 
-def _difference(wanted: Sequence[WantedRule], live: Sequence[LiveRule]) -> Difference:
-    rules, there = {one.rule for one in wanted}, {one.rule for one in live}
-    missing = tuple(one for one in wanted if one.rule not in there)
-    return Difference(missing, tuple(one for one in live if one.rule not in rules))
+def _difference(desired: Sequence[DesiredRule], live: Sequence[LiveRule]) -> Difference:
+    desired_rules, live_rules = {entry.rule for entry in desired}, {entry.rule for entry in live}
+    missing = tuple(entry for entry in desired if entry.rule not in live_rules)
+    return Difference(missing, tuple(entry for entry in live if entry.rule not in desired_rules))

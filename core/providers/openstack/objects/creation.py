@@ -34,37 +34,37 @@ class Creator:
         def create(cloud: Any) -> Any:
             if on is not None:
                 get_owned(cloud, self._marks, *on)
-            made = getattr(cloud.network, f"create_{kind}")(**fields, description=self._marks.description)
-            if not has_mark(self._marks, kind, made):
+            created = getattr(cloud.network, f"create_{kind}")(**fields, description=self._marks.description)
+            if not has_mark(self._marks, kind, created):
                 # The id comes from the response to this call, so the object is certainly ours.
-                getattr(cloud.network, f"delete_{kind}")(made.id)
+                getattr(cloud.network, f"delete_{kind}")(created.id)
                 raise mark_not_stored(kind)
-            return made
+            return created
 
-        made = await self._calls.execute(create)
+        created = await self._calls.execute(create)
         # Setting tags is idempotent, so it can be retried.
-        return await self._calls.query(lambda cloud: cloud.network.set_tags(made, [*self._marks.tags, *tags]))
+        return await self._calls.query(lambda cloud: cloud.network.set_tags(created, [*self._marks.tags, *tags]))
 
     async def tag(self, kind: Kind, id: str, *tags: str) -> None:
         """Add tags to an object."""
 
         def add(cloud: Any) -> None:
-            found = get_owned(cloud, self._marks, kind, id)
-            cloud.network.set_tags(found, sorted({*(found.tags or ()), *tags}))
+            resource = get_owned(cloud, self._marks, kind, id)
+            cloud.network.set_tags(resource, sorted({*(resource.tags or ()), *tags}))
 
         await self._calls.query(add)
 
-    async def add_tags(self, one: Untagged) -> None:
+    async def add_tags(self, untagged: Untagged) -> None:
         """Add the missing standard tags to an object, if it still exists."""
-        machine = [f"{MACHINE}={one.machine}"] if one.machine else []
+        machine = [f"{MACHINE}={untagged.machine}"] if untagged.machine else []
         try:
-            await self.tag(one.kind, one.id, *self._marks.tags, *machine)
+            await self.tag(untagged.kind, untagged.id, *self._marks.tags, *machine)
         except NotFound:
             return
 
 
 def mark_not_stored(kind: Kind) -> Refusal:
     """The error for a cloud that created an object without its mark."""
-    said = "metadata" if kind == "server" else "description"
-    what = f"the cloud does not store the {said} of a {kind.replace('_', ' ')}, which marks it as ours"
-    return Refusal(what, fix="ask its operator to fix that, or choose another cloud; nothing was left behind")
+    field = "metadata" if kind == "server" else "description"
+    message = f"the cloud does not store the {field} of a {kind.replace('_', ' ')}, which marks it as ours"
+    return Refusal(message, fix="ask its operator to fix that, or choose another cloud; nothing was left behind")

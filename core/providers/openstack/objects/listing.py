@@ -25,16 +25,16 @@ from core.providers.openstack.objects.names import (
 from core.providers.openstack.objects.ownership import UNREACHABLE, Kind, has_mark, unreachable_error
 from core.providers.openstack.objects.records import (
     ANYWHERE,
-    Floating,
-    Group,
+    FloatingAddress,
     Infrastructure,
     LiveRule,
-    Machines,
+    MachineResources,
     Network,
     Port,
     Router,
     RouterInterface,
     Rule,
+    SecurityGroup,
     Server,
     ServerGroup,
     Subnet,
@@ -57,10 +57,10 @@ def _owned_rows(marks: Marks, kind: Kind, listed: Iterable[Any], row: Callable[[
     Neutron's plug-ins may ignore a filter, as unknown ones are refused only with the extension `filter-validation`
     (`get_filters_from_dict` in its neutron/api/api_common.py).
     """
-    return [row(one) for one in listed if has_mark(marks, kind, one)]
+    return [row(resource) for resource in listed if has_mark(marks, kind, resource)]
 
 
-async def list_machines(calls: Calls, marks: Marks) -> Machines:
+async def list_machines(calls: Calls, marks: Marks) -> MachineResources:
     """Servers, ports and floating addresses: three calls, and one for each server that is missing in the list."""
     servers, ports, floating = await asyncio.gather(
         list_servers(calls, marks),
@@ -74,7 +74,7 @@ async def list_machines(calls: Calls, marks: Marks) -> Machines:
     listed = {server.id for server in servers}
     unlisted = [_find_unlisted(calls, marks, port) for port in ports if port.device and port.device not in listed]
     servers += [server for server in await asyncio.gather(*unlisted) if server is not None]
-    return Machines(tuple(servers), tuple(ports), tuple(floating))
+    return MachineResources(tuple(servers), tuple(ports), tuple(floating))
 
 
 async def _find_unlisted(calls: Calls, marks: Marks, port: Port) -> Server | None:
@@ -84,30 +84,30 @@ async def _find_unlisted(calls: Calls, marks: Marks, port: Port) -> Server | Non
     https://docs.openstack.org/api-guide/compute/down_cells.html, "Edge Cases".
     """
     try:
-        found = await calls.query(lambda cloud: cloud.compute.get_server(port.device))
+        server = await calls.query(lambda cloud: cloud.compute.get_server(port.device))
     except NotFound:
         return None
-    if has_mark(marks, "server", found):
-        return server_row(found)
-    if found.status != UNREACHABLE:
+    if has_mark(marks, "server", server):
+        return server_row(server)
+    if server.status != UNREACHABLE:
         return None
-    row = server_row(found)
+    row = server_row(server)
     return replace(row, machine=marks.machine_of(port.name) or "", launched=True, fault="its cell does not answer")
 
 
 async def require_all_cells(calls: Calls) -> None:
     """Raises `Transient` while a cell does not answer, which only the list without any filter shows."""
     listed = await calls.query(lambda cloud: list(cloud.compute.servers(details=False)))
-    if unseen := [one.id for one in listed if one.status == UNREACHABLE]:
-        raise unreachable_error(*unseen)
+    if unreachable := [server.id for server in listed if server.status == UNREACHABLE]:
+        raise unreachable_error(*unreachable)
 
 
 async def list_infrastructure(calls: Calls, marks: Marks, *, own_network: bool) -> Infrastructure:
     """The groups and, with `own_network`, networks, subnets and routers: at most six calls."""
-    mine = {"description": marks.description}
+    own_filter = {"description": marks.description}
     groups, server_groups, network = await asyncio.gather(
         calls.query(
-            lambda cloud: _owned_rows(marks, "security_group", cloud.network.security_groups(**mine), group_row)
+            lambda cloud: _owned_rows(marks, "security_group", cloud.network.security_groups(**own_filter), group_row)
         ),
         calls.query(lambda cloud: _owned_rows(marks, "server_group", cloud.compute.server_groups(), server_group_row)),
         _own_network(calls, marks) if own_network else _no_network(),
@@ -116,11 +116,17 @@ async def list_infrastructure(calls: Calls, marks: Marks, *, own_network: bool) 
 
 
 async def _own_network(calls: Calls, marks: Marks) -> Infrastructure:
-    mine = marks.description
+    description = marks.description
     networks, subnets, routers, interfaces = await asyncio.gather(
-        calls.query(lambda cloud: _owned_rows(marks, "network", cloud.network.networks(description=mine), network_row)),
-        calls.query(lambda cloud: _owned_rows(marks, "subnet", cloud.network.subnets(description=mine), subnet_row)),
-        calls.query(lambda cloud: _owned_rows(marks, "router", cloud.network.routers(description=mine), router_row)),
+        calls.query(
+            lambda cloud: _owned_rows(marks, "network", cloud.network.networks(description=description), network_row)
+        ),
+        calls.query(
+            lambda cloud: _owned_rows(marks, "subnet", cloud.network.subnets(description=description), subnet_row)
+        ),
+        calls.query(
+            lambda cloud: _owned_rows(marks, "router", cloud.network.routers(description=description), router_row)
+        ),
         list_router_interfaces(calls),
     )
     return Infrastructure(tuple(networks), tuple(subnets), tuple(routers), interfaces=tuple(interfaces))
@@ -148,10 +154,10 @@ async def list_servers(calls: Calls, marks: Marks) -> list[Server]:
 
 async def list_building(calls: Calls, marks: Marks) -> frozenset[str]:
     """The ids of servers in creation. Without details Nova does not query Neutron, so this can be polled often."""
-    found = await calls.query(
-        lambda cloud: [one.id for one in cloud.compute.servers(details=False, tags=marks.tag, status="BUILD")]
+    ids = await calls.query(
+        lambda cloud: [server.id for server in cloud.compute.servers(details=False, tags=marks.tag, status="BUILD")]
     )
-    return frozenset(found)
+    return frozenset(ids)
 
 
 def server_row(server: Any) -> Server:
@@ -177,9 +183,9 @@ def server_row(server: Any) -> Server:
     )
 
 
-def _tagged(one: Any) -> bool:
+def _is_tagged(resource: Any) -> bool:
     """Whether a Neutron object has this program's tags, which are set in a second call after its creation."""
-    return PRODUCT in (one.tags or ())
+    return PRODUCT in (resource.tags or ())
 
 
 def port_row(port: Any) -> Port:
@@ -192,20 +198,22 @@ def port_row(port: Any) -> Port:
         address=addresses[0] if addresses else None,
         device=port.device_id or "",
         groups=tuple(sorted(port.security_group_ids or ())),
-        tagged=_tagged(port),
+        tagged=_is_tagged(port),
     )
 
 
-def floating_row(floating: Any) -> Floating:
+def floating_row(floating: Any) -> FloatingAddress:
     """The record of a floating address from the SDK."""
     machine = tag_value(floating.tags, MACHINE)
-    return Floating(floating.id, floating.floating_ip_address, floating.port_id or None, machine, _tagged(floating))
+    return FloatingAddress(
+        floating.id, floating.floating_ip_address, floating.port_id or None, machine, _is_tagged(floating)
+    )
 
 
-def group_row(group: Any) -> Group:
+def group_row(group: Any) -> SecurityGroup:
     """The record of a security group from the SDK, without egress rules, which are not managed."""
     rules = tuple(live_rule(rule) for rule in group.security_group_rules or () if rule["direction"] == "ingress")
-    return Group(group.id, group.name, rules, _tagged(group))
+    return SecurityGroup(group.id, group.name, rules, _is_tagged(group))
 
 
 def live_rule(rule: Mapping[str, Any]) -> LiveRule:
@@ -219,20 +227,20 @@ def live_rule(rule: Mapping[str, Any]) -> LiveRule:
 
 def network_row(network: Any) -> Network:
     """The record of a network from the SDK."""
-    outside = bool(network.is_router_external)
-    return Network(network.id, network.name or "", outside, network.mtu or 0, _tagged(network))
+    external = bool(network.is_router_external)
+    return Network(network.id, network.name or "", external, network.mtu or 0, _is_tagged(network))
 
 
 def subnet_row(subnet: Any) -> Subnet:
     """The record of a subnet from the SDK."""
     router = tag_value(subnet.tags, ROUTER)
-    return Subnet(subnet.id, subnet.name or "", subnet.network_id, subnet.cidr, router, _tagged(subnet))
+    return Subnet(subnet.id, subnet.name or "", subnet.network_id, subnet.cidr, router, _is_tagged(subnet))
 
 
 def router_row(router: Any) -> Router:
     """The record of a router from the SDK, without its interfaces."""
     gateway: Mapping[str, Any] = router.external_gateway_info or {}
-    return Router(router.id, router.name or "", gateway.get("network_id"), _tagged(router))
+    return Router(router.id, router.name or "", gateway.get("network_id"), _is_tagged(router))
 
 
 def router_interface_row(port: Any) -> RouterInterface:

@@ -78,10 +78,10 @@ class Marks:
 
     def machine_of(self, name: str) -> str | None:
         """The machine whose port has this name, None if it is not the name of a port of this environment."""
-        head, tail = f"{self.environment}-port-", f"-{self.identity[:_SHORT]}"
-        if not (name.startswith(head) and name.endswith(tail)):
+        prefix, suffix = f"{self.environment}-port-", f"-{self.identity[:_SHORT]}"
+        if not (name.startswith(prefix) and name.endswith(suffix)):
             return None
-        return name[len(head) : -len(tail)] or None
+        return name[len(prefix) : -len(suffix)] or None
 
     def port_name(self, machine: str) -> str:
         """The name of a machine's port; the port outlives the server and keeps its address."""
@@ -99,16 +99,16 @@ class Marks:
 
 def marks_from_tags(tags: Iterable[str]) -> Marks | None:
     """The mark in an object's tags, None if they are not from this program."""
-    found = dict(tag.partition("=")[::2] for tag in tags)
-    if PRODUCT not in found or not found.get(IDENTITY):
+    values = dict(tag.partition("=")[::2] for tag in tags)
+    if PRODUCT not in values or not values.get(IDENTITY):
         return None
-    return Marks(found.get(ENVIRONMENT, ""), found[IDENTITY], found.get(HOME, ""))
+    return Marks(values.get(ENVIRONMENT, ""), values[IDENTITY], values.get(HOME, ""))
 
 
 def marks_from_metadata(metadata: Mapping[str, str] | None) -> Marks | None:
     """The mark in a volume's metadata, None if it is not from this program."""
-    said = [(metadata or {}).get(key) for key in (ENVIRONMENT, IDENTITY, HOME)]
-    return Marks(*map(str, said)) if all(said) else None
+    values = [(metadata or {}).get(key) for key in (ENVIRONMENT, IDENTITY, HOME)]
+    return Marks(*map(str, values)) if all(values) else None
 
 
 def tag_value(tags: Iterable[str] | None, key: str) -> str:

@@ -36,13 +36,13 @@ class Offerings:
                 self._flavors = await self._calls.query(lambda cloud: _sorted(map(flavor, cloud.compute.flavors())))
         return self._flavors
 
-    async def images(self, wanted: Collection[str] = ()) -> Sequence[Image]:
-        """All usable images, sorted by name; those `wanted`, by name or id, are found even if the list omits them."""
+    async def images(self, required: Collection[str] = ()) -> Sequence[Image]:
+        """All usable images, sorted by name; those `required`, by name or id, are found even if the list omits them."""
         async with self._images_once:
             if self._images is None:
                 self._images = await self._calls.query(lambda cloud: _usable(cloud.image.images(status="active")))
-            known = {word for one in self._images for word in (one.name, one.id)}
-            for name in {*wanted} - known - {""}:
+            listed = {key for listed_image in self._images for key in (listed_image.name, listed_image.id)}
+            for name in {*required} - listed - {""}:
                 self._images = [*self._images, *await self._unlisted(name)]
         return self._images
 
@@ -62,9 +62,9 @@ class Offerings:
         """The public key of a key pair. Raises `Refusal` if there is none."""
         keys = await self._public_keys()
         if name not in keys:
-            known = ", ".join(sorted(keys)) or "none"
+            available = ", ".join(sorted(keys)) or "none"
             raise Refusal(
-                f"key pair {name} does not exist", where=f"cloud {self._calls.cloud}", fix=f"available: {known}"
+                f"key pair {name} does not exist", where=f"cloud {self._calls.cloud}", fix=f"available: {available}"
             )
         return keys[name]
 
@@ -72,7 +72,7 @@ class Offerings:
         """The names of the availability zones that accept servers."""
         return await self._calls.query(
             lambda cloud: sorted(
-                one.name for one in cloud.compute.availability_zones() if (one.state or {}).get("available", True)
+                zone.name for zone in cloud.compute.availability_zones() if (zone.state or {}).get("available", True)
             )
         )
 
@@ -84,9 +84,9 @@ class Offerings:
         try:
             return await self._calls.query(lambda cloud: _usable([cloud.image.get_image(name)]))
         except NotFound:
-            more: list[dict[str, Any]] = [{"visibility": "community"}, {"is_hidden": True}]
-            listed = [partial(_listed, name=name, **query) for query in more]
-            return [one for found in await asyncio.gather(*map(self._calls.query, listed)) for one in found]
+            queries: list[dict[str, Any]] = [{"visibility": "community"}, {"is_hidden": True}]
+            listed = [partial(_listed, name=name, **query) for query in queries]
+            return [unlisted for images in await asyncio.gather(*map(self._calls.query, listed)) for unlisted in images]
 
     async def _public_keys(self) -> Mapping[str, str]:
         async with self._keys_once:
@@ -95,50 +95,52 @@ class Offerings:
         return self._keys
 
     async def _named(self, offered: Callable[[], Awaitable[Sequence[Offer]]], kind: str, name: str) -> Offer:
-        found = [one for one in await offered() if name in (one.name, one.id)]
-        if not found:
-            known = ", ".join(sorted({one.name for one in await offered()})) or "none"
+        matching = [offer for offer in await offered() if name in (offer.name, offer.id)]
+        if not matching:
+            available = ", ".join(sorted({offer.name for offer in await offered()})) or "none"
             raise Refusal(
-                f"{kind} {name} does not exist", where=f"cloud {self._calls.cloud}", fix=f"choose one of {known}"
+                f"{kind} {name} does not exist", where=f"cloud {self._calls.cloud}", fix=f"choose one of {available}"
             )
-        return max(found, key=lambda one: one.created)
+        return max(matching, key=lambda offer: offer.created)
 
 
 def _listed(cloud: Connection, name: str, **query: Any) -> list[Image]:
-    return [one for one in _usable(cloud.image.images(name=name, **query)) if one.name == name]
+    return [candidate for candidate in _usable(cloud.image.images(name=name, **query)) if candidate.name == name]
 
 
 def _usable(images: Iterable[Any]) -> list[Image]:
-    return sorted((image(one) for one in images if one.status == "active"), key=lambda one: one.name)
+    return sorted(
+        (image(candidate) for candidate in images if candidate.status == "active"), key=lambda candidate: candidate.name
+    )
 
 
 def _key_pairs(cloud: Connection) -> dict[str, str]:
     """Public keys by the names of their pairs."""
-    return {one.name: one.public_key or "" for one in cloud.compute.keypairs()}
+    return {pair.name: pair.public_key or "" for pair in cloud.compute.keypairs()}
 
 
-def flavor(one: Any) -> Flavor:
+def flavor(sdk_flavor: Any) -> Flavor:
     """The record of a flavor from the SDK."""
-    return Flavor(one.id, one.name, one.vcpus or 0, one.ram or 0, one.disk or 0)
+    return Flavor(sdk_flavor.id, sdk_flavor.name, sdk_flavor.vcpus or 0, sdk_flavor.ram or 0, sdk_flavor.disk or 0)
 
 
-def image(one: Any) -> Image:
+def image(sdk_image: Any) -> Image:
     """The record of an image from the SDK, with the properties set by its publisher."""
-    said = {key: str(value) for key, value in (one.properties or {}).items() if value is not None}
+    properties = {key: str(value) for key, value in (sdk_image.properties or {}).items() if value is not None}
     for key in ("os_distro", "os_version", "architecture", "os_type"):
-        value = getattr(one, key, None)
+        value = getattr(sdk_image, key, None)
         if value:
-            said[key] = str(value)
+            properties[key] = str(value)
     return Image(
-        id=one.id,
-        name=one.name or one.id,
-        min_disk=one.min_disk or 0,
-        min_ram=one.min_ram or 0,
-        size=one.size or 0,
-        created=one.created_at or "",
-        properties=tuple(sorted(said.items())),
+        id=sdk_image.id,
+        name=sdk_image.name or sdk_image.id,
+        min_disk=sdk_image.min_disk or 0,
+        min_ram=sdk_image.min_ram or 0,
+        size=sdk_image.size or 0,
+        created=sdk_image.created_at or "",
+        properties=tuple(sorted(properties.items())),
     )
 
 
 def _sorted(flavors: Iterable[Flavor]) -> list[Flavor]:
-    return sorted(flavors, key=lambda one: (one.ram, one.vcpus, one.disk, one.name))
+    return sorted(flavors, key=lambda candidate: (candidate.ram, candidate.vcpus, candidate.disk, candidate.name))

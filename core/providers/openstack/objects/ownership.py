@@ -24,15 +24,15 @@ _SERVICES = {"server": "compute", "server_group": "compute", "volume": "block_st
 """The services of the kinds that do not belong to Neutron."""
 
 
-def has_mark(marks: Marks, kind: Kind, one: Any) -> bool:
+def has_mark(marks: Marks, kind: Kind, resource: Any) -> bool:
     """Whether an object from the SDK has the environment's mark."""
     if kind == "server":
-        return (one.metadata or {}).get(IDENTITY) == marks.identity
+        return (resource.metadata or {}).get(IDENTITY) == marks.identity
     if kind == "volume":
-        return marks_from_metadata(one.metadata) == marks
+        return marks_from_metadata(resource.metadata) == marks
     if kind == "server_group":
-        return marks_from_group_name(one.name) == marks
-    return bool(one.description == marks.description)
+        return marks_from_group_name(resource.name) == marks
+    return bool(resource.description == marks.description)
 
 
 def get_owned(cloud: Any, marks: Marks, kind: Kind, id: str) -> Any:
@@ -42,21 +42,21 @@ def get_owned(cloud: Any, marks: Marks, kind: Kind, id: str) -> Any:
         NotFound: it does not exist, or does not have the environment's mark.
         Transient: its owner cannot be determined at the moment.
     """
-    found = getattr(_service(cloud, kind), f"get_{kind}")(id)
-    if not has_mark(marks, kind, found):
-        if kind == "server" and found.status == UNREACHABLE:
+    resource = getattr(_service(cloud, kind), f"get_{kind}")(id)
+    if not has_mark(marks, kind, resource):
+        if kind == "server" and resource.status == UNREACHABLE:
             raise unreachable_error(id)
-        words = kind.replace("_", " ")
-        raise NotFound(f"{words} {id} does not have the mark of {marks.environment} and is not changed")
-    return found
+        label = kind.replace("_", " ")
+        raise NotFound(f"{label} {id} does not have the mark of {marks.environment} and is not changed")
+    return resource
 
 
 def deletion(marks: Marks, kind: Kind, id: str) -> Callable[[Any], None]:
     """The call that removes an object of the environment, for `Calls`; it raises `NotFound` if there is none."""
 
     def delete(cloud: Any) -> None:
-        found = get_owned(cloud, marks, kind, id)
-        getattr(_service(cloud, kind), f"delete_{kind}")(found, ignore_missing=False)
+        resource = get_owned(cloud, marks, kind, id)
+        getattr(_service(cloud, kind), f"delete_{kind}")(resource, ignore_missing=False)
 
     return delete
 
@@ -67,5 +67,5 @@ def _service(cloud: Any, kind: Kind) -> Any:
 
 def unreachable_error(*servers: str) -> Transient:
     """The error for servers whose owner is unknown at the moment, so that they must not be changed."""
-    what = f"the Nova cell of server {', '.join(servers)} does not answer, so its owner cannot be determined"
-    return Transient(what, fix="wait until the cloud's operator has fixed it, then try again")
+    message = f"the Nova cell of server {', '.join(servers)} does not answer, so its owner cannot be determined"
+    return Transient(message, fix="wait until the cloud's operator has fixed it, then try again")

@@ -40,7 +40,7 @@ class Port:
 
 
 @dataclass(frozen=True, slots=True)
-class Floating:
+class FloatingAddress:
     """A floating address and the port that it is attached to; `machine` is the machine that it was created for."""
 
     id: str
@@ -77,7 +77,7 @@ class LiveRule:
 
 
 @dataclass(frozen=True, slots=True)
-class Group:
+class SecurityGroup:
     """A security group with its ingress rules."""
 
     id: str
@@ -134,12 +134,12 @@ class ServerGroup:
 
 
 @dataclass(frozen=True, slots=True)
-class Machines:
+class MachineResources:
     """The servers, ports and floating addresses of the environment's machines."""
 
     servers: tuple[Server, ...] = ()
     ports: tuple[Port, ...] = ()
-    floating: tuple[Floating, ...] = ()
+    floating: tuple[FloatingAddress, ...] = ()
 
     def port(self, name: str) -> Port | None:
         """The port of this name."""
@@ -147,8 +147,8 @@ class Machines:
 
     def servers_of(self, machine: str) -> list[Server]:
         """The servers of a machine, newest generation first, then oldest first. Normally there is one."""
-        found = [server for server in self.servers if server.machine == machine]
-        return sorted(found, key=lambda server: (-server.generation, server.created))
+        servers = [server for server in self.servers if server.machine == machine]
+        return sorted(servers, key=lambda server: (-server.generation, server.created))
 
 
 @dataclass(frozen=True, slots=True)
@@ -158,11 +158,11 @@ class Infrastructure:
     networks: tuple[Network, ...] = ()
     subnets: tuple[Subnet, ...] = ()
     routers: tuple[Router, ...] = ()
-    groups: tuple[Group, ...] = ()
+    groups: tuple[SecurityGroup, ...] = ()
     server_groups: tuple[ServerGroup, ...] = ()
     interfaces: tuple[RouterInterface, ...] = ()
 
-    def group(self, name: str) -> Group | None:
+    def group(self, name: str) -> SecurityGroup | None:
         """The security group of this name."""
         return next((group for group in self.groups if group.name == name), None)
 

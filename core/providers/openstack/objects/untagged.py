@@ -7,7 +7,14 @@ from dataclasses import dataclass
 
 from core.providers.openstack.objects.names import Marks
 from core.providers.openstack.objects.ownership import Kind
-from core.providers.openstack.objects.records import Group, Infrastructure, Machines, Network, Router, Subnet
+from core.providers.openstack.objects.records import (
+    Infrastructure,
+    MachineResources,
+    Network,
+    Router,
+    SecurityGroup,
+    Subnet,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,24 +27,24 @@ class Untagged:
     machine: str = ""
 
 
-def untagged(found: Machines, infrastructure: Infrastructure, marks: Marks) -> Iterator[Untagged]:
+def untagged(resources: MachineResources, infrastructure: Infrastructure, marks: Marks) -> Iterator[Untagged]:
     """The environment's objects without tags."""
-    machines = {port.id: marks.machine_of(port.name) or "" for port in found.ports}
-    for port in found.ports:
+    machines = {port.id: marks.machine_of(port.name) or "" for port in resources.ports}
+    for port in resources.ports:
         if not port.tagged:
             yield Untagged("port", port.id, port.name, machines[port.id])
-    for floating in found.floating:
+    for floating in resources.floating:
         if not floating.tagged:
             yield Untagged("ip", floating.id, floating.address, machines.get(floating.port or "", ""))
     yield from _untagged_infrastructure(infrastructure)
 
 
 def _untagged_infrastructure(infrastructure: Infrastructure) -> Iterator[Untagged]:
-    kinds: dict[Kind, Sequence[Network | Subnet | Router | Group]] = {
+    kinds: dict[Kind, Sequence[Network | Subnet | Router | SecurityGroup]] = {
         "network": infrastructure.networks,
         "subnet": infrastructure.subnets,
         "router": infrastructure.routers,
         "security_group": infrastructure.groups,
     }
-    for kind, there in kinds.items():
-        yield from (Untagged(kind, one.id, one.name) for one in there if not one.tagged)
+    for kind, of_kind in kinds.items():
+        yield from (Untagged(kind, resource.id, resource.name) for resource in of_kind if not resource.tagged)

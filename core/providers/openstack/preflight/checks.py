@@ -15,8 +15,8 @@ _UNKNOWN = "nothing"
 
 
 @dataclass(frozen=True, slots=True)
-class Offers:
-    """What the cloud offers to the machines."""
+class CloudCapacity:
+    """The cloud's flavors, images, key pairs, zones and quotas."""
 
     flavors: Sequence[Flavor]
     images: Sequence[Image]
@@ -43,12 +43,14 @@ def demand(
     volume: int | None,
 ) -> Demand:
     """What these machines need in addition to `reusable` resources; `infrastructure` counts what is missing of it."""
-    chosen = [one for one in (_named(flavors, _option(spec, "flavor")) for spec in specs) if one is not None]
+    chosen = [
+        flavor for flavor in (_find_flavor(flavors, _option(spec, "flavor")) for spec in specs) if flavor is not None
+    ]
     members = Counter(spec.component for spec in specs)
     amounts = {
         "servers": len(specs),
-        "vCPUs": sum(one.vcpus for one in chosen),
-        "MiB of memory": sum(one.ram for one in chosen),
+        "vCPUs": sum(flavor.vcpus for flavor in chosen),
+        "MiB of memory": sum(flavor.ram for flavor in chosen),
         "ports": max(0, len(specs) - reusable.ports) + infrastructure.get("ports", 0),
         "floating addresses": max(0, sum(_option(spec, "floating") == "true" for spec in specs) - reusable.addresses),
         "volumes": len(specs) if volume else 0,
@@ -60,27 +62,30 @@ def demand(
 
 
 def obstacles(
-    specs: Sequence[MachineSpec], offers: Offers, wanted: Demand, *, volume: int | None, grouped: bool
+    specs: Sequence[MachineSpec], capacity: CloudCapacity, needed: Demand, *, volume: int | None, grouped: bool
 ) -> list[Obstacle]:
     """All obstacles, each once, with numbers and a fix."""
-    found = [
-        *_flavor_obstacles(specs, offers, volume),
-        *_image_obstacles(specs, offers, volume),
-        *_name_obstacles(specs, "key_pair", "key pair", offers.key_pairs),
-        *_name_obstacles(specs, "availability_zone", "availability zone", offers.zones),
-        *_quota_obstacles(offers.quotas, wanted.amounts),
+    all_obstacles = [
+        *_flavor_obstacles(specs, capacity, volume),
+        *_image_obstacles(specs, capacity, volume),
+        *_name_obstacles(specs, "key_pair", "key pair", capacity.key_pairs),
+        *_name_obstacles(specs, "availability_zone", "availability zone", capacity.zones),
+        *_quota_obstacles(capacity.quotas, needed.amounts),
     ]
     if grouped:
-        found += _group_obstacles(offers.quotas, wanted.largest_group)
-    return found
+        all_obstacles += _group_obstacles(capacity.quotas, needed.largest_group)
+    return all_obstacles
 
 
-def _flavor_obstacles(specs: Sequence[MachineSpec], offers: Offers, volume: int | None) -> Iterable[Obstacle]:
+def _flavor_obstacles(specs: Sequence[MachineSpec], capacity: CloudCapacity, volume: int | None) -> Iterable[Obstacle]:
     for name in _values(specs, "flavor"):
-        flavor = _named(offers.flavors, name)
+        flavor = _find_flavor(capacity.flavors, name)
         if flavor is None:
-            known = ", ".join(one.name for one in offers.flavors if not one.shortfall(volume)) or "none is large enough"
-            yield Obstacle(f"flavor {name} does not exist", f"choose a flavor: {known}")
+            available = (
+                ", ".join(candidate.name for candidate in capacity.flavors if not candidate.shortfall(volume))
+                or "none is large enough"
+            )
+            yield Obstacle(f"flavor {name} does not exist", f"choose a flavor: {available}")
         elif lacking := flavor.shortfall(volume):
             # Flavors without a disk are meant for servers that boot from volumes.
             bare = volume is None and not flavor.disk and not flavor.shortfall(MIN_DISK)
@@ -88,15 +93,15 @@ def _flavor_obstacles(specs: Sequence[MachineSpec], offers: Offers, volume: int 
             yield Obstacle(f"flavor {name} is too small for a machine: {lacking}", fix)
 
 
-def _image_obstacles(specs: Sequence[MachineSpec], offers: Offers, volume: int | None) -> Iterable[Obstacle]:
+def _image_obstacles(specs: Sequence[MachineSpec], capacity: CloudCapacity, volume: int | None) -> Iterable[Obstacle]:
     pairs = dict.fromkeys((_option(spec, "image"), _option(spec, "flavor")) for spec in specs)
     missing: set[str] = set()
     for image_name, flavor_name in pairs:
-        image, flavor = _image(offers.images, image_name), _named(offers.flavors, flavor_name)
+        image, flavor = _find_image(capacity.images, image_name), _find_flavor(capacity.flavors, flavor_name)
         if image is None and image_name not in missing:
             missing.add(image_name)
-            known = ", ".join(sorted({one.name for one in offers.images})) or "none"
-            yield Obstacle(f"image {image_name or _UNKNOWN} does not exist", f"choose an image: {known}")
+            available = ", ".join(sorted({candidate.name for candidate in capacity.images})) or "none"
+            yield Obstacle(f"image {image_name or _UNKNOWN} does not exist", f"choose an image: {available}")
         if image is not None and flavor is not None:
             yield from _image_fit(image, flavor, volume)
 
@@ -104,32 +109,34 @@ def _image_obstacles(specs: Sequence[MachineSpec], offers: Offers, volume: int |
 def _image_fit(image: Image, flavor: Flavor, volume: int | None) -> Iterable[Obstacle]:
     disk = volume if volume is not None else flavor.disk
     if 0 < disk < image.min_disk:
-        what = f"image {image.name} needs {image.min_disk} GiB of disk, but has {disk}"
-        yield Obstacle(what, "choose a larger flavor, or set boot_volume")
+        message = f"image {image.name} needs {image.min_disk} GiB of disk, but has {disk}"
+        yield Obstacle(message, "choose a larger flavor, or set boot_volume")
     if flavor.ram < image.min_ram:
-        what = f"image {image.name} needs {image.min_ram} MiB of memory, flavor {flavor.name} has {flavor.ram}"
-        yield Obstacle(what, "choose a larger flavor")
+        message = f"image {image.name} needs {image.min_ram} MiB of memory, flavor {flavor.name} has {flavor.ram}"
+        yield Obstacle(message, "choose a larger flavor")
 
 
-def _name_obstacles(specs: Sequence[MachineSpec], option: str, words: str, known: Sequence[str]) -> Iterable[Obstacle]:
+def _name_obstacles(
+    specs: Sequence[MachineSpec], option: str, label: str, available: Sequence[str]
+) -> Iterable[Obstacle]:
     for name in _values(specs, option):
-        if name not in known:
-            yield Obstacle(f"{words} {name} does not exist", f"available: {', '.join(known) or 'none'}")
+        if name not in available:
+            yield Obstacle(f"{label} {name} does not exist", f"available: {', '.join(available) or 'none'}")
 
 
 def _quota_obstacles(quotas: Sequence[Quota], amounts: Mapping[str, int]) -> Iterable[Obstacle]:
     for quota in quotas:
         needed = amounts.get(quota.name, 0)
         if quota.free is not None and needed > quota.free:
-            what = f"quota of {quota.name}: {needed} more needed, {quota.free} of {quota.limit} left"
-            yield Obstacle(what, f"request {quota.used + needed}, declare less, or remove something")
+            message = f"quota of {quota.name}: {needed} more needed, {quota.free} of {quota.limit} left"
+            yield Obstacle(message, f"request {quota.used + needed}, declare less, or remove something")
 
 
 def _group_obstacles(quotas: Sequence[Quota], largest: int) -> Iterable[Obstacle]:
     for quota in quotas:
         if quota.name == GROUP_MEMBERS and quota.limit is not None and largest > quota.limit:
-            what = f"quota of {quota.name}: {largest} needed, {quota.limit} allowed"
-            yield Obstacle(what, f"request {largest}, or set anti_affinity to none")
+            message = f"quota of {quota.name}: {largest} needed, {quota.limit} allowed"
+            yield Obstacle(message, f"request {largest}, or set anti_affinity to none")
 
 
 def _values(specs: Sequence[MachineSpec], option: str) -> list[str]:
@@ -140,9 +147,9 @@ def _option(spec: MachineSpec, name: str) -> str:
     return dict(spec.options).get(name, "")
 
 
-def _named(flavors: Sequence[Flavor], name: str) -> Flavor | None:
-    return next((one for one in flavors if name in (one.name, one.id)), None)
+def _find_flavor(flavors: Sequence[Flavor], name: str) -> Flavor | None:
+    return next((flavor for flavor in flavors if name in (flavor.name, flavor.id)), None)
 
 
-def _image(images: Sequence[Image], name: str) -> Image | None:
-    return next((one for one in images if name in (one.name, one.id)), None)
+def _find_image(images: Sequence[Image], name: str) -> Image | None:
+    return next((image for image in images if name in (image.name, image.id)), None)

@@ -22,29 +22,29 @@ Sources: standardattrdescription.py and tagging.py in neutron/extensions."""
 
 async def mark_obstacles(calls: Calls) -> list[Obstacle]:
     """The reasons why the cloud would not store the marks."""
-    found = await asyncio.gather(calls.query(_servers), calls.query(_network))
-    return [obstacle for some in found for obstacle in some]
+    by_service = await asyncio.gather(calls.query(_nova_obstacles), calls.query(_neutron_obstacles))
+    return [obstacle for obstacles in by_service for obstacle in obstacles]
 
 
-def _servers(cloud: Any) -> list[Obstacle]:
-    found = []
+def _nova_obstacles(cloud: Any) -> list[Obstacle]:
+    obstacles = []
     newest = getattr(cloud.compute.get_endpoint_data(), "max_microversion", None)
     if tuple(newest or ()) < _TAGS_SINCE:
-        needed, has = (".".join(map(str, version or ("none",))) for version in (_TAGS_SINCE, newest))
-        what = f"Nova accepts tags for new servers from microversion {needed} on, but this one supports {has}"
-        found.append(Obstacle(what, "ask for an upgrade to OpenStack Pike or newer, or choose another cloud"))
-    room = cloud.compute.get_limits().absolute.server_meta
+        needed, supported = (".".join(map(str, version or ("none",))) for version in (_TAGS_SINCE, newest))
+        message = f"Nova accepts tags for new servers from microversion {needed} on, but this one supports {supported}"
+        obstacles.append(Obstacle(message, "ask for an upgrade to OpenStack Pike or newer, or choose another cloud"))
+    max_items = cloud.compute.get_limits().absolute.server_meta
     # Nova also reports 0 for a limit that is managed in Keystone and was never set there.
-    if room is not None and 0 < room < len(METADATA):
-        what = f"a server can have {room} metadata items, but its mark needs {len(METADATA)}"
-        found.append(Obstacle(what, f"request a quota `metadata_items` of {len(METADATA)}"))
-    return found
+    if max_items is not None and 0 < max_items < len(METADATA):
+        message = f"a server can have {max_items} metadata items, but its mark needs {len(METADATA)}"
+        obstacles.append(Obstacle(message, f"request a quota `metadata_items` of {len(METADATA)}"))
+    return obstacles
 
 
-def _network(cloud: Any) -> list[Obstacle]:
-    known = {one.alias for one in cloud.network.extensions()}
-    missing = [name for name in _EXTENSIONS if name not in known]
+def _neutron_obstacles(cloud: Any) -> list[Obstacle]:
+    aliases = {extension.alias for extension in cloud.network.extensions()}
+    missing = [name for name in _EXTENSIONS if name not in aliases]
     if not missing:
         return []
-    what = f"Neutron does not store {' or '.join(_EXTENSIONS[name] for name in missing)}"
-    return [Obstacle(what, f"ask for its extension {' and '.join(missing)}, or choose another cloud")]
+    message = f"Neutron does not store {' or '.join(_EXTENSIONS[name] for name in missing)}"
+    return [Obstacle(message, f"ask for its extension {' and '.join(missing)}, or choose another cloud")]

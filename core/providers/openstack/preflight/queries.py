@@ -1,4 +1,4 @@
-"""Queries the cloud for the preflight; the module `preflight` evaluates the answers."""
+"""Queries the cloud for the preflight; the module `checks` evaluates the answers."""
 
 from __future__ import annotations
 
@@ -11,53 +11,53 @@ from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.networking.floating_addresses import wants_floating
 from core.providers.openstack.networking.networks import Networks
 from core.providers.openstack.objects.offerings import Offerings
-from core.providers.openstack.preflight.checks import Offers, demand, obstacles
+from core.providers.openstack.preflight.checks import CloudCapacity, demand, obstacles
 from core.providers.openstack.preflight.mark_support import mark_obstacles
 from core.providers.openstack.preflight.quotas import quotas
 from core.providers.openstack.preflight.reusable import ReusableResources
 from core.support.errors import Refusal
 
 
-class Checks:
+class Preflight:
     """Runs all queries concurrently and returns the obstacles."""
 
-    def __init__(self, calls: Calls, wanted: OpenStack, catalogue: Offerings, networks: Networks) -> None:
+    def __init__(self, calls: Calls, provider: OpenStack, offerings: Offerings, networks: Networks) -> None:
         self._calls = calls
-        self._wanted = wanted
-        self._catalogue = catalogue
+        self._provider = provider
+        self._offerings = offerings
         self._networks = networks
 
     async def obstacles(
         self, specs: Sequence[MachineSpec], reusable: ReusableResources, lacking: Mapping[str, int]
     ) -> list[Obstacle]:
         """All obstacles for these machines; `lacking` counts the missing infrastructure by quota."""
-        volume = self._wanted.boot_volume
-        offers, networks, marks = await asyncio.gather(
-            self._offers(specs, volume), self._network_obstacles(specs, lacking), mark_obstacles(self._calls)
+        volume = self._provider.boot_volume
+        capacity, networks, marks = await asyncio.gather(
+            self._capacity(specs, volume), self._network_obstacles(specs, lacking), mark_obstacles(self._calls)
         )
-        wanted = demand(specs, offers.flavors, reusable=reusable, infrastructure=lacking, volume=volume)
-        grouped = self._wanted.anti_affinity != "none"
-        return [*marks, *networks, *obstacles(specs, offers, wanted, volume=volume, grouped=grouped)]
+        needed = demand(specs, capacity.flavors, reusable=reusable, infrastructure=lacking, volume=volume)
+        grouped = self._provider.anti_affinity != "none"
+        return [*marks, *networks, *obstacles(specs, capacity, needed, volume=volume, grouped=grouped)]
 
-    async def _offers(self, specs: Sequence[MachineSpec], volume: int | None) -> Offers:
+    async def _capacity(self, specs: Sequence[MachineSpec], volume: int | None) -> CloudCapacity:
         flavors, images, key_pairs, zones, limits = await asyncio.gather(
-            self._catalogue.flavors(),
-            self._catalogue.images({dict(spec.options).get("image", "") for spec in specs}),
-            self._catalogue.key_pairs(),
-            self._catalogue.zones(),
+            self._offerings.flavors(),
+            self._offerings.images({dict(spec.options).get("image", "") for spec in specs}),
+            self._offerings.key_pairs(),
+            self._offerings.zones(),
             quotas(self._calls, volumes=volume is not None),
         )
-        return Offers(flavors, images, key_pairs, zones, limits)
+        return CloudCapacity(flavors, images, key_pairs, zones, limits)
 
     async def _network_obstacles(self, specs: Sequence[MachineSpec], lacking: Mapping[str, int]) -> list[Obstacle]:
-        found = []
+        problems = []
         floating = any(wants_floating(spec) for spec in specs)
         try:
             await self._networks.check()
             # The choice between several external networks matters only if one is needed.
             if (floating or lacking.get("routers")) and await self._networks.external() is None and floating:
                 fix = "set floating_ip to false and provider.reach to direct or bastion, or ask for an external network"
-                found.append(Obstacle("the cloud has no visible external network for floating addresses", fix))
+                problems.append(Obstacle("the cloud has no visible external network for floating addresses", fix))
         except Refusal as refusal:
-            found.append(Obstacle(refusal.what, refusal.fix))
-        return found
+            problems.append(Obstacle(refusal.what, refusal.fix))
+        return problems

@@ -38,18 +38,18 @@ GROUP_MEMBERS = "servers in a server group"
 
 async def quotas(calls: Calls, *, volumes: bool = False) -> list[Quota]:
     """All quotas that the cloud reports."""
-    compute, network = await asyncio.gather(calls.query(_compute), _of_the_network(calls))
-    found = [*compute, *network]
+    compute, network = await asyncio.gather(calls.query(_compute), _network_quotas(calls))
+    all_quotas = [*compute, *network]
     if volumes:
         try:
-            found += await calls.query(_volumes)
+            all_quotas += await calls.query(_volumes)
         except (NotFound, Refusal):
             # The cloud has no volume service; creating a server will report that.
-            return found
-    return found
+            return all_quotas
+    return all_quotas
 
 
-async def _of_the_network(calls: Calls) -> list[Quota]:
+async def _network_quotas(calls: Calls) -> list[Quota]:
     """The quotas of Neutron; empty if its quota driver does not report the usage.
 
     Source: neutron/extensions/quotasv2_detail.py.
@@ -67,23 +67,23 @@ def _compute(cloud: Connection) -> list[Quota]:
     """
     absolute: Any = cloud.compute.get_limits().absolute
     limits = [(name, getattr(absolute, used), getattr(absolute, limit)) for name, used, limit in _COMPUTE]
-    found = [_quota(name, used, limit or None) for name, used, limit in limits]
-    found.append(_quota(GROUP_MEMBERS, 0, absolute.server_group_members or None))
-    return [quota for quota in found if quota is not None]
+    reported = [_quota(name, used, limit or None) for name, used, limit in limits]
+    reported.append(_quota(GROUP_MEMBERS, 0, absolute.server_group_members or None))
+    return [quota for quota in reported if quota is not None]
 
 
 def _network(cloud: Connection) -> list[Quota]:
     project = cloud.session.get_project_id() or ""
     details: Any = cloud.network.get_quota(project, details=True)
-    found = [_detail(name, getattr(details, key, None)) for name, key in _NETWORK]
-    return [quota for quota in found if quota is not None]
+    reported = [_detail(name, getattr(details, key, None)) for name, key in _NETWORK]
+    return [quota for quota in reported if quota is not None]
 
 
 def _volumes(cloud: Connection) -> list[Quota]:
     details: Any = cloud.block_storage.get_quota_set(cloud.session.get_project_id() or "", usage=True)
     usage: Mapping[str, Any] = details.usage or {}
-    found = [_quota(name, usage.get(key, 0), getattr(details, key, None)) for name, key in _VOLUME]
-    return [quota for quota in found if quota is not None]
+    reported = [_quota(name, usage.get(key, 0), getattr(details, key, None)) for name, key in _VOLUME]
+    return [quota for quota in reported if quota is not None]
 
 
 def _detail(name: str, value: Any) -> Quota | None:

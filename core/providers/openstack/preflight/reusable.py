@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from core.providers.base import MachineSpec
 from core.providers.openstack.networking.floating_addresses import floating_addresses, wants_floating
 from core.providers.openstack.objects.names import Marks
-from core.providers.openstack.objects.records import Machines
+from core.providers.openstack.objects.records import MachineResources
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,13 +21,13 @@ class ReusableResources:
     servers: Mapping[str, int] = field(default_factory=dict)
 
 
-def find_reusable(specs: Sequence[MachineSpec], found: Machines, marks: Marks) -> ReusableResources:
+def find_reusable(specs: Sequence[MachineSpec], resources: MachineResources, marks: Marks) -> ReusableResources:
     """The resources that are left of machines whose server was deleted."""
-    pairs = [(spec, found.port(marks.port_name(spec.name))) for spec in specs]
+    pairs = [(spec, resources.port(marks.port_name(spec.name))) for spec in specs]
     return ReusableResources(
         ports=sum(port is not None for _, port in pairs),
         addresses=sum(
-            wants_floating(spec) and bool(floating_addresses(found, spec.name, port)) for spec, port in pairs
+            wants_floating(spec) and bool(floating_addresses(resources, spec.name, port)) for spec, port in pairs
         ),
-        servers=Counter(server.component for server in found.servers),
+        servers=Counter(server.component for server in resources.servers),
     )

@@ -1,1 +1,1 @@
-"""Tests of the provider `openstack`, against a stand-in cloud."""
+"""Tests of the provider `openstack`, against a fake cloud."""

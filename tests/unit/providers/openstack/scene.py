@@ -15,7 +15,7 @@ from core.providers.base import MachineSpec, OpenPort
 from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.objects.names import MACHINE, Marks
 from core.providers.openstack.provider import OpenStackCloud
-from tests.unit.providers.openstack.cloud import StandIn
+from tests.unit.providers.openstack.fake_cloud import FakeCloud
 from tests.unit.providers.openstack.fakes import MARKS, FakeCalls, Report, spec
 
 NEIGHBOUR = Marks(MARKS.environment, MARKS.identity[:6] + "b" * 6, MARKS.home)
@@ -25,37 +25,43 @@ WEB = OpenPort(80, "TCP", True)
 GOOD = {"flavor": "m1.small", "image": "debian-12", "floating": "true"}
 
 
-def inhabited() -> StandIn:
+def shared_project() -> FakeCloud:
     """A project with an external network, an image, and the objects of two others, one of them without marks."""
-    project = StandIn()
+    project = FakeCloud()
     project.add_network(id="public", name="public", is_router_external=True)
     project.add_image(id="debian", name="debian-12")
     project.add_image(id="half", name="debian-12", status="queued", created_at="2")
     project.add_keypair(name=MARKS.name("key"), public_key="ssh-ed25519 A")
     for marks in (NEIGHBOUR, None):
-        _settle(project, marks)
+        _populate(project, marks)
     return project
 
 
-def _settle(project: Any, marks: Marks | None) -> None:
+def _populate(project: Any, marks: Marks | None) -> None:
     """Create somebody's machine with its network and groups, all with the same names as ours."""
-    own = {"description": marks.description, "tags": marks.tags} if marks else {"description": "mail"}
+    mark_fields = {"description": marks.description, "tags": marks.tags} if marks else {"description": "mail"}
     metadata = marks.metadata("alpha", "worker", "kube-1", 1) if marks else {MACHINE: "kube-1"}
-    network = project.add_network(name=MARKS.name("net"), **own)
-    project.add_subnet(name=MARKS.name("subnet"), network_id=network.id, cidr="10.76.0.0/24", **own)
-    router = project.add_router(name=MARKS.name("router"), **own)
+    network = project.add_network(name=MARKS.name("net"), **mark_fields)
+    project.add_subnet(name=MARKS.name("subnet"), network_id=network.id, cidr="10.76.0.0/24", **mark_fields)
+    router = project.add_router(name=MARKS.name("router"), **mark_fields)
     project.add_port(network_id=network.id, device_id=router.id, device_owner="network:router_interface")
-    group = project.add_security_group(name=MARKS.name("alpha", "worker"), **own)
+    group = project.add_security_group(name=MARKS.name("alpha", "worker"), **mark_fields)
     project.create_security_group_rule(group.id, direction="ingress", ethertype="IPv4", protocol="tcp")
-    server = project.add_server(name=MARKS.server_name("kube-1", 1), metadata=metadata, tags=own.get("tags", ()))
+    server = project.add_server(
+        name=MARKS.server_name("kube-1", 1), metadata=metadata, tags=mark_fields.get("tags", ())
+    )
     volume = project.add_volume(attachments=[{"server_id": server.id}])
     server.attached_volumes = [{"id": volume.id, "delete_on_termination": True}]
     port = project.add_port(
-        name=MARKS.port_name("kube-1"), network_id=network.id, device_id=server.id, device_owner="compute:nova", **own
+        name=MARKS.port_name("kube-1"),
+        network_id=network.id,
+        device_id=server.id,
+        device_owner="compute:nova",
+        **mark_fields,
     )
     project.add_port(name="spare", network_id=network.id)
-    project.add_ip(floating_ip_address="203.0.113.1", port_id=port.id, **own)
-    project.add_ip(floating_ip_address="203.0.113.2", **own | {"tags": [f"{MACHINE}=kube-1"]})
+    project.add_ip(floating_ip_address="203.0.113.1", port_id=port.id, **mark_fields)
+    project.add_ip(floating_ip_address="203.0.113.2", **mark_fields | {"tags": [f"{MACHINE}=kube-1"]})
     if marks:
         project.add_server_group(name=marks.group_name("alpha", "members"))
 
@@ -67,7 +73,7 @@ class Scene:
         key = directory / "key"
         private = Ed25519PrivateKey.generate().private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption())
         key.write_bytes(private)
-        self.project = inhabited()
+        self.project = shared_project()
         self.others = self.project.snapshot()
         self.calls = cast("Calls", FakeCalls(self.project))
         self.wanted = OpenStack(cloud="c", access=("192.0.2.0/24",), boot_volume=20, **provider)
@@ -86,7 +92,7 @@ class Scene:
     async def deployed(self) -> Scene:
         await self.cloud.create_network(self.specs, self.report)
         cloud = self.cloud
-        await asyncio.gather(*(cloud.create(one, self.report) for one in self.specs))
+        await asyncio.gather(*(cloud.create(machine_spec, self.report) for machine_spec in self.specs))
         await cloud.open_ports("alpha", [WEB], self.report)
         return self
 

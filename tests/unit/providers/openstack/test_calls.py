@@ -71,21 +71,21 @@ def answer(status: int, text: str = "said", headers: Mapping[str, str] | None = 
     ids=lambda value: value.__name__ if isinstance(value, type) else str(value)[:40],
 )
 def test_each_error_says_what_happened_and_what_to_do(error: Exception, kind: type[Trouble], words: str) -> None:
-    found = translate_error(error, "c")
-    assert type(found) is kind
-    assert words in str(found)
+    translated = translate_error(error, "c")
+    assert type(translated) is kind
+    assert words in str(translated)
 
 
-def test_what_nova_quotes_of_a_request_has_no_user_data_in_it() -> None:
+def test_user_data_is_removed_from_novas_error_messages() -> None:
     quoted = encoded("#cloud-config\n" + "-----BEGIN OPENSSH PRIVATE KEY-----\n" * 20)
     text = f"Invalid input for field/attribute server. Value: {{'name': 'a b', 'user_data': '{quoted}'}}. 'a b' is bad"
     for error in (answer(400, text), sdk.SDKException(text)):
-        said = str(translate_error(error, "c"))
-        assert "'user_data': '…'}. 'a b' is bad" in said
-        assert quoted[:40] not in said
+        message = str(translate_error(error, "c"))
+        assert "'user_data': '…'}. 'a b' is bad" in message
+        assert quoted[:40] not in message
 
 
-def test_what_is_none_of_the_clouds_stays_as_it_is() -> None:
+def test_errors_from_elsewhere_are_not_translated() -> None:
     mistake = KeyError("ours")
     assert translate_error(mistake, "c") is mistake
 
@@ -107,10 +107,12 @@ class Session(SimpleNamespace):
         return "token"
 
 
-def _calls(waits: Callable[[float], Awaitable[None]], patience: float = 60.0, session: Session | None = None) -> Calls:
+def _calls(
+    waits: Callable[[float], Awaitable[None]], retry_timeout: float = 60.0, session: Session | None = None
+) -> Calls:
     """Calls whose connections share one session."""
     connection = SimpleNamespace(close=lambda: None, session=session or Session(answers=lambda: None))
-    return Calls(cast("Login", SimpleNamespace(cloud="c", connect=lambda: connection)), waits, patience)
+    return Calls(cast("Login", SimpleNamespace(cloud="c", connect=lambda: connection)), waits, retry_timeout)
 
 
 class Flaky:
@@ -125,7 +127,7 @@ class Flaky:
         return "answer"
 
 
-async def test_a_question_is_asked_again_after_what_the_cloud_asked_to_wait() -> None:
+async def test_a_query_is_retried_after_the_clouds_retry_after() -> None:
     waits = Waits()
     calls = _calls(waits)
     assert await calls.query(Flaky(answer(429, headers={"Retry-After": "7"}), answer(503), answer(503))) == "answer"
@@ -134,45 +136,45 @@ async def test_a_question_is_asked_again_after_what_the_cloud_asked_to_wait() ->
     await calls.close()
 
 
-async def test_patience_ends() -> None:
-    calls = _calls(Waits(), patience=3.0)
+async def test_retries_end_at_the_timeout() -> None:
+    calls = _calls(Waits(), retry_timeout=3.0)
     with pytest.raises(Busy, match="it answers 503"):
         await calls.query(Flaky(*[answer(503)] * 50))
     await calls.close()
 
 
-async def test_the_time_that_requests_take_is_patience_too() -> None:
-    asked: list[int] = []
+async def test_request_time_counts_towards_the_retry_timeout() -> None:
+    attempts: list[int] = []
 
     def hang(cloud: object) -> None:
-        asked.append(1)
+        attempts.append(1)
         time.sleep(0.2)
         raise auth.ConnectFailure("no answer")
 
-    calls = _calls(Waits(), patience=0.7)
+    calls = _calls(Waits(), retry_timeout=0.7)
     with pytest.raises(Unreachable):
         await calls.query(hang)
-    assert len(asked) <= 2
+    assert len(attempts) <= 2
     await calls.close()
 
 
-async def test_one_login_that_is_not_answered_fails_for_all_who_ask() -> None:
+async def test_an_unanswered_login_fails_all_waiting_calls() -> None:
     def fail() -> None:
         time.sleep(0.1)
         raise auth.ConnectFailure("no answer")
 
     session = Session(answers=fail)
-    calls = _calls(Waits(), patience=0.3, session=session)
-    found = await asyncio.gather(*(calls.query(Flaky()) for _ in range(9)), return_exceptions=True)
-    assert {type(one) for one in found} == {Unreachable}
+    calls = _calls(Waits(), retry_timeout=0.3, session=session)
+    errors = await asyncio.gather(*(calls.query(Flaky()) for _ in range(9)), return_exceptions=True)
+    assert {type(error) for error in errors} == {Unreachable}
     assert session.asked <= 3
     await calls.close()
 
 
-async def test_a_login_that_hangs_is_given_up_and_holds_nobody_at_the_end() -> None:
+async def test_a_hanging_login_times_out_and_does_not_block_closing() -> None:
     """Neither closing nor the end of the program waits for a request without a response."""
     answered = threading.Event()
-    calls = _calls(Waits(), patience=0.2, session=Session(answers=answered.wait))
+    calls = _calls(Waits(), retry_timeout=0.2, session=Session(answers=answered.wait))
     with pytest.raises(Unreachable, match="no answer to the login within 0 s"):
         await calls.query(Flaky())
     await calls.close()
@@ -180,7 +182,7 @@ async def test_a_login_that_hangs_is_given_up_and_holds_nobody_at_the_end() -> N
     answered.set()
 
 
-async def test_a_connection_has_less_time_to_come_about_than_an_answer() -> None:
+async def test_the_connect_timeout_is_shorter_than_the_read_timeout() -> None:
     session = Session(answers=lambda: None)
     calls = _calls(Waits(), session=session)
     await calls.execute(Flaky())
@@ -188,7 +190,7 @@ async def test_a_connection_has_less_time_to_come_about_than_an_answer() -> None
     await calls.close()
 
 
-async def test_what_is_waited_for_is_told_once_for_all(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_slow_calls_are_reported_once(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("core.providers.openstack.client.slow_calls.NOTICE_DELAY", 0.5)
     lines = Report()
 
@@ -204,7 +206,7 @@ async def test_what_is_waited_for_is_told_once_for_all(monkeypatch: pytest.Monke
     await calls.close()
 
 
-async def test_an_order_is_given_once() -> None:
+async def test_a_write_is_not_retried() -> None:
     waits = Waits()
     calls = _calls(waits)
     with pytest.raises(Transient):

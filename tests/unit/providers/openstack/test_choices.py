@@ -22,8 +22,8 @@ def named(name: str, **fields: Any) -> SimpleNamespace:
     return SimpleNamespace(id=f"id-{name}", name=name, **fields)
 
 
-def listing(*found: SimpleNamespace) -> Callable[..., Iterator[SimpleNamespace]]:
-    return lambda **query: iter(found)
+def listing(*resources: SimpleNamespace) -> Callable[..., Iterator[SimpleNamespace]]:
+    return lambda **query: iter(resources)
 
 
 def project() -> SimpleNamespace:
@@ -59,23 +59,21 @@ def backend(tmp_path: Path) -> Iterator[Backend]:
         yield Backend(store)
 
 
-async def test_a_form_is_told_everything_that_the_project_has(
-    backend: Backend, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_form_gets_all_of_the_projects_choices(backend: Backend, monkeypatch: pytest.MonkeyPatch) -> None:
     cloud = FakeCalls(project())
     monkeypatch.setattr(Calls, "execute", lambda self, work: cloud.execute(work))
-    found = await backend.documents.choices("mycloud")
-    assert [one.name for one in found.flavors] == ["m1.tiny", "m1.small"]
-    assert [one.name for one in found.flavors if not one.shortfall()] == ["m1.small"]
-    assert found.images[0].matches("os_distro=debian")
-    assert (found.key_pairs, found.zones) == (("ada",), ("nova",))
-    assert (found.networks, found.external_networks) == (("private",), ("public",))
-    ports = found.quota("ports")
+    choices = await backend.documents.choices("mycloud")
+    assert [flavor.name for flavor in choices.flavors] == ["m1.tiny", "m1.small"]
+    assert [flavor.name for flavor in choices.flavors if not flavor.shortfall()] == ["m1.small"]
+    assert choices.images[0].matches("os_distro=debian")
+    assert (choices.key_pairs, choices.zones) == (("ada",), ("nova",))
+    assert (choices.networks, choices.external_networks) == (("private",), ("public",))
+    ports = choices.quota("ports")
     assert ports is not None
     assert (ports.used, ports.limit) == (4, 50)
 
 
-async def test_a_login_that_is_not_accepted_is_a_sentence(backend: Backend, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_rejected_login_gives_an_error_message(backend: Backend, monkeypatch: pytest.MonkeyPatch) -> None:
     refused = translate_error(auth.Unauthorized("The request you have made requires authentication."), "mycloud")
     cloud = FakeCalls(project(), failures=[refused] * 12)
     monkeypatch.setattr(Calls, "execute", lambda self, work: cloud.execute(work))

@@ -44,7 +44,7 @@ async def refusal() -> Refusal:
 
 
 @pytest.mark.parametrize(
-    ("content", "said"),
+    ("content", "expected"),
     [
         ("clouds:\n  mine:\n\tauth: {}\n", "line 3 has a tab where a line begins – write"),
         (text().replace("password: p", 'password: "s3cret'), "line 5 has quotes that are not closed – write"),
@@ -74,14 +74,16 @@ async def refusal() -> Refusal:
     ],
     ids=lambda value: None if isinstance(value, bytes) else value.split(" – ")[0][-30:] if "\n" not in value else "",
 )
-async def test_a_mistake_in_clouds_yaml_is_a_sentence(clouds: Path, content: str | bytes, said: str) -> None:
+async def test_a_mistake_in_clouds_yaml_gives_an_error_message(
+    clouds: Path, content: str | bytes, expected: str
+) -> None:
     clouds.write_bytes(content if isinstance(content, bytes) else content.encode())
-    told = str(await refusal())
-    assert said in told
-    assert "s3cret" not in told
+    message = str(await refusal())
+    assert expected in message
+    assert "s3cret" not in message
 
 
-async def test_a_broken_file_is_not_passed_over_for_the_next_one(
+async def test_a_broken_file_is_not_skipped_for_the_next_one(
     clouds: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A cloud of the same name in another file is not used instead."""
@@ -101,25 +103,25 @@ PIECES = "~".join([FIELDS, SIGNS, TAGS]).split("~")
 @example(b"[" * 50_000)
 @example(b"clouds: &a {mine: *a}")
 @example(b"clouds: {mine: {auth: {password: " + b"9" * 5_000 + b"}}}")
-def test_whatever_a_file_has_it_is_read_or_refused_with_a_cure(content: bytes) -> None:
+def test_any_file_is_read_or_refused_with_a_fix(content: bytes) -> None:
     with TemporaryDirectory() as directory:
         file = Path(directory) / "clouds.yaml"
         file.write_bytes(content)
         try:
-            found = first_file([str(file)], "mine")
+            loaded = first_file([str(file)], "mine")
         except Refusal as refusal:
             assert refusal.fix
             assert refusal.where == str(file)
         else:
-            assert found[1] is None or isinstance(found[1], dict)
+            assert loaded[1] is None or isinstance(loaded[1], dict)
 
 
 def login() -> dict[str, Any]:
     """The login fields that Keystone would get."""
     connection: Any = Login("mine").connect()
     connection.close()
-    found: dict[str, Any] = connection.config.config["auth"]
-    return found
+    auth: dict[str, Any] = connection.config.config["auth"]
+    return auth
 
 
 @pytest.mark.parametrize("ends", ["\n", "\r\n", "\r"], ids=["LF", "CRLF", "CR"])
@@ -130,7 +132,7 @@ def test_a_file_is_read_however_an_editor_saved_it(clouds: Path, encoding: str, 
 
 
 @pytest.mark.parametrize("password", ["0123", "No", "22:22", "2026-01-31", "1e3", "12345678", "0x1F", "1_000", "yes"])
-def test_a_login_is_what_is_written(clouds: Path, password: str) -> None:
+def test_login_fields_are_read_verbatim(clouds: Path, password: str) -> None:
     """YAML reads these values as numbers, dates and booleans."""
     clouds.write_text(text().replace("password: p", f"password: {password}"))
     assert login()["password"] == password
@@ -139,8 +141,8 @@ def test_a_login_is_what_is_written(clouds: Path, password: str) -> None:
 def test_what_is_merged_from_an_anchor_counts(clouds: Path) -> None:
     login_of_all = "all: &all {auth_url: http://127.0.0.1:9/v3, username: ada, password: 0123}\n"
     clouds.write_text(login_of_all + "clouds:\n  mine:\n    auth: {<<: *all, project_name: 007}\n")
-    found = login()
-    assert (found["username"], found["password"], found["project_name"]) == ("ada", "0123", "007")
+    auth = login()
+    assert (auth["username"], auth["password"], auth["project_name"]) == ("ada", "0123", "007")
 
 
 @pytest.mark.parametrize(
@@ -153,10 +155,10 @@ def test_what_is_merged_from_an_anchor_counts(clouds: Path) -> None:
     ],
     ids=str,
 )
-def test_a_microversion_for_other_tools_is_not_ours(clouds: Path, entry: dict[str, Any]) -> None:
+def test_a_microversion_set_for_other_tools_is_ignored(clouds: Path, entry: dict[str, Any]) -> None:
     clouds.write_text(text(**entry))
     connection: Any = Login("mine").connect()
-    asked = connection.config._get_version_request("compute", None)
+    version_request = connection.config._get_version_request("compute", None)
     connection.close()
-    assert asked.default_microversion is None
-    assert asked.version in (None, "2")
+    assert version_request.default_microversion is None
+    assert version_request.version in (None, "2")

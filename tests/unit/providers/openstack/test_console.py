@@ -57,7 +57,7 @@ async def test_the_end_of_the_console_is_in_the_message() -> None:
     assert "security groups and the routes" in caught.value.fix
 
 
-async def test_a_console_that_says_nothing_leaves_the_message_as_it_is() -> None:
+async def test_an_empty_console_leaves_the_message_unchanged() -> None:
     with pytest.raises(Unreachable, match=r"^kube-2: 10\.76\.0\.9 port 22 did not respond in time"):
         await step(openstack("  \n")).apply([], Report())
 

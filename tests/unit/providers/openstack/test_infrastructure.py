@@ -13,11 +13,11 @@ from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.compute.infrastructure import InfrastructureManager
 from core.providers.openstack.compute.server_groups import ServerGroups
 from core.providers.openstack.networking.networks import Networks
-from core.providers.openstack.networking.security_groups import Groups, RoleSpec
+from core.providers.openstack.networking.security_groups import RoleSpec, SecurityGroups
 from core.providers.openstack.objects.creation import Creator
 from core.providers.openstack.objects.records import Infrastructure, ServerGroup
 from core.providers.openstack.provider import OpenStackCloud
-from tests.unit.providers.openstack.cloud import StandIn
+from tests.unit.providers.openstack.fake_cloud import FakeCloud
 from tests.unit.providers.openstack.fakes import MARKS, FakeCalls, Report
 
 WORKER = RoleSpec("alpha", "worker")
@@ -31,18 +31,18 @@ class SlowCalls(FakeCalls):
         return await super().execute(work)
 
 
-async def based(project: StandIn, machines: int) -> int:
+async def based(project: FakeCloud, machines: int) -> int:
     """The number of calls for so many machines that request their placement concurrently."""
     fake = SlowCalls(project)
-    calls, wanted = cast("Calls", fake), OpenStack(cloud="c", access=("192.0.2.0/24",))
+    calls, provider = cast("Calls", fake), OpenStack(cloud="c", access=("192.0.2.0/24",))
     creator = Creator(calls, MARKS)
     manager = InfrastructureManager(
         calls,
         MARKS,
-        wanted,
-        networks=Networks(calls, creator, MARKS, wanted),
-        groups=Groups(calls, creator, MARKS, wanted),
-        server_groups=ServerGroups(calls, MARKS, wanted.model_copy(update={"anti_affinity": "none"})),
+        provider,
+        networks=Networks(calls, creator, MARKS, provider),
+        groups=SecurityGroups(calls, creator, MARKS, provider),
+        server_groups=ServerGroups(calls, MARKS, provider.model_copy(update={"anti_affinity": "none"})),
     )
     bases = await asyncio.gather(*(manager.placement(WORKER, Report()) for _ in range(machines)))
     assert len({placement.location.network for placement in bases}) == 1
@@ -51,7 +51,7 @@ async def based(project: StandIn, machines: int) -> int:
 
 async def cost(machines: int, laid: bool) -> tuple[int, dict[str, int]]:
     """The number of calls for so many machines, and the number of resulting objects by kind."""
-    project = StandIn()
+    project = FakeCloud()
     if laid:
         await based(project, 1)
     calls = await based(project, machines)
@@ -59,7 +59,7 @@ async def cost(machines: int, laid: bool) -> tuple[int, dict[str, int]]:
 
 
 @pytest.mark.parametrize("laid", [True, False], ids=["laid", "not laid"])
-async def test_machines_at_one_time_share_what_is_looked_at_and_laid(laid: bool) -> None:
+async def test_concurrent_machines_share_listing_and_creating_the_infrastructure(laid: bool) -> None:
     alone, together = await cost(1, laid), await cost(8, laid)
     assert together == alone
     assert together[1]["network"] == 1
@@ -67,7 +67,7 @@ async def test_machines_at_one_time_share_what_is_looked_at_and_laid(laid: bool)
 
 async def planned(hosts: int) -> int:
     """The number of calls for the published ports of so many Docker hosts on an existing network."""
-    project = StandIn()
+    project = FakeCloud()
     project.add_subnet(network_id=project.add_network(name="net").id, cidr="10.0.0.0/24")
     fake = SlowCalls(project)
     cloud = OpenStackCloud(MARKS, OpenStack(cloud="c", network="net"), cast("Calls", fake))
@@ -75,17 +75,17 @@ async def planned(hosts: int) -> int:
     return fake.done
 
 
-async def test_a_plan_asks_as_much_for_many_components_as_for_one() -> None:
+async def test_a_plan_makes_as_many_calls_for_many_components_as_for_one() -> None:
     assert await planned(8) == await planned(1)
 
 
 def test_voters_of_all_roles_are_in_one_server_group() -> None:
-    wanted = OpenStack(cloud="c", access=("192.0.2.0/24",))
-    groups = ServerGroups(cast("Calls", FakeCalls(None)), MARKS, wanted)
+    provider = OpenStack(cloud="c", access=("192.0.2.0/24",))
+    groups = ServerGroups(cast("Calls", FakeCalls(None)), MARKS, provider)
     roles = [RoleSpec("alpha", "control-plane"), WORKER, RoleSpec("alpha", "gateway"), RoleSpec("beta", "worker")]
     assert [change.subject for change in groups.changes(roles, Infrastructure())] == [
         f"server group {groups.name_of(component)}" for component in ("alpha", "beta")
     ]
-    mine = ServerGroup("g", groups.name_of("alpha"), "soft-anti-affinity")
-    assert groups.of("alpha", Infrastructure(server_groups=(mine,))) == [mine]
-    assert groups.of("beta", Infrastructure(server_groups=(mine,))) == []
+    own_group = ServerGroup("g", groups.name_of("alpha"), "soft-anti-affinity")
+    assert groups.of("alpha", Infrastructure(server_groups=(own_group,))) == [own_group]
+    assert groups.of("beta", Infrastructure(server_groups=(own_group,))) == []

@@ -8,7 +8,7 @@ from core.providers.openstack.objects.names import Marks, marks_from_description
 from tests.unit.providers.openstack.fakes import MARKS
 
 
-def test_what_is_marked_is_read_back() -> None:
+def test_marks_can_be_parsed_back() -> None:
     assert marks_from_tags(MARKS.tags) == MARKS
     assert marks_from_description(MARKS.description) == MARKS
     assert marks_from_group_name(MARKS.group_name("alpha", "control-plane")) == MARKS
@@ -16,7 +16,7 @@ def test_what_is_marked_is_read_back() -> None:
 
 
 @pytest.mark.parametrize("text", [None, "", "gondolier", "somebody's lab 0123456789ab ffffffffffff", "my gondolier"])
-def test_what_others_describe_is_no_mark(text: str | None) -> None:
+def test_foreign_descriptions_are_not_marks(text: str | None) -> None:
     assert marks_from_description(text) is None
 
 

@@ -13,14 +13,14 @@ from core.providers.openstack.networking.networks import Networks, PortLocation
 from core.providers.openstack.objects.creation import Creator
 from core.providers.openstack.objects.records import Infrastructure, Network, RouterInterface, Subnet
 from core.support.errors import Refusal
-from tests.unit.providers.openstack.cloud import StandIn
+from tests.unit.providers.openstack.fake_cloud import FakeCloud
 from tests.unit.providers.openstack.fakes import MARKS, FakeCalls, Report
 
 NETWORK = Network("net", "lab-net")
 SUBNET = Subnet("sub", "lab-subnet", "net", "10.76.0.0/24")
 
 
-class Neutron(StandIn):
+class Neutron(FakeCloud):
     """A project with a router and our subnet; `seen` are the subnet's tags when it was attached."""
 
     def __init__(self) -> None:
@@ -37,18 +37,18 @@ class Neutron(StandIn):
             super().add_interface_to_router(router, subnet=subnet)
 
 
-def networks(neutron: StandIn, **provider: Any) -> Networks:
+def networks(neutron: FakeCloud, **provider: Any) -> Networks:
     calls = cast("Calls", FakeCalls(neutron))
     return Networks(calls, Creator(calls, MARKS), MARKS, OpenStack(cloud="c", **provider))
 
 
-async def test_a_subnet_says_whose_router_it_is_joined_to_before_it_is() -> None:
+async def test_a_subnet_is_tagged_with_the_router_before_it_is_attached() -> None:
     neutron = Neutron()
     await networks(neutron, router="edge").ensure(Infrastructure((NETWORK,), (SUBNET,)), Report())
     assert neutron.seen == ["gondolier", "gondolier-router=r"]
 
 
-async def test_a_subnet_that_a_lost_reply_left_joined_is_joined() -> None:
+async def test_a_subnet_attached_despite_a_lost_reply_counts_as_attached() -> None:
     """Neutron responds to the second attempt with 400."""
     neutron, report = Neutron(), Report()
     neutron.loses_replies = True
@@ -56,15 +56,15 @@ async def test_a_subnet_that_a_lost_reply_left_joined_is_joined() -> None:
     assert report == ["subnet lab-subnet attached to router edge"]
 
 
-async def test_a_gateway_address_that_is_taken_is_no_interface() -> None:
+async def test_a_gateway_address_in_use_does_not_count_as_an_interface() -> None:
     neutron = Neutron()
-    taken = Conflict("IP address 10.76.0.1 already allocated in subnet sub")
-    vars(neutron)["add_interface_to_router"] = lambda *_, **__: _raise(taken)
+    conflict = Conflict("IP address 10.76.0.1 already allocated in subnet sub")
+    vars(neutron)["add_interface_to_router"] = lambda *_, **__: _raise(conflict)
     with pytest.raises(Refusal, match=r"subnet lab-subnet cannot be attached to router edge: IP address 10.76.0.1 al"):
         await networks(neutron, router="edge").ensure(Infrastructure((NETWORK,), (SUBNET,)), Report())
 
 
-async def test_an_interface_that_the_cloud_refuses_is_told_with_its_own_cure() -> None:
+async def test_a_refused_interface_is_reported_with_its_own_fix() -> None:
     neutron = Neutron()
     full = Refusal("Quota exceeded for resources: ['port']", fix="have the quota raised")
     vars(neutron)["add_interface_to_router"] = lambda *_, **__: _raise(full)
@@ -82,6 +82,6 @@ async def test_machines_are_put_on_a_network_and_the_subnet_that_is_in_it() -> N
     )
     neutron = Neutron()
     neutron.add_network(name="public", is_router_external=True)
-    found = networks(neutron)
-    assert await found.changes(infrastructure) == []
-    assert await found.ensure(infrastructure, Report()) == PortLocation("net", "sub", "10.76.0.0/24")
+    manager = networks(neutron)
+    assert await manager.changes(infrastructure) == []
+    assert await manager.ensure(infrastructure, Report()) == PortLocation("net", "sub", "10.76.0.0/24")

@@ -23,7 +23,7 @@ class Neutron:
     """Interfaces of routers as (router, port); connected networks cannot be deleted."""
 
     def __init__(self, interfaces: tuple[RouterInterface, ...]) -> None:
-        self.interfaces = {way.port: way for way in interfaces}
+        self.interfaces = {interface.port: interface for interface in interfaces}
         self.network = self
         self.deleted: list[str] = []
 
@@ -35,19 +35,19 @@ class Neutron:
 
     get_router = get_subnet = get_network = _get
 
-    def delete_router(self, one: Any, **_: object) -> None:
-        self._delete(one, any(way.router == one.id for way in self.interfaces.values()))
+    def delete_router(self, resource: Any, **_: object) -> None:
+        self._delete(resource, any(interface.router == resource.id for interface in self.interfaces.values()))
 
-    def delete_subnet(self, one: Any, **_: object) -> None:
-        self._delete(one, any(way.network == "net" for way in self.interfaces.values()))
+    def delete_subnet(self, resource: Any, **_: object) -> None:
+        self._delete(resource, any(interface.network == "net" for interface in self.interfaces.values()))
 
-    def delete_network(self, one: Any, **_: object) -> None:
-        self._delete(one, used=False)
+    def delete_network(self, resource: Any, **_: object) -> None:
+        self._delete(resource, used=False)
 
-    def _delete(self, one: Any, used: bool) -> None:
+    def _delete(self, resource: Any, used: bool) -> None:
         if used:
             raise Conflict("it has ports", where="cloud c")
-        self.deleted.append(one.id)
+        self.deleted.append(resource.id)
 
 
 async def removed(infrastructure: Infrastructure) -> Neutron:
@@ -60,14 +60,14 @@ async def removed(infrastructure: Infrastructure) -> Neutron:
     return neutron
 
 
-async def test_the_environments_own_way_out_goes_with_its_network() -> None:
+async def test_the_environments_own_router_is_removed_with_its_network() -> None:
     neutron = await removed(
         Infrastructure((NETWORK,), (SUBNET,), (ROUTER,), interfaces=(RouterInterface("mine", "net", "a"),))
     )
     assert neutron.deleted == ["mine", "sub", "net"]
 
 
-async def test_of_a_router_that_exists_only_the_interface_in_our_network_goes() -> None:
+async def test_only_our_interface_is_removed_from_an_existing_router() -> None:
     joined = Subnet("sub", "lab-subnet", "net", "10.76.0.0/24", router="edge")
     neutron = await removed(
         Infrastructure(
@@ -81,17 +81,17 @@ async def test_of_a_router_that_exists_only_the_interface_in_our_network_goes() 
 
 
 @pytest.mark.parametrize(
-    ("foreign", "said"),
+    ("foreign", "message"),
     [
         (RouterInterface("mine", "theirs", "b"), "router lab-router is still in use by network theirs: it has ports"),
         (RouterInterface("theirs", "net", "b"), "subnet lab-subnet is still in use by router theirs: it has ports"),
     ],
     ids=["their network on our router", "their router in our network"],
 )
-async def test_somebody_elses_way_out_stays_and_is_named(foreign: RouterInterface, said: str) -> None:
+async def test_a_foreign_router_interface_is_kept_and_reported(foreign: RouterInterface, message: str) -> None:
     infrastructure = Infrastructure(
         (NETWORK,), (SUBNET,), (ROUTER,), interfaces=(RouterInterface("mine", "net", "a"), foreign)
     )
     neutron = await removed(infrastructure)
     assert list(neutron.interfaces) == ["b"]
-    assert said in neutron.deleted[-1]
+    assert message in neutron.deleted[-1]

@@ -13,7 +13,7 @@ from core.providers.openstack.client.errors import translate_error
 from core.providers.openstack.compute.machines import to_cloud_machines
 from core.providers.openstack.compute.servers import MAX_ATTEMPTS, Servers, current_server
 from core.providers.openstack.objects.listing import server_row
-from core.providers.openstack.objects.records import Floating, Machines, Port, Server
+from core.providers.openstack.objects.records import FloatingAddress, MachineResources, Port, Server
 from core.support.errors import Refusal, Transient, Trouble
 from tests.unit.providers.openstack.fakes import MARKS, FakeCalls, Report, sdk_server
 
@@ -83,42 +83,42 @@ class World:
         return server_row(server)
 
     async def run(self) -> Server:
-        found = [server_row(server) for server in self.compute.there.values()]
-        return await self.servers.ensure_running("kube-2", found, 1, self.make, self.report)
+        existing = [server_row(server) for server in self.compute.there.values()]
+        return await self.servers.ensure_running("kube-2", existing, 1, self.make, self.report)
 
 
-async def test_a_server_is_made_and_waited_for() -> None:
+async def test_a_server_is_created_and_awaited() -> None:
     world = World(Compute())
     assert (await world.run()).status == "ACTIVE"
     assert world.made == [1]
 
 
-async def test_one_that_is_there_is_taken_and_none_is_made() -> None:
+async def test_an_existing_server_is_reused() -> None:
     world = World(Compute(sdk_server("kube-2", "BUILD"), future={"id-kube-2-1": ["BUILD", "ACTIVE"]}))
     assert (await world.run()).id == "id-kube-2-1"
     assert world.made == []
 
 
-async def test_while_a_server_is_made_nova_is_asked_for_no_details() -> None:
+async def test_polling_a_building_server_requests_no_details() -> None:
     world = World(Compute(sdk_server("kube-2", "BUILD"), future={"id-kube-2-1": ["BUILD"] * 9 + ["ACTIVE"]}))
     await world.run()
     assert world.compute.detailed == 1
 
 
-async def test_one_that_is_off_is_started() -> None:
+async def test_a_stopped_server_is_started() -> None:
     world = World(Compute(sdk_server("kube-2", "SHUTOFF")))
     assert (await world.run()).status == "ACTIVE"
     assert world.compute.orders == ["start id-kube-2-1"]
 
 
-async def test_one_that_came_up_wrong_is_replaced_by_the_next_generation_with_its_fault_told() -> None:
+async def test_a_failed_new_server_is_replaced_and_its_fault_reported() -> None:
     world = World(Compute(), ("ERROR", "ACTIVE"), "no such luck")
     assert (await world.run()).generation == 2
     assert world.compute.orders == ["delete id-kube-2-1"]
     assert any("failed: no such luck" in line for line in world.report)
 
 
-async def test_replacing_ends_after_a_few_and_leaves_nothing() -> None:
+async def test_replacement_attempts_are_limited_and_leave_nothing() -> None:
     world = World(Compute(), ("ERROR",), "no such luck")
     with pytest.raises(Trouble, match=r"3 new servers failed in succession.*no such luck"):
         await world.run()
@@ -126,7 +126,7 @@ async def test_replacing_ends_after_a_few_and_leaves_nothing() -> None:
     assert world.compute.there == {}
 
 
-async def test_no_room_is_final_and_leaves_nothing() -> None:
+async def test_lack_of_capacity_is_final_and_leaves_nothing() -> None:
     world = World(Compute(), ("ERROR",), "No valid host was found. There are not enough hosts available.")
     with pytest.raises(Refusal, match="the cloud has no capacity for it") as caught:
         await world.run()
@@ -141,18 +141,18 @@ async def test_an_older_generation_that_stayed_is_removed() -> None:
     assert world.compute.orders == ["delete id-kube-2-1"]
 
 
-async def test_two_of_one_generation_stop_everything() -> None:
+async def test_two_servers_of_one_generation_are_refused() -> None:
     twins = Compute(sdk_server("kube-2"), sdk_server("kube-2", id="id-twin"))
     with pytest.raises(Refusal, match="2 servers are marked as kube-2: id-kube-2-1, id-twin"):
         await World(twins).run()
     assert twins.orders == []
 
 
-async def test_one_that_vanishes_while_it_is_waited_for_is_looked_for_again() -> None:
+async def test_a_server_deleted_while_awaited_is_a_transient_error() -> None:
     world = World(Compute())
-    gone = server_row(sdk_server("kube-2", "BUILD"))
+    deleted = server_row(sdk_server("kube-2", "BUILD"))
     with pytest.raises(Transient, match="was deleted in the meantime"):
-        await world.servers.wait_until_settled(gone)
+        await world.servers.wait_until_settled(deleted)
 
 
 def test_a_server_that_is_being_deleted_is_not_taken_for_a_running_one() -> None:
@@ -160,22 +160,24 @@ def test_a_server_that_is_being_deleted_is_not_taken_for_a_running_one() -> None
     assert current_server("kube-2", [server_row(sdk_server("kube-2", "DELETED"))]) is None
 
 
-def _found(*servers: SimpleNamespace, device: str = "id-kube-2-1", port: bool = True) -> Machines:
+def _resources(*servers: SimpleNamespace, device: str = "id-kube-2-1", port: bool = True) -> MachineResources:
     ports = (Port("p", MARKS.port_name("kube-2"), "net", "10.76.0.9", device),) if port else ()
-    floating = (Floating("f", "198.51.100.4", "p"), Floating("g", "198.51.100.5", "another"))
-    return Machines(tuple(server_row(server) for server in servers), ports, floating)
+    floating = (FloatingAddress("f", "198.51.100.4", "p"), FloatingAddress("g", "198.51.100.5", "another"))
+    return MachineResources(tuple(server_row(server) for server in servers), ports, floating)
 
 
 def test_a_machine_is_its_server_with_its_ports_addresses() -> None:
-    machine = to_cloud_machines(_found(sdk_server("kube-2")), MARKS, "debian")["kube-2"]
+    machine = to_cloud_machines(_resources(sdk_server("kube-2")), MARKS, "debian")["kube-2"]
     assert (machine.status, machine.address, machine.floating, machine.user) == (
         "running", "10.76.0.9", "198.51.100.4", "debian",
     )  # fmt: skip
 
 
-@pytest.mark.parametrize("found", [_found(sdk_server("kube-2"), port=False), _found(sdk_server("kube-2"), device="")])
-def test_a_machine_whose_port_is_gone_does_not_count_as_running(found: Machines) -> None:
-    machine = to_cloud_machines(found, MARKS, "root")["kube-2"]
+@pytest.mark.parametrize(
+    "resources", [_resources(sdk_server("kube-2"), port=False), _resources(sdk_server("kube-2"), device="")]
+)
+def test_a_machine_whose_port_is_gone_does_not_count_as_running(resources: MachineResources) -> None:
+    machine = to_cloud_machines(resources, MARKS, "root")["kube-2"]
     assert (machine.status, machine.fault) == ("stopped", "its port was deleted or belongs to another server")
 
 
@@ -183,26 +185,26 @@ def test_a_machine_whose_port_is_gone_does_not_count_as_running(found: Machines)
     ("status", "word"),
     [("ACTIVE", "running"), ("SHUTOFF", "stopped"), ("BUILD", "building"), ("REBUILD", "building")],
 )
-def test_novas_states_in_our_words(status: str, word: str) -> None:
-    assert to_cloud_machines(_found(sdk_server("kube-2", status)), MARKS, "root")["kube-2"].status == word
+def test_nova_statuses_map_to_machine_statuses(status: str, word: str) -> None:
+    assert to_cloud_machines(_resources(sdk_server("kube-2", status)), MARKS, "root")["kube-2"].status == word
 
 
 @pytest.mark.parametrize("status", ["REBOOT", "RESIZE", "ERROR", "UNKNOWN"])
-def test_what_ran_once_is_never_taken_for_lost(status: str) -> None:
+def test_a_server_that_has_run_never_counts_as_lost(status: str) -> None:
     """The etcd member of a lost machine is removed, so one that only reboots must not count as lost."""
-    assert to_cloud_machines(_found(sdk_server("kube-2", status)), MARKS, "root")["kube-2"].status == "stopped"
+    assert to_cloud_machines(_resources(sdk_server("kube-2", status)), MARKS, "root")["kube-2"].status == "stopped"
     fresh = sdk_server("kube-2", status, launched_at=None)
-    assert to_cloud_machines(_found(fresh), MARKS, "root")["kube-2"].status in ("building", "error")
+    assert to_cloud_machines(_resources(fresh), MARKS, "root")["kube-2"].status in ("building", "error")
 
 
-async def test_one_that_ran_and_is_in_error_is_rebooted_not_replaced() -> None:
+async def test_a_failed_server_that_has_run_is_rebooted_not_replaced() -> None:
     world = World(Compute(sdk_server("kube-2", "ERROR", fault={"message": "host died"})))
     assert (await world.run()).status == "ACTIVE"
     assert world.compute.orders == ["reboot id-kube-2-1 HARD"]
     assert world.made == []
 
 
-async def test_one_that_ran_and_stays_in_error_is_for_a_person_to_give_up() -> None:
+async def test_a_server_that_has_run_and_stays_failed_is_left_to_the_user() -> None:
     world = World(Compute(sdk_server("kube-2", "ERROR", fault={"message": "host died"})))
     world.compute.obeys = False
     with pytest.raises(Refusal, match="has run before and is now ERROR: host died") as caught:

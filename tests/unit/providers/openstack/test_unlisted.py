@@ -15,14 +15,14 @@ from core.providers.openstack.objects.offerings import Offerings
 from core.providers.openstack.orphans import list_marked_objects
 from core.providers.openstack.preflight.quotas import quotas
 from core.support.errors import Refusal, Transient
-from tests.unit.providers.openstack.cloud import StandIn
+from tests.unit.providers.openstack.fake_cloud import FakeCloud
 from tests.unit.providers.openstack.fakes import MARKS, FakeCalls
 from tests.unit.providers.openstack.scene import Scene
 
 
 @pytest.fixture(autouse=True)
 def _at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("core.providers.openstack.compute.servers._FIRST_LOOK", 0.0)
+    monkeypatch.setattr("core.providers.openstack.compute.servers._MIN_POLL_INTERVAL", 0.0)
 
 
 @pytest.fixture
@@ -31,17 +31,17 @@ async def scene(tmp_path: Path) -> Scene:
 
 
 def server_of(scene: Scene, machine: str) -> Any:
-    return next(one for one in scene.ours("server") if one.metadata[MACHINE] == machine)
+    return next(server for server in scene.ours("server") if server.metadata[MACHINE] == machine)
 
 
-async def test_a_server_that_the_cloud_would_keep_for_a_while_is_removed_for_good(scene: Scene) -> None:
+async def test_a_soft_deleted_server_is_deleted_permanently(scene: Scene) -> None:
     scene.project.reclaims = True
     await scene.cloud.remove_all(scene.report)
     assert scene.project.snapshot() == scene.others
     assert any("is only soft-deleted: deleting it permanently" in line for line in scene.report)
 
 
-async def test_a_machine_whose_server_somebody_deleted_comes_back_though_the_cloud_keeps_it(scene: Scene) -> None:
+async def test_a_machine_whose_server_is_soft_deleted_is_recreated(scene: Scene) -> None:
     scene.project.reclaims = True
     deleted = server_of(scene, "kube-1")
     scene.project.delete_server(deleted.id)
@@ -78,11 +78,11 @@ async def test_a_machine_in_a_cell_that_is_down_is_neither_lost_nor_made_twice(s
     assert len(scene.ours("server")) == 2
 
 
-@pytest.mark.parametrize("shown", [{"visibility": "community"}, {"is_hidden": True}], ids=["community", "hidden"])
+@pytest.mark.parametrize("visibility", [{"visibility": "community"}, {"is_hidden": True}], ids=["community", "hidden"])
 @pytest.mark.parametrize("name", ["noble", "i-1"])
-async def test_an_image_that_is_in_no_list_is_found(shown: dict[str, Any], name: str) -> None:
+async def test_an_image_that_is_in_no_list_is_found(visibility: dict[str, Any], name: str) -> None:
     project = Glance()
-    project.add_image(id="i-1", name="noble", **shown)
+    project.add_image(id="i-1", name="noble", **visibility)
     catalogue = Offerings(cast("Calls", FakeCalls(project)))
     assert await catalogue.images() == []
     assert (await catalogue.image(name)).id == "i-1"
@@ -90,7 +90,7 @@ async def test_an_image_that_is_in_no_list_is_found(shown: dict[str, Any], name:
         await catalogue.image("nobble")
 
 
-class Glance(StandIn):
+class Glance(FakeCloud):
     """Lists public images, and others only on request; https://docs.openstack.org/api-ref/image/v2/."""
 
     def images(self, **filters: Any) -> list[Any]:
@@ -98,9 +98,9 @@ class Glance(StandIn):
         return list(self.listed("image", **{"is_hidden": False} | usual | filters))
 
 
-async def test_quotas_that_the_cloud_does_not_tell_are_left_out() -> None:
+async def test_unreported_quotas_are_omitted() -> None:
     """Neutron has no details with some drivers; Nova reports 0 for limits that were never set in Keystone."""
-    project = StandIn()
+    project = FakeCloud()
     limits = dict.fromkeys(("instances", "total_cores", "total_ram", "server_groups", "server_group_members"), 0)
     used = {f"{name}_used": 3 for name in limits}
     vars(project)["get_limits"] = lambda: SimpleNamespace(
@@ -111,5 +111,5 @@ async def test_quotas_that_the_cloud_does_not_tell_are_left_out() -> None:
         raise NotFound("The resource could not be found.")
 
     vars(project)["get_quota"] = without_details
-    found = await quotas(cast("Calls", FakeCalls(project)))
-    assert [(one.name, one.limit) for one in found] == [("MiB of memory", 512)]
+    reported = await quotas(cast("Calls", FakeCalls(project)))
+    assert [(quota.name, quota.limit) for quota in reported] == [("MiB of memory", 512)]

@@ -25,36 +25,36 @@ from tests.unit.providers.openstack.fakes import MARKS, FakeCalls, spec
 from tests.unit.providers.openstack.test_choices import project
 
 
-def newcomer(user: str = "root") -> FirstBoot:
+def first_boot(user: str = "root") -> FirstBoot:
     return FirstBoot("kube-1", user, "PRIVATE\nKEY\n", "ssh-ed25519 HOST", ["ssh-ed25519 ME\n"], {"machine": "kube-1"})
 
 
 def test_root_may_log_in_with_our_key_and_shows_the_host_key_we_gave() -> None:
-    text = cloud_config(newcomer())
+    text = cloud_config(first_boot())
     assert text.startswith("#cloud-config\n")
-    said = yaml.safe_load(text)
-    assert said["users"] == [{"name": "root", "ssh_authorized_keys": ["ssh-ed25519 ME"]}]
-    assert said["ssh_keys"] == {"ed25519_private": "PRIVATE\nKEY\n", "ed25519_public": "ssh-ed25519 HOST"}
-    assert (said["disable_root"], said["ssh_pwauth"], said["ssh_deletekeys"], said["hostname"]) == (
+    config = yaml.safe_load(text)
+    assert config["users"] == [{"name": "root", "ssh_authorized_keys": ["ssh-ed25519 ME"]}]
+    assert config["ssh_keys"] == {"ed25519_private": "PRIVATE\nKEY\n", "ed25519_public": "ssh-ed25519 HOST"}
+    assert (config["disable_root"], config["ssh_pwauth"], config["ssh_deletekeys"], config["hostname"]) == (
         False, False, True, "kube-1",
     )  # fmt: skip
 
 
 def test_another_user_becomes_root_without_a_password_and_root_stays_closed() -> None:
-    said = yaml.safe_load(cloud_config(newcomer("ops")))
-    (user,) = said["users"]
+    config = yaml.safe_load(cloud_config(first_boot("ops")))
+    (user,) = config["users"]
     assert (user["name"], user["sudo"], user["lock_passwd"]) == ("ops", "ALL=(ALL) NOPASSWD:ALL", True)
-    assert said["disable_root"] is True
+    assert config["disable_root"] is True
 
 
-def test_a_machine_finds_who_it_is() -> None:
-    (file,) = yaml.safe_load(cloud_config(newcomer()))["write_files"]
+def test_the_identity_file_is_written() -> None:
+    (file,) = yaml.safe_load(cloud_config(first_boot()))["write_files"]
     assert file["path"] == IDENTITY_FILE
     assert json.loads(file["content"]) == {"machine": "kube-1"}
 
 
-def test_it_is_encoded_as_nova_takes_it() -> None:
-    text = cloud_config(newcomer())
+def test_user_data_is_encoded_for_nova() -> None:
+    text = cloud_config(first_boot())
     assert base64.b64decode(encoded(text)).decode() == text
     assert len(encoded(text)) < MAX_SIZE
 
@@ -72,8 +72,8 @@ def test_forms_offer_what_fits_and_show_how_full_the_project_is() -> None:
     flavors = (Flavor("0", "tiny", 1, 512, 1), Flavor("1", "small", 1, 2048, 20))
     quotas = (Quota("servers", 5, 10), Quota("ports", 3, None), Quota("routers", 0, 0))
     choices = CloudChoices(flavors, (), (), (), (), (), quotas)
-    assert [one.name for one in choices.flavors if not one.shortfall()] == ["small"]
-    assert [(one.free, one.share) for one in quotas] == [(5, 0.5), (None, 0.0), (0, 1.0)]
+    assert [flavor.name for flavor in choices.flavors if not flavor.shortfall()] == ["small"]
+    assert [(quota.free, quota.share) for quota in quotas] == [(5, 0.5), (None, 0.0), (0, 1.0)]
     servers = choices.quota("servers")
     assert servers is not None and servers.used == 5
 
@@ -87,9 +87,9 @@ def test_images_are_found_by_name_and_by_what_their_publisher_says() -> None:
 
 async def test_a_key_pair_logs_in_as_the_machines_user(tmp_path: Path) -> None:
     host_key(tmp_path, "kube-2")
-    asked = spec("kube-2", flavor="m1.small", image="debian-12", key_pair="ada")
-    found = await server_fields(
-        replace(asked, host_key=tmp_path / "hosts" / "kube-2"),
+    machine_spec = spec("kube-2", flavor="m1.small", image="debian-12", key_pair="ada")
+    fields = await server_fields(
+        replace(machine_spec, host_key=tmp_path / "hosts" / "kube-2"),
         OpenStack(cloud="c", user="ops"),
         MARKS,
         Offerings(cast("Calls", FakeCalls(project()))),
@@ -97,6 +97,6 @@ async def test_a_key_pair_logs_in_as_the_machines_user(tmp_path: Path) -> None:
         port=Port("p", "port", "net", "10.76.0.9", ""),
         generation=1,
     )
-    (user,) = yaml.safe_load(base64.b64decode(found["user_data"]))["users"]
+    (user,) = yaml.safe_load(base64.b64decode(fields["user_data"]))["users"]
     assert (user["name"], user["ssh_authorized_keys"]) == ("ops", ["ssh-ed25519 A", "ssh-ed25519 ADA"])
-    assert found["key_name"] == "ada"
+    assert fields["key_name"] == "ada"

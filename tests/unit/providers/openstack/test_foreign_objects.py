@@ -37,20 +37,20 @@ FILTERS = {
 
 @pytest.fixture(autouse=True)
 def _at_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("core.providers.openstack.compute.servers._FIRST_LOOK", 0.0)
+    monkeypatch.setattr("core.providers.openstack.compute.servers._MIN_POLL_INTERVAL", 0.0)
 
 
 async def _deploys(scene: Scene) -> None:
     await scene.cloud.remove_all(scene.report)
     assert await scene.cloud.preflight(scene.specs) == []
     await scene.deployed()
-    assert {one.status for one in (await scene.cloud.machines()).values()} == {"running"}
+    assert {resource.status for resource in (await scene.cloud.machines()).values()} == {"running"}
     assert await scene.cloud.network_changes(scene.specs) == []
-    assert {one.block_device_mapping[0]["uuid"] for one in scene.ours("server")} == {"debian"}
+    assert {resource.block_device_mapping[0]["uuid"] for resource in scene.ours("server")} == {"debian"}
 
 
-async def _puts_right(scene: Scene) -> None:
-    (group,) = [one for one in scene.ours("security_group") if one.name == MARKS.name("alpha", "worker")]
+async def _repairs(scene: Scene) -> None:
+    (group,) = [resource for resource in scene.ours("security_group") if resource.name == MARKS.name("alpha", "worker")]
     group.security_group_rules.clear()
     for port in scene.ours("port"):
         port.security_group_ids, port.tags = [], []
@@ -59,13 +59,13 @@ async def _puts_right(scene: Scene) -> None:
     assert await scene.cloud.network_changes(scene.specs) == []
 
 
-async def _takes_floating_addresses_away(scene: Scene) -> None:
-    specs = [replace(one, options=(("floating", "false"),)) for one in scene.specs]
+async def _releases_floating_addresses(scene: Scene) -> None:
+    specs = [replace(machine_spec, options=(("floating", "false"),)) for machine_spec in scene.specs]
     await scene.cloud.create_network(specs, scene.report)
     assert scene.ours("ip") == []
 
 
-async def _gives_a_floating_address_back(scene: Scene) -> None:
+async def _reattaches_a_floating_address(scene: Scene) -> None:
     for floating in scene.ours("ip"):
         floating.port_id = None
     await scene.cloud.create(scene.spec, scene.report)
@@ -79,7 +79,7 @@ async def _starts(scene: Scene) -> None:
 
 
 async def _replaces(scene: Scene) -> None:
-    (server,) = [one for one in scene.ours("server") if one.metadata[MACHINE] == "kube-1"]
+    (server,) = [resource for resource in scene.ours("server") if resource.metadata[MACHINE] == "kube-1"]
     server.status, server.launched_at = "ERROR", None
     await scene.cloud.create(scene.spec, scene.report)
     assert server.id not in scene.project.rows["server"]
@@ -88,7 +88,7 @@ async def _replaces(scene: Scene) -> None:
 
 async def _scales_down(scene: Scene) -> None:
     await scene.cloud.delete("kube-1", scene.report)
-    assert [one.metadata[MACHINE] for one in scene.ours("server")] == ["kube-2"]
+    assert [resource.metadata[MACHINE] for resource in scene.ours("server")] == ["kube-2"]
     assert len(scene.ours("volume")) == len(scene.ours("ip")) == 1
 
 
@@ -104,7 +104,7 @@ async def _closes_ports(scene: Scene) -> None:
 
 
 async def _reads_the_console(scene: Scene) -> None:
-    assert await scene.cloud.console("kube-1") in {f"console of {one.id}" for one in scene.ours("server")}
+    assert await scene.cloud.console("kube-1") in {f"console of {resource.id}" for resource in scene.ours("server")}
 
 
 async def _destroys(scene: Scene) -> None:
@@ -113,18 +113,18 @@ async def _destroys(scene: Scene) -> None:
 
 
 async def _removes_orphans(scene: Scene) -> None:
-    found = await list_marked_objects(scene.calls)
-    assert found.keys() == {MARKS, NEIGHBOUR}
-    (orphan,) = found.keys() - {NEIGHBOUR}
+    by_marks = await list_marked_objects(scene.calls)
+    assert by_marks.keys() == {MARKS, NEIGHBOUR}
+    (orphan,) = by_marks.keys() - {NEIGHBOUR}
     await OpenStackCloud(orphan, OpenStack(cloud="c"), scene.calls).remove_all(scene.report)
     assert scene.project.snapshot() == scene.others
 
 
 OPERATIONS: tuple[Callable[[Scene], Awaitable[None]], ...] = (
     _deploys,
-    _puts_right,
-    _takes_floating_addresses_away,
-    _gives_a_floating_address_back,
+    _repairs,
+    _releases_floating_addresses,
+    _reattaches_a_floating_address,
     _starts,
     _replaces,
     _scales_down,
@@ -137,7 +137,7 @@ OPERATIONS: tuple[Callable[[Scene], Awaitable[None]], ...] = (
 
 
 @pytest.mark.parametrize("ignored", ["", *sorted(FILTERS), "all of them"])
-@pytest.mark.parametrize("operation", OPERATIONS, ids=lambda one: one.__name__.strip("_"))
+@pytest.mark.parametrize("operation", OPERATIONS, ids=lambda function: function.__name__.strip("_"))
 async def test_no_operation_touches_what_does_not_carry_the_mark(
     tmp_path: Path, operation: Callable[[Scene], Awaitable[None]], ignored: str
 ) -> None:

@@ -61,7 +61,7 @@ _DEFAULTS: dict[str, dict[str, Any]] = {
 }  # fmt: skip
 
 
-class StandIn:
+class FakeCloud:
     """All services in one. `ignored` are filters without effect, as `ports.description`; `asked` are all used ones."""
 
     def __init__(self) -> None:
@@ -89,7 +89,7 @@ class StandIn:
                 return lambda **filters: self.listed(kind, **filters)
             for action in ("get", "add", "create", "delete"):
                 if name == f"{action}_{kind}":
-                    return lambda *one, **fields: getattr(self, f"_{action}")(kind, *one, **fields)
+                    return lambda *args, **fields: getattr(self, f"_{action}")(kind, *args, **fields)
         raise AttributeError(name)
 
     def snapshot(self) -> dict[str, Any]:
@@ -100,12 +100,12 @@ class StandIn:
         """The objects that match the filters, except ignored ones."""
         names = {f"{MANY[kind]}.{name}": (name, value) for name, value in filters.items()}
         self.asked |= names.keys()
-        counting = [wanted for name, wanted in names.items() if name not in self.ignored]
+        counting = [expected for name, expected in names.items() if name not in self.ignored]
         for row in list(self.rows[kind].values()):
             if row.id in self.down:
                 if not filters:
-                    yield _told_by_a_cell_that_is_down(row)
-            elif not _kept(row) and all(_fits(row, name, value) for name, value in counting):
+                    yield _down_cell_record(row)
+            elif not _kept(row) and all(_matches_filter(row, name, value) for name, value in counting):
                 yield copy.deepcopy(row) if details else SimpleNamespace(id=row.id, name=row.name, status=None)
 
     def _add(self, kind: str, **fields: Any) -> Any:
@@ -114,12 +114,12 @@ class StandIn:
         self.rows[kind][row.id] = row
         return row
 
-    def _get(self, kind: str, one: Any) -> Any:
-        row = self._row(kind, one)
-        return _told_by_a_cell_that_is_down(row) if row.id in self.down else copy.deepcopy(row)
+    def _get(self, kind: str, resource: Any) -> Any:
+        row = self._row(kind, resource)
+        return _down_cell_record(row) if row.id in self.down else copy.deepcopy(row)
 
-    def _row(self, kind: str, one: Any) -> Any:
-        id = getattr(one, "id", one)
+    def _row(self, kind: str, resource: Any) -> Any:
+        id = getattr(resource, "id", resource)
         if id not in self.rows[kind]:
             raise NotFound(f"no {kind} {id}")
         return self.rows[kind][id]
@@ -129,36 +129,36 @@ class StandIn:
             fields |= {"description": ""}
         return copy.deepcopy(self._add(kind, **fields))
 
-    def _delete(self, kind: str, one: Any, **_: Any) -> None:
-        id = self._row(kind, one).id
+    def _delete(self, kind: str, resource: Any, **_: Any) -> None:
+        id = self._row(kind, resource).id
         if any(id in (port.network_id, port.device_id) for port in self.rows["port"].values()):
             raise Conflict(f"{kind} {id} has ports")
         del self.rows[kind][id]
 
-    def set_tags(self, one: Any, tags: list[str]) -> Any:
-        kind = next(kind for kind, rows in self.rows.items() if one.id in rows)
-        self.rows[kind][one.id].tags = list(tags)
-        return self._get(kind, one)
+    def set_tags(self, resource: Any, tags: list[str]) -> Any:
+        kind = next(kind for kind, rows in self.rows.items() if resource.id in rows)
+        self.rows[kind][resource.id].tags = list(tags)
+        return self._get(kind, resource)
 
-    def set_volume_metadata(self, one: Any, **metadata: str) -> None:
-        self._row("volume", one).metadata |= metadata
+    def set_volume_metadata(self, resource: Any, **metadata: str) -> None:
+        self._row("volume", resource).metadata |= metadata
 
     def create_port(self, *, fixed_ips: list[dict[str, str]], security_groups: list[str], **fields: Any) -> Any:
         address = {"ip_address": f"10.76.0.{next(self._numbers)}"} | fixed_ips[0]
         return self._create("port", fixed_ips=[address], security_group_ids=security_groups, **fields)
 
-    def update_port(self, one: Any, *, security_groups: list[str]) -> None:
-        self._row("port", one).security_group_ids = security_groups
+    def update_port(self, resource: Any, *, security_groups: list[str]) -> None:
+        self._row("port", resource).security_group_ids = security_groups
 
-    def delete_port(self, one: Any, **_: Any) -> None:
-        del self.rows["port"][self._row("port", one).id]
+    def delete_port(self, resource: Any, **_: Any) -> None:
+        del self.rows["port"][self._row("port", resource).id]
 
     def create_ip(self, **fields: Any) -> Any:
         return self._create("ip", floating_ip_address=f"203.0.113.{next(self._numbers)}", **fields)
 
-    def update_ip(self, one: Any, *, port_id: str) -> Any:
-        self._row("ip", one).port_id = port_id
-        return self._get("ip", one)
+    def update_ip(self, resource: Any, *, port_id: str) -> Any:
+        self._row("ip", resource).port_id = port_id
+        return self._get("ip", resource)
 
     def add_interface_to_router(self, router: str, *, subnet: str) -> None:
         network = self._row("subnet", subnet).network_id
@@ -174,9 +174,9 @@ class StandIn:
         return [self.create_security_group_rule(**rule) for rule in rules]
 
     def create_security_group_rule(self, security_group_id: str, **rule: Any) -> Any:
-        made = {"id": f"rule-{next(self._numbers)}", "remote_ip_prefix": None, "remote_group_id": None, **rule}
-        self._row("security_group", security_group_id).security_group_rules.append(made)
-        return made
+        created = {"id": f"rule-{next(self._numbers)}", "remote_ip_prefix": None, "remote_group_id": None, **rule}
+        self._row("security_group", security_group_id).security_group_rules.append(created)
+        return created
 
     def delete_security_group_rule(self, id: str, **_: Any) -> None:
         for group in self.rows["security_group"].values():
@@ -185,17 +185,17 @@ class StandIn:
     def create_server(self, *, networks: list[dict[str, str]], **fields: Any) -> Any:
         if "server" in self.forgets:
             fields |= {"metadata": {}}
-        made = self._add("server", **fields)
+        created = self._add("server", **fields)
         for network in networks:
-            vars(self._row("port", network["port"])).update(device_id=made.id, device_owner="compute:nova")
+            vars(self._row("port", network["port"])).update(device_id=created.id, device_owner="compute:nova")
         if "block_device_mapping" in fields:
-            volume = self._add("volume", attachments=[{"server_id": made.id}])
-            made.attached_volumes = [{"id": volume.id, "delete_on_termination": True}]
+            volume = self._add("volume", attachments=[{"server_id": created.id}])
+            created.attached_volumes = [{"id": volume.id, "delete_on_termination": True}]
         # Nova's response has only the id; the SDK adds the fields that it sent.
-        return SimpleNamespace(**vars(made) | {"status": None, "launched_at": None, "attached_volumes": None})
+        return SimpleNamespace(**vars(created) | {"status": None, "launched_at": None, "attached_volumes": None})
 
-    def delete_server(self, one: Any, *, force: bool = False, **_: Any) -> None:
-        row = self._row("server", one)
+    def delete_server(self, resource: Any, *, force: bool = False, **_: Any) -> None:
+        row = self._row("server", resource)
         if self.reclaims and row.launched_at and not force:
             row.status = "SOFT_DELETED"
             return
@@ -206,8 +206,8 @@ class StandIn:
             self.rows["volume"].pop(volume["id"], None)
         del self.rows["server"][row.id]
 
-    def start_server(self, one: Any) -> None:
-        self._row("server", one).status = "ACTIVE"
+    def start_server(self, resource: Any) -> None:
+        self._row("server", resource).status = "ACTIVE"
 
     def get_server_console_output(self, id: str, **_: Any) -> dict[str, str]:
         return {"output": f"console of {id}"}
@@ -240,13 +240,13 @@ def _kept(row: Any) -> bool:
     return getattr(row, "status", "") == "SOFT_DELETED"
 
 
-def _fits(row: Any, name: str, value: Any) -> bool:
-    found = getattr(row, name)
+def _matches_filter(row: Any, name: str, value: Any) -> bool:
+    actual = getattr(row, name)
     if name == "tags":
-        return value in found
-    return found in value if isinstance(value, list) else bool(found == value)
+        return value in actual
+    return actual in value if isinstance(value, list) else bool(actual == value)
 
 
-def _told_by_a_cell_that_is_down(row: Any) -> Any:
+def _down_cell_record(row: Any) -> Any:
     """A server with only the fields that Nova knows without its cell."""
     return SimpleNamespace(**dict.fromkeys(vars(row)) | {"id": row.id, "status": "UNKNOWN", "created_at": "1"})

@@ -28,7 +28,7 @@ async def test_what_programs_make_can_be_read_whatever_the_umask(tmp_path: Path)
     assert {path.stat().st_mode & 0o777 for path in tmp_path.iterdir()} == {0o644}
 
 
-async def test_a_failure_says_command_status_and_last_words() -> None:
+async def test_a_failure_reports_command_status_and_last_output() -> None:
     with pytest.raises(Trouble, match=r"`sh -c echo broken >&2; exit 3` failed with status 3: broken"):
         await run("sh", "-c", "echo broken >&2; exit 3")
     assert (await run("sh", "-c", "exit 3", check=False)).status == 3
@@ -52,32 +52,32 @@ async def test_lines_come_as_they_are_written_and_a_failure_after_them() -> None
     assert seen == ["one", "two"]
 
 
-async def test_a_lock_is_held_by_one_and_the_other_is_told_once(tmp_path: Path) -> None:
+async def test_a_lock_is_exclusive_and_the_waiter_is_notified_once(tmp_path: Path) -> None:
     order: list[str] = []
-    told = asyncio.Event()
+    notified = asyncio.Event()
 
     async def second() -> None:
-        async with lock_file(tmp_path / "lock", told.set):
+        async with lock_file(tmp_path / "lock", notified.set):
             order.append("second")
 
     async with lock_file(tmp_path / "lock"):
         waiting = asyncio.create_task(second())
-        await told.wait()
+        await notified.wait()
         order.append("first")
     await waiting
     assert order == ["first", "second"]
 
 
 async def test_a_lock_is_held_on_by_a_program_that_inherited_it(tmp_path: Path) -> None:
-    told = asyncio.Event()
-    async with lock_file(tmp_path / "lock") as held:
-        keeper = await asyncio.create_subprocess_exec("cat", stdin=asyncio.subprocess.PIPE, pass_fds=(held,))
+    notified = asyncio.Event()
+    async with lock_file(tmp_path / "lock") as lock_fd:
+        keeper = await asyncio.create_subprocess_exec("cat", stdin=asyncio.subprocess.PIPE, pass_fds=(lock_fd,))
 
     async def second() -> None:
-        async with lock_file(tmp_path / "lock", told.set):
+        async with lock_file(tmp_path / "lock", notified.set):
             pass
 
     waiting = asyncio.create_task(second())
-    await told.wait()
+    await notified.wait()
     await keeper.communicate(b"")
     await waiting

@@ -56,7 +56,10 @@ def test_any_bytes_are_a_document_or_mistakes_with_their_lines(data: bytes) -> N
         assert error.line >= 1
     except DocumentError as error:
         assert error.problems
-        assert all(1 <= one.line <= len(split_lines(text)) and one.found and one.allowed for one in error.problems)
+        assert all(
+            1 <= problem.line <= len(split_lines(text)) and problem.found and problem.allowed
+            for problem in error.problems
+        )
 
 
 @given(brought(ENTRY))
@@ -65,7 +68,7 @@ def test_any_bytes_are_an_entry_of_the_catalogue_or_mistakes_with_their_lines(da
         assert read_entry(data, "mine.yaml", {}).id
     except DocumentError as error:
         assert error.problems
-        assert all(one.line >= 1 and one.found and one.allowed for one in error.problems)
+        assert all(problem.line >= 1 and problem.found and problem.allowed for problem in error.problems)
 
 
 @given(st.text(max_size=80) | yamlish)
@@ -74,7 +77,9 @@ def test_any_text_is_an_objects_data_or_mistakes_with_their_lines(text: str) -> 
         mistakes = read(text, object_scalar).mistakes
     except UnreadableYaml as error:
         mistakes = [error.mistake]
-    assert all(1 <= one.line <= len(split_lines(text)) and one.found and one.allowed for one in mistakes)
+    assert all(
+        1 <= problem.line <= len(split_lines(text)) and problem.found and problem.allowed for problem in mistakes
+    )
 
 
 def test_malicious_documents_are_rejected_with_little_memory() -> None:

@@ -18,7 +18,7 @@ from openstack.connection import Connection
 from core.model.schema.providers import OpenStack
 from core.providers.openstack.client.calls import Calls
 from core.providers.openstack.client.login import Login
-from core.providers.openstack.compute.boot_volumes import MAX_LOOKS, Volumes, boot_source
+from core.providers.openstack.compute.boot_volumes import MAX_POLLS, Volumes, boot_source
 from core.providers.openstack.compute.server_creation import create_server
 from core.providers.openstack.objects.listing import server_row
 from core.providers.openstack.objects.names import IDENTITY, Marks
@@ -52,8 +52,8 @@ class Services(ThreadingHTTPServer):
     def answer(self, line: str) -> tuple[int, Any]:
         """The status and body of the response to a request."""
         if line in _VERSIONS:
-            here = f"http://127.0.0.1:{self.server_address[1]}{line.split()[1]}"
-            return 200, {"version": _VERSIONS[line] | {"status": "CURRENT", "links": [{"rel": "self", "href": here}]}}
+            url = f"http://127.0.0.1:{self.server_address[1]}{line.split()[1]}"
+            return 200, {"version": _VERSIONS[line] | {"status": "CURRENT", "links": [{"rel": "self", "href": url}]}}
         if line == "POST /compute/v2.1/servers":
             return 202, {"server": {"id": "s-1", "status": "BUILD"}}
         if line == "GET /compute/v2.1/servers/s-1":
@@ -91,30 +91,30 @@ class _Handler(BaseHTTPRequestHandler):
 
 @pytest.fixture
 def services() -> Iterator[Services]:
-    found = Services()
-    thread = threading.Thread(target=found.serve_forever, args=(0.05,))
+    server = Services()
+    thread = threading.Thread(target=server.serve_forever, args=(0.05,))
     thread.start()
-    yield found
-    found.shutdown()
-    found.server_close()
+    yield server
+    server.shutdown()
+    server.server_close()
     thread.join()
 
 
 @pytest.fixture
 async def calls(services: Services) -> AsyncIterator[Calls]:
-    here = f"http://127.0.0.1:{services.server_address[1]}"
+    url = f"http://127.0.0.1:{services.server_address[1]}"
 
     def connect() -> Connection:
         return Connection(
             session=Session(auth=NoAuth()),
-            compute_endpoint_override=f"{here}/compute/v2.1",
-            block_storage_endpoint_override=f"{here}/volume/v3",
-            network_endpoint_override=f"{here}/network/v2.0",
+            compute_endpoint_override=f"{url}/compute/v2.1",
+            block_storage_endpoint_override=f"{url}/volume/v3",
+            network_endpoint_override=f"{url}/network/v2.0",
         )
 
-    found = Calls(cast("Login", SimpleNamespace(cloud="c", connect=connect)))
-    yield found
-    await found.close()
+    client = Calls(cast("Login", SimpleNamespace(cloud="c", connect=connect)))
+    yield client
+    await client.close()
 
 
 SERVER = server_row(sdk_server("kube-1", attached_volumes=[{"id": "v-1", "delete_on_termination": True}]))
@@ -123,9 +123,9 @@ SERVER = server_row(sdk_server("kube-1", attached_volumes=[{"id": "v-1", "delete
 async def test_nova_is_asked_for_a_volume_of_the_image_that_ends_with_the_server(
     services: Services, calls: Calls
 ) -> None:
-    wanted = OpenStack(cloud="c", boot_volume=40, volume_type="fast")
+    provider = OpenStack(cloud="c", boot_volume=40, volume_type="fast")
     await create_server(
-        calls, MARKS, {"name": "n", "flavor_id": "f", "networks": [{"port": "p"}], **boot_source(wanted, "i-1")}
+        calls, MARKS, {"name": "n", "flavor_id": "f", "networks": [{"port": "p"}], **boot_source(provider, "i-1")}
     )
     (body,) = [body for line, body in services.sent if line.startswith("POST")]
     assert body["server"] == {
@@ -164,7 +164,7 @@ class Cinder:
         self.services.volume = volume(status) if status else None
 
 
-async def test_a_volume_that_went_with_its_server_is_no_trouble(services: Services, calls: Calls) -> None:
+async def test_a_volume_deleted_with_its_server_needs_no_action(services: Services, calls: Calls) -> None:
     await Volumes(calls, MARKS).ensure_deleted(SERVER, Report())
     assert not any(line.startswith("DELETE") for line, _ in services.sent)
 
@@ -177,7 +177,7 @@ async def test_a_volume_that_stayed_behind_is_removed_and_waited_for(services: S
     assert report == ["removing volume v-1, left over from server lab-kube-1-g1-012345"]
 
 
-async def test_a_volume_on_its_way_out_is_waited_for(services: Services, calls: Calls) -> None:
+async def test_a_volume_being_deleted_is_awaited(services: Services, calls: Calls) -> None:
     services.volume = volume("deleting")
     cinder = Cinder(services, "deleting", None)
     await Volumes(calls, MARKS, cinder).ensure_deleted(SERVER, Report())
@@ -185,11 +185,11 @@ async def test_a_volume_on_its_way_out_is_waited_for(services: Services, calls: 
     assert not any(line.startswith("DELETE") for line, _ in services.sent)
 
 
-async def test_a_volume_that_stays_is_told_for_nothing_finds_it_later(services: Services, calls: Calls) -> None:
+async def test_a_volume_that_cannot_be_deleted_is_reported(services: Services, calls: Calls) -> None:
     services.volume = volume("error_deleting")
-    with pytest.raises(Trouble, match=r"volume v-1 of server .*, which was deleted, is still error_deleting") as told:
-        await Volumes(calls, MARKS, Cinder(services, *["error_deleting"] * MAX_LOOKS)).ensure_deleted(SERVER, Report())
-    assert not isinstance(told.value, Transient), "another attempt would not look for it"
+    with pytest.raises(Trouble, match=r"volume v-1 of server .*, which was deleted, is still error_deleting") as raised:
+        await Volumes(calls, MARKS, Cinder(services, *["error_deleting"] * MAX_POLLS)).ensure_deleted(SERVER, Report())
+    assert not isinstance(raised.value, Transient), "another attempt would not look for it"
 
 
 async def test_a_volume_without_our_mark_stays_whoever_had_it(services: Services, calls: Calls) -> None:
@@ -201,7 +201,7 @@ async def test_a_volume_without_our_mark_stays_whoever_had_it(services: Services
 
 
 @pytest.mark.parametrize("status", [403, 400])
-async def test_only_who_boots_from_volumes_needs_their_service_to_be_removed(
+async def test_removal_needs_the_volume_service_only_with_boot_volumes(
     services: Services, calls: Calls, status: int
 ) -> None:
     services.listing = status

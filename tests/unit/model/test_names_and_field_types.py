@@ -20,8 +20,8 @@ from tests.unit.model.samples import HOST_KEY, OTHER_HOST_KEY, RSA_HOST_KEY, exa
 patterns = st.from_regex(r"[a-b]([0-9#-]{0,3}#|#[0-9]{0,2})", fullmatch=True)
 
 
-def test_machines_are_named_as_the_original_named_them() -> None:
-    names = [(each.name, each.role, each.index) for each in machines(example().clusters()[0])]
+def test_machines_have_the_default_names() -> None:
+    names = [(machine.name, machine.role, machine.index) for machine in machines(example().clusters()[0])]
 
     assert names == [
         ("kube-1", "control-plane", 1),
@@ -32,7 +32,7 @@ def test_machines_are_named_as_the_original_named_them() -> None:
 
 
 def test_the_largest_cluster_has_the_maximum_number_of_machines() -> None:
-    names = [each.name for each in potential_machines(example().clusters()[0])]
+    names = [machine.name for machine in potential_machines(example().clusters()[0])]
 
     assert names == [*(f"kube-{n}" for n in range(1, 7)), "gateway-1", "gateway-2"]
 
@@ -49,7 +49,7 @@ def test_groups_are_named_by_their_patterns_without_the_names_that_must_not_be_u
     controls, workers = ControlPlane(count=3, without=("kube-1",)), Workers(count=2, without=("kube-2",))
     grown = cluster.model_copy(update={"control_plane": controls, "workers": workers, "pools": (pool,)})
 
-    assert [each.name for each in machines(grown)] == [
+    assert [machine.name for machine in machines(grown)] == [
         *("control-2", "control-3", "control-4"),
         *("kube-3", "kube-4", "gpu-2", "gpu-3", "gateway-1"),
     ]

@@ -18,18 +18,18 @@ def root(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def test_what_is_too_low_is_raised(root: Path) -> None:
+def test_low_settings_are_raised(root: Path) -> None:
     raise_settings(root)
     assert {name: int((root / name).read_text()) for name in MINIMUM_VALUES} == MINIMUM_VALUES
 
 
-def test_what_is_high_enough_stays(root: Path) -> None:
+def test_sufficient_settings_are_kept(root: Path) -> None:
     (root / "fs/inotify/max_user_instances").write_text("1000000\n")
     raise_settings(root)
     assert (root / "fs/inotify/max_user_instances").read_text() == "1000000\n"
 
 
-def test_what_cannot_be_written_is_told_with_its_command(root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unwritable_setting_is_reported_with_its_command(root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def refuse(path: Path, text: str, encoding: str) -> int:
         raise PermissionError(1, "Operation not permitted", str(path))
 

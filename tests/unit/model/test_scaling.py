@@ -67,7 +67,7 @@ def test_a_pool_grows_by_itself_and_may_be_empty() -> None:
 
 def test_a_chosen_machine_leaves_and_the_others_keep_their_names() -> None:
     smaller = without_machine(with_worker_count(example(), "alpha", 3), "alpha", "kube-3")
-    assert [one.name for one in machines(smaller.clusters()[0])] == ["kube-1", "kube-2", "kube-4", "gateway-1"]
+    assert [machine.name for machine in machines(smaller.clusters()[0])] == ["kube-1", "kube-2", "kube-4", "gateway-1"]
     assert without_machine(example(), "alpha", "kube-3") == with_worker_count(example(), "alpha", 1), "the last one"
     assert parse(dump(smaller)) == smaller
     for name, sentence in (("gateway-1", "at least one gateway"), ("kube-1", "kube-1 is a control plane")):

@@ -22,9 +22,9 @@ def login(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, auth: dict[str, str],
     clouds = tmp_path / "clouds.yaml"
     clouds.write_text(yaml.safe_dump({"clouds": {"mine": {"auth": auth, **entry}}}))
     monkeypatch.setenv("OS_CLIENT_CONFIG_FILE", str(clouds))
-    found: Any = Login("mine", project="other").connect()
-    plugin = found.config.get_auth()
-    found.close()
+    connection: Any = Login("mine", project="other").connect()
+    plugin = connection.config.get_auth()
+    connection.close()
     return {
         name: value
         for name in ("project_id", "project_name", "project_domain_id", "project_domain_name")
@@ -33,7 +33,7 @@ def login(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, auth: dict[str, str],
 
 
 @pytest.mark.parametrize(
-    ("auth", "told"),
+    ("auth", "expected"),
     [
         # As downloaded from the dashboard.
         (
@@ -49,10 +49,10 @@ def login(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, auth: dict[str, str],
     ],
     ids=["id and name", "tenant's id", "a domain of its own", "no project"],
 )
-def test_the_documents_project_is_entered(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, auth: dict[str, str], told: dict[str, str]
+def test_the_login_uses_the_documents_project(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, auth: dict[str, str], expected: dict[str, str]
 ) -> None:
-    assert login(tmp_path, monkeypatch, USER | auth) == told
+    assert login(tmp_path, monkeypatch, USER | auth) == expected
 
 
 def test_an_application_credential_is_for_its_own_project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

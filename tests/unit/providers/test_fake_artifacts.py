@@ -1,4 +1,4 @@
-"""All artifacts of a cluster have stand-ins that can be published, verified and unpacked."""
+"""All artifacts of a cluster have fake releases that can be published, verified and unpacked."""
 
 from __future__ import annotations
 
@@ -27,8 +27,8 @@ def version_of(artifact: str, minor: str) -> str:
 async def test_every_artifact_can_be_fetched_without_a_network(minor: str, arch: str, tmp_path: Path) -> None:
     artifacts = FakeArtifacts(tmp_path)
     for artifact in TABLE.sources:
-        found = await artifacts.fetch(artifact, version_of(artifact, minor), arch)
-        assert found.is_relative_to(tmp_path / "artifacts")
+        path = await artifacts.fetch(artifact, version_of(artifact, minor), arch)
+        assert path.is_relative_to(tmp_path / "artifacts")
     await artifacts.close()
 
 
@@ -41,7 +41,7 @@ async def test_the_programs_of_an_archive_are_for_the_machines_architecture(tmp_
     await artifacts.close()
 
 
-async def test_looking_publishes_nothing(tmp_path: Path) -> None:
+async def test_probing_publishes_nothing(tmp_path: Path) -> None:
     artifacts = FakeArtifacts(tmp_path)
     assert artifacts.cached_programs(Binary("/usr/local/bin/runc", "runc", "1.4.3"), "x86_64") is None
     assert list(tmp_path.iterdir()) == []

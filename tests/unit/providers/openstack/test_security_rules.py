@@ -11,8 +11,8 @@ from core.providers.base import OpenPort
 from core.providers.openstack.networking.security_rules import (
     PUBLISHED,
     TABLE,
+    DesiredRule,
     Source,
-    WantedRule,
     published_difference,
     published_rules,
     role_difference,
@@ -34,10 +34,10 @@ def sources(source: Source) -> Sequence[str]:
 
 
 def rules(role: Role, network: str = "calico", *, through_gateway: bool = False) -> set[str]:
-    return {str(one.rule) for one in role_rules(role, network, sources, through_gateway=through_gateway)}
+    return {str(entry.rule) for entry in role_rules(role, network, sources, through_gateway=through_gateway)}
 
 
-def test_a_worker_lets_in_what_a_node_needs_and_nothing_else() -> None:
+def test_a_worker_allows_only_the_traffic_that_a_node_needs() -> None:
     assert rules("worker") == {
         f"tcp 22 from {MINE}",
         "icmp from members-id",
@@ -49,14 +49,14 @@ def test_a_worker_lets_in_what_a_node_needs_and_nothing_else() -> None:
 
 def test_pods_reach_the_metrics_that_a_cluster_exposes() -> None:
     def opened(role: Role) -> set[str]:
-        wanted = role_rules(role, "calico", sources, through_gateway=False, metrics=True)
-        return {str(one.rule) for one in wanted} - rules(role)
+        desired = role_rules(role, "calico", sources, through_gateway=False, metrics=True)
+        return {str(entry.rule) for entry in desired} - rules(role)
 
     assert opened("worker") == {"tcp 10249 from members-id", "tcp 10250 from members-id"}
     assert opened("control-plane") - opened("worker") == {"tcp 10257 from members-id", "tcp 10259 from members-id"}
 
 
-def test_only_the_control_plane_lets_in_to_the_api() -> None:
+def test_only_the_control_plane_opens_the_api_port() -> None:
     assert rules("control-plane") - rules("worker") == {"tcp 6443 from members-id", f"tcp 6443 from {MINE}"}
     assert rules("gateway") == rules("worker")
 
@@ -77,31 +77,31 @@ def test_nothing_is_open_to_the_world_that_was_not_asked_for(role: Role) -> None
 
 def test_a_public_port_is_open_to_the_world_and_a_cloud_port_to_the_machines_network() -> None:
     ports = [OpenPort(80, "TCP", True), OpenPort(53, "UDP", False)]
-    found = {str(one.rule) for one in published_rules(ports, NETWORK, (ANYWHERE,))}
-    assert found == {f"tcp 80 from {ANYWHERE}", f"udp 53 from {NETWORK}"}
+    allowed = {str(entry.rule) for entry in published_rules(ports, NETWORK, (ANYWHERE,))}
+    assert allowed == {f"tcp 80 from {ANYWHERE}", f"udp 53 from {NETWORK}"}
 
 
-def test_a_narrower_world_still_has_the_machines_network() -> None:
-    found = {str(one.rule) for one in published_rules([OpenPort(80, "TCP", True)], NETWORK, (MINE,))}
-    assert found == {f"tcp 80 from {NETWORK}", f"tcp 80 from {MINE}"}
+def test_restricted_public_access_still_includes_the_machines_network() -> None:
+    allowed = {str(entry.rule) for entry in published_rules([OpenPort(80, "TCP", True)], NETWORK, (MINE,))}
+    assert allowed == {f"tcp 80 from {NETWORK}", f"tcp 80 from {MINE}"}
 
 
-def _live(wanted: Sequence[WantedRule]) -> list[LiveRule]:
-    return [LiveRule(f"rule-{number}", one.rule, one.purpose) for number, one in enumerate(wanted)]
+def _live(desired: Sequence[DesiredRule]) -> list[LiveRule]:
+    return [LiveRule(f"rule-{number}", entry.rule, entry.purpose) for number, entry in enumerate(desired)]
 
 
-def test_a_role_knows_nothing_of_published_ports_and_takes_away_what_was_added_by_hand() -> None:
-    wanted = role_rules("gateway", "calico", sources, through_gateway=False)
+def test_role_rules_ignore_published_ports_and_remove_manual_rules() -> None:
+    desired = role_rules("gateway", "calico", sources, through_gateway=False)
     published = _live(published_rules([OpenPort(80, "TCP", True)], NETWORK, (ANYWHERE,)))
     by_hand = LiveRule("hand", Rule("tcp", 8080, 8080, ANYWHERE), "")
-    assert not role_difference(wanted, [*_live(wanted), *published])
-    assert role_difference(wanted, [*_live(wanted), *published, by_hand]).surplus == (by_hand,)
+    assert not role_difference(desired, [*_live(desired), *published])
+    assert role_difference(desired, [*_live(desired), *published, by_hand]).surplus == (by_hand,)
 
 
 def test_a_rule_that_was_removed_by_hand_is_missing() -> None:
-    wanted = role_rules("worker", "calico", sources, through_gateway=False)
-    difference = role_difference(wanted, _live(wanted)[1:])
-    assert [str(one.rule) for one in difference.missing] == [f"tcp 22 from {MINE}"]
+    desired = role_rules("worker", "calico", sources, through_gateway=False)
+    difference = role_difference(desired, _live(desired)[1:])
+    assert [str(entry.rule) for entry in difference.missing] == [f"tcp 22 from {MINE}"]
     assert difference.surplus == ()
 
 
@@ -109,7 +109,7 @@ def test_a_scope_that_narrows_closes_one_rule_and_opens_another() -> None:
     before = _live(published_rules([OpenPort(80, "TCP", True)], NETWORK, (ANYWHERE,)))
     after = published_rules([OpenPort(80, "TCP", False)], NETWORK, (ANYWHERE,))
     difference = published_difference(after, before)
-    assert [str(one.rule) for one in difference.missing] == [f"tcp 80 from {NETWORK}"]
-    assert [str(one.rule) for one in difference.surplus] == [f"tcp 80 from {ANYWHERE}"]
+    assert [str(entry.rule) for entry in difference.missing] == [f"tcp 80 from {NETWORK}"]
+    assert [str(entry.rule) for entry in difference.surplus] == [f"tcp 80 from {ANYWHERE}"]
     assert published_difference([], before).surplus == tuple(before)
     assert before[0].purpose == PUBLISHED

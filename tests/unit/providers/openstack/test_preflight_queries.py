@@ -12,33 +12,33 @@ from core.providers.openstack.client.errors import Conflict, Forbidden
 from core.providers.openstack.networking.networks import PortLocation
 from core.providers.openstack.networking.ports import Ports, PortSpec
 from core.providers.openstack.objects.creation import Creator
-from core.providers.openstack.objects.records import Machines
+from core.providers.openstack.objects.records import MachineResources
 from core.providers.openstack.provider import OpenStackCloud
 from core.support.errors import Refusal
-from tests.unit.providers.openstack.cloud import StandIn
+from tests.unit.providers.openstack.fake_cloud import FakeCloud
 from tests.unit.providers.openstack.fakes import MARKS, FakeCalls, Report, spec
 
 
-def project() -> StandIn:
+def project() -> FakeCloud:
     """A project with a network, a router and two external networks."""
-    found = StandIn()
+    fake = FakeCloud()
     for name in ("north", "south"):
-        found.add_network(id=name, name=name, is_router_external=True)
-    found.add_subnet(network_id=found.add_network(name="lan").id, cidr="10.0.0.0/24")
-    found.add_router(name="edge")
-    found.add_image(name="debian-12")
-    return found
+        fake.add_network(id=name, name=name, is_router_external=True)
+    fake.add_subnet(network_id=fake.add_network(name="lan").id, cidr="10.0.0.0/24")
+    fake.add_router(name="edge")
+    fake.add_image(name="debian-12")
+    return fake
 
 
-async def obstacles(cloud: StandIn, floating: str = "false", **provider: Any) -> str:
+async def obstacles(cloud: FakeCloud, floating: str = "false", **provider: Any) -> str:
     """The obstacles for one machine."""
-    found = OpenStackCloud(MARKS, OpenStack(cloud="c", **provider), cast("Calls", FakeCalls(cloud)))
-    wanted = spec("kube-2", flavor="m1.small", image="debian-12", floating=floating)
-    return "; ".join(f"{one.what} – {one.fix}" for one in await found.preflight([wanted]))
+    openstack = OpenStackCloud(MARKS, OpenStack(cloud="c", **provider), cast("Calls", FakeCalls(cloud)))
+    machine_spec = spec("kube-2", flavor="m1.small", image="debian-12", floating=floating)
+    return "; ".join(f"{obstacle.what} – {obstacle.fix}" for obstacle in await openstack.preflight([machine_spec]))
 
 
 @pytest.mark.parametrize(
-    ("floating", "provider", "said"),
+    ("floating", "provider", "message"),
     [
         ("false", {"network": "lan"}, ""),
         ("false", {"router": "edge"}, ""),
@@ -48,12 +48,12 @@ async def obstacles(cloud: StandIn, floating: str = "false", **provider: Any) ->
         ("false", {"router": "ridge"}, "no routers are named ridge"),
     ],
 )
-async def test_networks_that_are_needed(floating: str, provider: dict[str, Any], said: str) -> None:
-    assert (await obstacles(project(), floating, **provider)).partition(" – ")[0] == said
+async def test_networks_that_are_needed(floating: str, provider: dict[str, Any], message: str) -> None:
+    assert (await obstacles(project(), floating, **provider)).partition(" – ")[0] == message
 
 
 @pytest.mark.parametrize(
-    ("answer", "address", "said"),
+    ("answer", "address", "message"),
     [
         (Conflict("none"), None, "kube-2: 10.76.0.0/24 has no free address for it: none – remove unused ports"),
         (Conflict("none"), "10.76.0.9", "kube-2: its address is in use: none – free 10.76.0.9"),
@@ -68,16 +68,16 @@ async def test_networks_that_are_needed(floating: str, provider: dict[str, Any],
     ],
     ids=["full", "taken", "no right to ports", "no right to choose"],
 )
-async def test_why_a_port_has_no_address(answer: Exception, address: str | None, said: str) -> None:
-    calls = cast("Calls", FakeCalls(StandIn(), failures=[answer]))
-    wanted = PortSpec("kube-2", PortLocation("net", "sub", "10.76.0.0/24"), (), address)
+async def test_why_a_port_has_no_address(answer: Exception, address: str | None, message: str) -> None:
+    calls = cast("Calls", FakeCalls(FakeCloud(), failures=[answer]))
+    port_spec = PortSpec("kube-2", PortLocation("net", "sub", "10.76.0.0/24"), (), address)
     with pytest.raises(Refusal) as refused:
-        await Ports(calls, Creator(calls, MARKS), MARKS).ensure(wanted, Machines(), Report())
-    assert str(refused.value).startswith(said)
+        await Ports(calls, Creator(calls, MARKS), MARKS).ensure(port_spec, MachineResources(), Report())
+    assert str(refused.value).startswith(message)
 
 
 @pytest.mark.parametrize(
-    ("cloud", "said"),
+    ("cloud", "message"),
     [
         (
             {"newest": (2, 38)},
@@ -94,10 +94,10 @@ async def test_why_a_port_has_no_address(answer: Exception, address: str | None,
     ids=["old nova", "nova without microversions", "little metadata", "no descriptions", "neither"],
 )
 async def test_a_cloud_that_cannot_keep_the_mark_is_refused_before_the_first_write(
-    cloud: dict[str, Any], said: str
+    cloud: dict[str, Any], message: str
 ) -> None:
-    found = project()
-    vars(found).update(cloud)
-    before = found.snapshot()
-    assert said in await obstacles(found, network="lan")
-    assert found.snapshot() == before
+    fake = project()
+    vars(fake).update(cloud)
+    before = fake.snapshot()
+    assert message in await obstacles(fake, network="lan")
+    assert fake.snapshot() == before

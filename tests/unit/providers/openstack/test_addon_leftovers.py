@@ -44,7 +44,7 @@ async def test_an_address_that_was_kept_or_serves_something_else_is_named_and_st
     async def pause(_: float) -> None:
         pass
 
-    leftovers = ClusterLeftovers(cast(Calls, SimpleNamespace(ask=call, do=call)), MARKS, "old", pause)
+    leftovers = ClusterLeftovers(cast(Calls, SimpleNamespace(query=call, execute=call)), MARKS, "old", pause)
     await leftovers.remove_balancers(lambda text, level="info": lines.append(text))
 
     assert [balancer.name for balancer in balancers] == ["theirs"]
