@@ -1,10 +1,9 @@
-"""The README and the pages of docs/ say what the code says: documents, tables, the picture."""
+"""The reference pages list every field, command, key and fault that the code has."""
 
 from __future__ import annotations
 
 import dataclasses
 import re
-from pathlib import Path
 
 import pytest
 from pydantic import BaseModel
@@ -37,14 +36,10 @@ from core.model.schema.registry import Registry
 from core.simulator.faults import KINDS
 from tests.kubernetes.lab import document
 from tests.manual.key_table import BEGIN, END, key_table
+from tests.manual.pages import PAGES, blocks, row_names, section, table_rows
 
-ROOT = Path(__file__).parents[2]
-README = (ROOT / "README.md").read_text(encoding="utf-8")
-PAGES = {
-    path: path.read_text(encoding="utf-8") for path in (ROOT / "CONTRIBUTING.md", *sorted(ROOT.glob("docs/**/*.md")))
-}
-MANUAL = "\n".join((README, *PAGES.values()))
-KEYS = PAGES[ROOT / "docs/reference/keys.md"]
+KEYS = PAGES["docs/reference/keys.md"]
+DOCUMENT, CLI = "docs/reference/document.md", "docs/reference/cli.md"
 
 _FIELDS: tuple[tuple[str, str, type[BaseModel]], ...] = (
     ("Environment", "", Declaration),
@@ -66,7 +61,7 @@ _FIELDS: tuple[tuple[str, str, type[BaseModel]], ...] = (
     ("openstack", "", OpenStack),
     ("kubeconfig", "", Kubeconfig),
 )
-"""The section with a model's table, what its rows begin with, and the model."""
+"""The section with a model's table (a provider has its own page), the prefix of its rows, and the model."""
 
 _SHAPES: tuple[type, ...] = (
     EnvironmentStatus,
@@ -79,28 +74,12 @@ _SHAPES: tuple[type, ...] = (
     DeploymentStatus,
     UsageStatus,
 )
-"""What `--json` prints; etcd stands in the docs with its members."""
+"""What `--json` prints; the page lists etcd by its members."""
 
 
-def section(title: str) -> str:
-    """The text from a heading to the next."""
-    found = re.search(rf"^#+ {re.escape(title)}\n(.*?)(?=^#|\Z)", _without_code(), re.MULTILINE | re.DOTALL)
-    assert found, f"no page has a section {title}"
-    return found[1]
-
-
-def rows(title: str) -> list[str]:
-    """The first cells of a section's tables, as far as they are code."""
-    return re.findall(r"^\| `([^`]+)`", section(title), re.MULTILINE)
-
-
-def blocks(kind: str) -> list[str]:
-    """The code blocks of this kind."""
-    return re.findall(rf"^```{kind}\n(.*?)^```$", README, re.MULTILINE | re.DOTALL)
-
-
-def _without_code() -> str:
-    return re.sub(r"^```.*?^```$", "", MANUAL, flags=re.MULTILINE | re.DOTALL)
+def _reference(title: str) -> str:
+    provider_page = f"docs/reference/providers/{title}.md"
+    return section(provider_page if provider_page in PAGES else DOCUMENT, title)
 
 
 def test_the_table_of_keys_is_the_consoles_own() -> None:
@@ -110,7 +89,7 @@ def test_the_table_of_keys_is_the_consoles_own() -> None:
 
 
 def test_the_first_document_is_the_one_that_the_real_tests_deploy() -> None:
-    shown = parse(blocks("yaml")[0])
+    shown = parse(blocks("README.md", "yaml")[0])
     deployed = parse(document("http://10.0.0.1:5000"))
     same = {"registry": shown.clusters()[0].registry}
     assert shown.provider == deployed.provider
@@ -118,68 +97,42 @@ def test_the_first_document_is_the_one_that_the_real_tests_deploy() -> None:
     assert shown.clusters() == tuple(cluster.model_copy(update=same) for cluster in deployed.clusters())
 
 
-@pytest.mark.parametrize(("title", "prefix", "model"), _FIELDS, ids=lambda each: getattr(each, "__name__", each))
+@pytest.mark.parametrize(("title", "prefix", "model"), _FIELDS, ids=lambda part: getattr(part, "__name__", part))
 def test_every_field_of_the_document_has_its_row(title: str, prefix: str, model: type[BaseModel]) -> None:
-    said = {re.split(r"[.\[]", row.removeprefix(prefix))[0] for row in rows(title) if row.startswith(prefix)}
+    rows = [row.removeprefix(prefix) for row in row_names(_reference(title)) if row.startswith(prefix)]
+    documented = {re.split(r"[.\[]", row)[0] for row in rows}
     common = NodeGroup.model_fields.keys() if issubclass(model, NodeGroup) else set()
-    assert said == model.model_fields.keys() - common
+    assert documented == model.model_fields.keys() - common
 
 
 def test_every_field_of_all_node_groups_is_named() -> None:
-    assert NodeGroup.model_fields.keys() <= set(re.findall(r"`(\w+)`", section("Node groups")))
+    assert NodeGroup.model_fields.keys() <= set(re.findall(r"`(\w+)`", _reference("Node groups")))
 
 
 def test_every_daemon_has_its_example() -> None:
-    page = (ROOT / "docs/guides/kubernetes-settings.md").read_text(encoding="utf-8")
+    page = PAGES["docs/guides/kubernetes-settings.md"]
     assert [name for name in Daemons.model_fields if f"      {name}: {{" not in page] == []
 
 
 def test_every_field_of_a_docker_host_is_named() -> None:
-    named = set(re.findall(r"`(\w+)`", section("DockerStandaloneHost")))
+    named = set(re.findall(r"`(\w+)`", _reference("DockerStandaloneHost")))
     assert DockerStandaloneHost.model_fields.keys() <= named
 
 
-def test_every_command_and_every_action_has_its_place() -> None:
-    words = {row.split()[0] for row in rows("Command line")}
-    assert words == main.commands.keys()
-    assert all(f"`{action}`" in section("Command line") for action in COMPONENT_ACTIONS)
+def test_every_command_has_its_row() -> None:
+    rows = table_rows(PAGES[CLI].partition("## JSON")[0], "Command")
+    assert {cells[0].strip("`").split()[0] for cells in rows} == main.commands.keys()
+
+
+def test_every_action_is_named() -> None:
+    assert [action for action in COMPONENT_ACTIONS if f"`{action}`" not in section(CLI, "Actions")] == []
 
 
 @pytest.mark.parametrize("shape", _SHAPES, ids=lambda shape: shape.__name__)
 def test_every_field_of_the_json_is_named(shape: type) -> None:
-    named = set(re.findall(r"`(?:\w+\.)*(\w+)(?:\[\])?`", section("Command line")))
+    named = set(re.findall(r"`(?:\w+\.)*(\w+)(?:\[\])?`", section(CLI, "JSON")))
     assert {field.name for field in dataclasses.fields(shape)} - {"etcd"} <= named
 
 
-def test_the_picture_is_there_and_fetches_nothing() -> None:
-    (picture,) = re.findall(r"!\[[^]]*\]\(([^)]+)\)", README)
-    text = (ROOT / picture).read_text(encoding="utf-8")
-    assert text.startswith("<svg")
-    assert "@import" not in text
-    assert "url(http" not in text
-
-
 def test_every_fault_has_its_row() -> None:
-    assert [row.strip("`") for row in rows("simulated")] == list(KINDS)
-
-
-def test_every_room_is_described_and_every_named_file_exists() -> None:
-    page = PAGES[ROOT / "docs/architecture.md"]
-    rooms = [path.name for path in (ROOT / "core").iterdir() if (path / "__init__.py").exists()]
-    assert [room for room in rooms if f"`core/{room}`" not in page] == []
-    named = re.findall(r"`((?:core|tui|tests|docs)/[\w./-]+)`", page + PAGES[ROOT / "CONTRIBUTING.md"])
-    assert [path for path in named if "KIND" not in path and "NAME" not in path
-            and not (ROOT / path).exists()] == []  # fmt: skip
-
-
-@pytest.mark.parametrize("page", [ROOT / "README.md", *PAGES], ids=lambda page: str(page.relative_to(ROOT)))
-def test_every_link_leads_somewhere(page: Path) -> None:
-    for target, anchor in re.findall(r"\]\((?!\w+:)([^)#\s]*)(?:#([^)]+))?\)", page.read_text(encoding="utf-8")):
-        found = (page.parent / target).resolve() if target else page
-        assert found.exists(), target
-        assert not anchor or anchor in _anchors(found), f"{target}#{anchor}"
-
-
-def _anchors(page: Path) -> set[str]:
-    titles = re.findall(r"^#+ (.+)$", page.read_text(encoding="utf-8"), re.MULTILINE)
-    return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
+    assert row_names(_reference("simulated")) == list(KINDS)
