@@ -21,11 +21,11 @@ if TYPE_CHECKING:
     from core.simulator.control import Control
     from core.simulator.world import World
 
-IDLE = 600.0
+IDLE_SECONDS = 600.0
 """The daemon stops after this many seconds without a connection. All state is kept."""
 
 _POLL_INTERVAL = 0.02
-_LONGEST_WAIT = 30.0
+_MAX_WAIT = 30.0
 
 
 def main() -> None:
@@ -34,7 +34,7 @@ def main() -> None:
     gc.set_threshold(50_000, 20, 100)
     parser = argparse.ArgumentParser(prog="python -m core.simulator", description=main.__doc__)
     parser.add_argument(
-        "--idle", type=float, default=IDLE, help="stop after this many seconds without a connection; 0: never"
+        "--idle", type=float, default=IDLE_SECONDS, help="stop after this many seconds without a connection; 0: never"
     )
     parser.add_argument("--ready", type=int, help="a file descriptor to notify when the daemon accepts requests")
     options = parser.parse_args()
@@ -70,14 +70,14 @@ async def _serve(home: Path, idle: float, ready: int | None) -> None:
 
 
 async def _until_unused(control: Control, world: World) -> None:
-    while not control.stopping and control.reachable():
-        left = control.idle_limit - world.usage.idle if control.idle_limit else _LONGEST_WAIT
-        if left <= 0:
+    while not control.stopping and control.is_reachable():
+        remaining = control.idle_limit - world.usage.idle if control.idle_limit else _MAX_WAIT
+        if remaining <= 0:
             return
         try:
             # By then, the world may have been used or the home removed, so both are checked again.
             control.changed.clear()
-            async with asyncio.timeout(min(left, _LONGEST_WAIT)):
+            async with asyncio.timeout(min(remaining, _MAX_WAIT)):
                 await control.changed.wait()
         except TimeoutError:
             continue

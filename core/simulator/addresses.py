@@ -30,7 +30,7 @@ def host_of(address: str) -> str:
 
 
 def port_of(address: str, port: int) -> int:
-    """The port on which a machine's program really listens; if machines share an address, each has another one."""
+    """The port on which a machine's program really listens; if machines share an address, each has its own."""
     if has_loopback_network():
         return port
     host = int(ipaddress.ip_address(address)) & 0xFFFF
@@ -45,27 +45,27 @@ def socket_url(url: str) -> str:
     return f"{parts.scheme}://{LOOPBACK}:{port_of(parts.hostname, parts.port)}"
 
 
-def claim(kept: int | None) -> tuple[int, socket.socket]:
-    """Claim the network 127.A.0.0/16, with the A of an earlier start if `kept`; returns A and the socket that holds it.
+def claim_network(previous: int | None) -> tuple[int, socket.socket]:
+    """Claim the network 127.A.0.0/16, with the `previous` A if given; returns A and the socket that reserves it.
 
     A stopped world needs the same addresses when it starts again. Therefore a new world takes a number that none of
     this user's worlds has used, or else the least recently used one.
 
     Raises:
-        SimulatorError: another process uses the kept network, or none is free.
+        SimulatorError: another process uses the previous network, or none is free.
     """
-    used = platformdirs.user_cache_path("gondolier") / "simulators"
-    numbers = [kept] if kept is not None else order_by_last_use(last_used(used))
+    usage_directory = platformdirs.user_cache_path("gondolier") / "simulators"
+    numbers = [previous] if previous is not None else order_by_last_use(last_used(usage_directory))
     for number in numbers:
-        held = socket.socket()
+        reservation = socket.socket()
         try:
-            held.bind((host_of(f"127.{number}.255.254"), SSH_PORT))
-            held.listen(1)
+            reservation.bind((host_of(f"127.{number}.255.254"), SSH_PORT))
+            reservation.listen(1)
         except OSError:
-            held.close()
+            reservation.close()
             continue
-        _record_use(used, number)
-        return number, held
+        _record_use(usage_directory, number)
+        return number, reservation
     if not has_loopback_network():
         raise SimulatorError(
             f"another simulator has {LOOPBACK}, the only loopback address of this system: stop it first"
@@ -93,11 +93,11 @@ def order_by_last_use(used: Mapping[int, float]) -> list[int]:
     return sorted(numbers, key=lambda number: used.get(number, 0.0))
 
 
-def free_address(number: int, taken: Collection[str]) -> str:
+def free_address(number: int, used_addresses: Collection[str]) -> str:
     """The lowest free address of 127.A.0.0/16, starting at 127.A.0.11."""
     network = ipaddress.ip_network(f"127.{number}.0.0/16")
     for host in range(_FIRST_HOST, 250 * 256):
         address = str(network[host])
-        if host % 256 not in (0, 255) and address not in taken:
+        if host % 256 not in (0, 255) and address not in used_addresses:
             return address
     raise SimulatorError("the simulator has no free address left")

@@ -10,38 +10,38 @@ if TYPE_CHECKING:
 
 
 def is_trusted(chain: bytes, authorities: bytes, now: float) -> bool:
-    """Whether who has these authorities accepts a certificate, which others of its chain may follow (all PEM)."""
-    spans = _spans(chain, authorities)
-    return any(starts <= now < ends for starts, ends in spans)
+    """Whether a peer that trusts these authorities accepts a certificate chain, leaf first (all PEM)."""
+    periods = _validity_periods(chain, authorities)
+    return any(starts <= now < ends for starts, ends in periods)
 
 
 @lru_cache(maxsize=4096)
-def _spans(chain: bytes, authorities: bytes) -> tuple[tuple[float, float], ...]:
-    """When the certificate is valid, for each way to a trusted authority."""
+def _validity_periods(chain: bytes, authorities: bytes) -> tuple[tuple[float, float], ...]:
+    """The validity period of each certification path to a trusted authority."""
     from cryptography import x509
 
     try:
-        leaf, *between = x509.load_pem_x509_certificates(chain)
+        leaf, *intermediates = x509.load_pem_x509_certificates(chain)
         trusted = x509.load_pem_x509_certificates(authorities)
     except ValueError:
         return ()
-    ways = [[leaf, root] for root in trusted if _issued(leaf, root)]
-    ways += [
-        [leaf, middle, root]
-        for middle in between
+    paths = [[leaf, root] for root in trusted if _is_issued_by(leaf, root)]
+    paths += [
+        [leaf, intermediate, root]
+        for intermediate in intermediates
         for root in trusted
-        if _issued(leaf, middle) and _issued(middle, root)
+        if _is_issued_by(leaf, intermediate) and _is_issued_by(intermediate, root)
     ]
     return tuple(
         (
-            max(one.not_valid_before_utc.timestamp() for one in way),
-            min(one.not_valid_after_utc.timestamp() for one in way),
+            max(certificate.not_valid_before_utc.timestamp() for certificate in path),
+            min(certificate.not_valid_after_utc.timestamp() for certificate in path),
         )
-        for way in ways
+        for path in paths
     )
 
 
-def _issued(certificate: Certificate, authority: Certificate) -> bool:
+def _is_issued_by(certificate: Certificate, authority: Certificate) -> bool:
     from cryptography.exceptions import InvalidSignature
 
     try:

@@ -18,13 +18,13 @@ import psutil  # type: ignore[import-untyped]
 
 from core.simulator.errors import MachineError
 from core.simulator.faults import UnknownFault
-from core.simulator.messages import LONGEST_LINE, Answer, Request, SimulatorStatus, control_socket, edition
-from core.simulator.supply import Failed, Refused, Supply
+from core.simulator.messages import MAX_LINE_BYTES, Request, Response, SimulatorStatus, control_socket, edition
+from core.simulator.supply import Cloud, Failed, Refused
 from core.simulator.world import World
 from core.store.home import socket_address
 
 if TYPE_CHECKING:
-    from core.simulator.loading import Loads
+    from core.simulator.loading import LoadGenerator
 
 Handler = Callable[..., Awaitable[Any]]
 
@@ -43,7 +43,7 @@ class Control:
         self.changed = asyncio.Event()
         self.idle_limit = idle_limit
         self._world = world
-        self._supply = Supply(world)
+        self._cloud = Cloud(world)
         self._path = control_socket(home)
         self._server: asyncio.Server | None = None
         self._serving: set[asyncio.Task[None]] = set()
@@ -53,11 +53,11 @@ class Control:
             "stop": self._stop,
             "save": self._save,
             "adjust": self._adjust,
-            "machines": self._supply.machines,
-            "quota": self._supply.quota,
-            "create": self._supply.create,
-            "delete": self._supply.delete,
-            "remove": self._supply.remove,
+            "machines": self._cloud.machines,
+            "quota": self._cloud.quota,
+            "create": self._cloud.create,
+            "delete": self._cloud.delete,
+            "remove": self._cloud.remove,
             "faults": self._faults,
             "inject": self._inject,
             "clear": self._clear,
@@ -69,10 +69,10 @@ class Control:
         """Start listening. The caller holds the world's lock, so an existing socket is a leftover and is replaced."""
         self._path.unlink(missing_ok=True)
         with socket_address(self._path) as address:
-            self._server = await asyncio.start_unix_server(self._accept, address, limit=LONGEST_LINE)
+            self._server = await asyncio.start_unix_server(self._accept, address, limit=MAX_LINE_BYTES)
         self._path.chmod(0o600)
 
-    def reachable(self) -> bool:
+    def is_reachable(self) -> bool:
         """Whether the socket still exists; it is gone if the home was removed."""
         return self._path.exists()
 
@@ -95,35 +95,35 @@ class Control:
         with self._world.usage.connection():
             try:
                 while line := await reader.readline():
-                    writer.write(msgspec.json.encode(await self._answer(line)) + b"\n")
+                    writer.write(msgspec.json.encode(await self._respond(line)) + b"\n")
                     await writer.drain()
             except ConnectionError:
                 return
             finally:
                 writer.close()
 
-    async def _answer(self, line: bytes) -> Answer:
+    async def _respond(self, line: bytes) -> Response:
         try:
-            return Answer(await self._handle(line))
+            return Response(await self._handle(line))
         except (UnknownFault, Refused) as error:
-            return Answer(problem="refused", sentence=str(error))
+            return Response(problem="refused", message=str(error))
         except Failed as error:
-            return Answer(problem="failed", sentence=str(error))
+            return Response(problem="failed", message=str(error))
         except MachineError as error:
             # Injected faults also affect operations from outside the machine.
-            return Answer(problem="failed", sentence=str(error.strerror))
+            return Response(problem="failed", message=str(error.strerror))
         except Exception as error:
             _log.exception("a request failed: %s", line[:200])
-            return Answer(problem="failed", sentence=f"internal error of the simulator, see its log: {error!r}")
+            return Response(problem="failed", message=f"internal error of the simulator, see its log: {error!r}")
 
     def _handle(self, line: bytes) -> Awaitable[Any]:
         try:
             request = msgspec.json.decode(line, type=Request)
-            handler = self._handlers[request.ask]
-            inspect.signature(handler).bind(**request.given)
+            handler = self._handlers[request.method]
+            inspect.signature(handler).bind(**request.arguments)
         except (msgspec.DecodeError, KeyError, TypeError) as error:
             raise Refused(f"invalid request: {error!r}") from error
-        return handler(**request.given)
+        return handler(**request.arguments)
 
     async def _status(self) -> SimulatorStatus:
         return SimulatorStatus(
@@ -136,7 +136,7 @@ class Control:
             # Without the connection of this request.
             connections=self._world.usage.open - 1,
             memory=psutil.Process().memory_info().rss,
-            machines=self._supply.counts(),
+            machines=self._cloud.counts(),
             faults=len(list(self._world.faults.all())),
         )
 
@@ -159,17 +159,17 @@ class Control:
             self._world.set_pace(pace)
 
     @cached_property
-    def _loads(self) -> Loads:
+    def _load_generator(self) -> LoadGenerator:
         """Created on first use, because its import of the simulated Kubernetes would delay the start of the daemon."""
-        from core.simulator.loading import Loads
+        from core.simulator.loading import LoadGenerator
 
-        return Loads(self._world)
+        return LoadGenerator(self._world)
 
     async def _load(self, environment: str, cluster: str, nodes: int, pods: int, rate: float) -> int:
-        return await self._loads.start(environment, cluster, nodes, pods, rate)
+        return await self._load_generator.start(environment, cluster, nodes, pods, rate)
 
     async def _unload(self, environment: str, cluster: str) -> int:
-        return await self._loads.stop(environment, cluster)
+        return await self._load_generator.stop(environment, cluster)
 
     async def _faults(self) -> list[dict[str, Any]]:
         return self._world.faults.dump()

@@ -1,7 +1,7 @@
 """Faults of the simulator: the known kinds as data, and the active faults.
 
-The parts of the simulator check for faults before they act: `active` returns an active fault, `take` also uses up one
-of its occurrences. A fault without a count stays active until it is cleared or its duration has passed.
+The parts of the simulator check for faults before they act: `active` returns an active fault, `consume` also uses up
+one of its occurrences. A fault without a count stays active until it is cleared or its duration has passed.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class Subject(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
-class Named:
+class MachineRef:
     """A machine that does not exist yet."""
 
     environment: str
@@ -43,7 +43,7 @@ class FaultKind:
     """A kind of fault: its parameters with their defaults, the part of the simulator it affects, and a description.
 
     `scopes` are its possible targets; `count` is the default number of occurrences, None for no limit. `negative`
-    allows negative parameters.
+    allows negative parameters. The field names are the keys of `gondolier simulator kinds --json`.
     """
 
     name: str
@@ -177,8 +177,8 @@ class Fault:
 
     def applies_to(self, subject: Subject, pod: str) -> bool:
         """Whether it applies to a subject, or to a pod on it."""
-        here = self.environment == subject.environment and self.machine in ("", subject.name)
-        return here and pod.startswith(self.pod) and bool(pod or not self.pod)
+        matches_subject = self.environment == subject.environment and self.machine in ("", subject.name)
+        return matches_subject and pod.startswith(self.pod) and bool(pod or not self.pod)
 
 
 class Faults:
@@ -210,15 +210,15 @@ class Faults:
         Raises:
             UnknownFault: the kind does not exist, or does not accept such a parameter or target.
         """
-        known = _checked(kind, machine, pod, parameters or {})
+        fault_kind = _validated_kind(kind, machine, pod, parameters or {})
         fault = Fault(
             id=next(self._numbers),
             kind=kind,
             environment=environment,
             machine=machine,
             pod=pod,
-            parameters={**known.takes, **(parameters or {})},
-            left=count if count is not None else known.count if duration is None else None,
+            parameters={**fault_kind.takes, **(parameters or {})},
+            left=count if count is not None else fault_kind.count if duration is None else None,
             until=self._clock() + duration if duration is not None else None,
         )
         self._faults[fault.id] = fault
@@ -229,7 +229,7 @@ class Faults:
         """The oldest active fault of a kind for a target, without using it up."""
         return next((fault for fault in self.all() if fault.kind == kind and fault.applies_to(subject, pod)), None)
 
-    def take(self, kind: str, subject: Subject, pod: str = "") -> Fault | None:
+    def consume(self, kind: str, subject: Subject, pod: str = "") -> Fault | None:
         """Like `active`, but counts as one use."""
         fault = self.active(kind, subject, pod)
         if fault is not None and fault.left is not None:
@@ -272,19 +272,19 @@ class Faults:
             listener()
 
 
-def _checked(kind: str, machine: str, pod: str, parameters: Mapping[str, Value]) -> FaultKind:
-    known = KINDS.get(kind)
-    if known is None:
+def _validated_kind(kind: str, machine: str, pod: str, parameters: Mapping[str, Value]) -> FaultKind:
+    fault_kind = KINDS.get(kind)
+    if fault_kind is None:
         raise UnknownFault(f"unknown fault {kind}; known kinds: {', '.join(KINDS)}")
     targets: dict[Scope, str] = {"machine": machine, "pod": pod}
     for scope, target in targets.items():
-        if target and scope not in known.scopes:
-            raise UnknownFault(f"{kind} applies to {' or '.join(known.scopes)}, not to {scope}")
-    if known.scopes == ("machine",) and not machine:
+        if target and scope not in fault_kind.scopes:
+            raise UnknownFault(f"{kind} applies to {' or '.join(fault_kind.scopes)}, not to {scope}")
+    if fault_kind.scopes == ("machine",) and not machine:
         raise UnknownFault(f"{kind} applies to one machine, which must be named")
     for name, value in parameters.items():
-        _check_parameter(known, name, value)
-    return known
+        _check_parameter(fault_kind, name, value)
+    return fault_kind
 
 
 def _check_parameter(kind: FaultKind, name: str, value: Value) -> None:

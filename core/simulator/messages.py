@@ -1,4 +1,4 @@
-"""Messages on the control socket: one line of JSON for each request and one for its answer."""
+"""Messages on the control socket: one line of JSON for each request and one for its response."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any, Literal
 
 import msgspec
 
-LONGEST_LINE = 16 * 1024 * 1024
+MAX_LINE_BYTES = 16 * 1024 * 1024
 
 READY = b"ready\n"
 """Written by the daemon when it accepts requests, for the process that started it."""
@@ -20,18 +20,18 @@ Problem = Literal["", "refused", "failed"]
 
 
 class Request(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The name of a request and its arguments."""
+    """A method and its arguments; the JSON keys are fixed, because daemons of earlier releases must be stopped."""
 
-    ask: str
-    given: dict[str, Any] = {}
+    method: str = msgspec.field(name="ask")
+    arguments: dict[str, Any] = msgspec.field(name="given", default_factory=dict)
 
 
-class Answer(msgspec.Struct, frozen=True):
+class Response(msgspec.Struct, frozen=True):
     """The result of a request, or a problem and its description."""
 
     value: Any = None
     problem: Problem = ""
-    sentence: str = ""
+    message: str = msgspec.field(name="sentence", default="")
 
 
 class MachineStatus(msgspec.Struct, frozen=True):

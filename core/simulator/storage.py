@@ -1,4 +1,4 @@
-"""Storage of a world: one SQLite file of rooms, which map keys to bytes. Changes are written in batches."""
+"""Storage of a world: one SQLite file of buckets, which map keys to bytes. Changes are written in batches."""
 
 from __future__ import annotations
 
@@ -7,12 +7,13 @@ import sqlite3
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-DELAY = 0.3
+FLUSH_DELAY = 0.3
 """The longest time in seconds between a change and the write of its batch."""
 
 Value = bytes | None | Callable[[], bytes | None]
 """The value of a key: bytes, None to delete the key, or a function that is called when the batch is written."""
 
+# The column `room` holds the bucket's name, as in the databases of all releases.
 _SCHEMA = """
 CREATE TABLE IF NOT EXISTS items (
     room TEXT NOT NULL, key TEXT NOT NULL, value BLOB NOT NULL, PRIMARY KEY (room, key)
@@ -21,7 +22,7 @@ CREATE TABLE IF NOT EXISTS items (
 
 
 class Storage:
-    """Stores values within `DELAY` seconds. If the process is killed, the last batch may be lost, but never in part.
+    """Stores values within `FLUSH_DELAY` seconds. A kill may lose the last batch, but never a part of it.
 
     Without a path, values are kept in memory only.
     """
@@ -38,29 +39,29 @@ class Storage:
         self._timer: asyncio.TimerHandle | None = None
         self._closed = False
 
-    def put(self, room: str, key: str, value: Value) -> None:
+    def put(self, bucket: str, key: str, value: Value) -> None:
         """Store a value or delete the key. After `close`, nothing is stored."""
         if self._closed:
             return
-        self._dirty[room, key] = value
+        self._dirty[bucket, key] = value
         if self._timer is None:
-            self._timer = asyncio.get_running_loop().call_later(DELAY, self.flush)
+            self._timer = asyncio.get_running_loop().call_later(FLUSH_DELAY, self.flush)
 
-    def journal(self, room: str) -> Callable[[str, bytes | None], None]:
-        """A function that stores values in one room."""
-        return lambda key, value: self.put(room, key, value)
+    def writer(self, bucket: str) -> Callable[[str, bytes | None], None]:
+        """A function that stores values in one bucket."""
+        return lambda key, value: self.put(bucket, key, value)
 
-    def items(self, room: str) -> Iterator[tuple[str, bytes]]:
-        """The items of a room, sorted by key."""
+    def items(self, bucket: str) -> Iterator[tuple[str, bytes]]:
+        """The items of a bucket, sorted by key."""
         self.flush()
         yield from self._database.execute(
-            "SELECT key, value FROM items WHERE room = ? ORDER BY key", (room,)
+            "SELECT key, value FROM items WHERE room = ? ORDER BY key", (bucket,)
         ).fetchall()
 
-    def drop(self, room: str) -> None:
-        """Delete a room."""
+    def drop(self, bucket: str) -> None:
+        """Delete a bucket."""
         self.flush()
-        self._database.execute("DELETE FROM items WHERE room = ?", (room,))
+        self._database.execute("DELETE FROM items WHERE room = ?", (bucket,))
 
     def flush(self) -> None:
         """Write the pending changes now."""
@@ -70,11 +71,11 @@ class Storage:
         if not self._dirty:
             return
         dirty, self._dirty = self._dirty, {}
-        values = [(room, key, value() if callable(value) else value) for (room, key), value in dirty.items()]
+        values = [(bucket, key, value() if callable(value) else value) for (bucket, key), value in dirty.items()]
         self._database.execute("BEGIN")
         self._database.executemany(
             "DELETE FROM items WHERE room = ? AND key = ?",
-            [(room, key) for room, key, value in values if value is None],
+            [(bucket, key) for bucket, key, value in values if value is None],
         )
         self._database.executemany(
             "INSERT OR REPLACE INTO items VALUES (?, ?, ?)", [item for item in values if item[2] is not None]

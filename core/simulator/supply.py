@@ -9,7 +9,7 @@ from typing import Any
 import msgspec
 
 from core.simulator.addresses import SSH_PORT, port_of
-from core.simulator.faults import Fault, Named
+from core.simulator.faults import Fault, MachineRef
 from core.simulator.machine.machine import Machine, MachineSpec
 from core.simulator.messages import MachineStatus, Quota
 from core.simulator.world import World
@@ -26,7 +26,7 @@ class Failed(Exception):
     """The request failed; a retry may succeed."""
 
 
-class Supply:
+class Cloud:
     """Creates and deletes the machines of a world. Every method can be repeated after an interruption."""
 
     def __init__(self, world: World) -> None:
@@ -38,7 +38,7 @@ class Supply:
     async def machines(self, environment: str) -> list[MachineStatus]:
         """All machines of an environment; those whose creation failed have the status "error"."""
         # A client that lists machines may soon create some.
-        self._world.prepare()
+        self._world.preload()
         existing = [_status_of(machine) for (owner, _), machine in self._world.machines.items() if owner == environment]
         failed = [
             MachineStatus(name, f"{owner}/{name}", "error", "", None, SSH_PORT, fault)
@@ -49,8 +49,8 @@ class Supply:
 
     async def quota(self, environment: str) -> Quota:
         """The environment's number of machines and its limit."""
-        fault = self._world.faults.active("quota-exceeded", Named(environment, ""))
-        return Quota(self._used(environment), int(fault.number("machines")) if fault else None)
+        fault = self._world.faults.active("quota-exceeded", MachineRef(environment, ""))
+        return Quota(self._count_machines(environment), int(fault.number("machines")) if fault else None)
 
     async def create(self, wish: dict[str, Any]) -> MachineStatus:
         """Create a machine, or start the existing one. The name `wish` is part of the request.
@@ -88,20 +88,20 @@ class Supply:
         """The number of machines by environment."""
         return dict(Counter(environment for environment, _ in self._world.machines))
 
-    def _used(self, environment: str) -> int:
+    def _count_machines(self, environment: str) -> int:
         return self.counts().get(environment, 0)
 
     def _check_quota(self, environment: str) -> None:
-        fault = self._world.faults.take("quota-exceeded", Named(environment, ""))
+        fault = self._world.faults.consume("quota-exceeded", MachineRef(environment, ""))
         if fault is not None:
-            limit, used = int(fault.number("machines")), self._used(environment)
+            limit, used = int(fault.number("machines")), self._count_machines(environment)
             if used + 1 > limit:
                 raise Refused(
                     f"Quota exceeded for instances: Requested 1, but already used {used} of {limit} instances"
                 )
 
     def _check_create_error(self, key: MachineKey) -> None:
-        fault = self._world.faults.take("create-error", Named(*key))
+        fault = self._world.faults.consume("create-error", MachineRef(*key))
         if fault is not None:
             self._failed[key] = fault.text("fault")
             raise Failed(f"the creation ended with an error: {fault.text('fault')}")
@@ -113,7 +113,7 @@ class Supply:
                 self._world.spawn(self._vanish(fault), f"vanish {fault.machine}")
 
     async def _vanish(self, fault: Fault) -> None:
-        if self._world.faults.take(fault.kind, Named(fault.environment, fault.machine)):
+        if self._world.faults.consume(fault.kind, MachineRef(fault.environment, fault.machine)):
             await self.delete(fault.environment, fault.machine)
 
     def _lock(self, key: MachineKey) -> asyncio.Lock:

@@ -14,7 +14,7 @@ import msgspec
 
 from core.simulator import addresses
 from core.simulator.etcd.clusters import load_clusters, prune
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.faults import Faults
 from core.simulator.machine.machine import Machine, MachineSpec, Record
 from core.simulator.machine.ports import LOOPBACK, Handler
@@ -38,7 +38,7 @@ _log = logging.getLogger(__name__)
 class World:
     """All machines by (environment, name), kept in `home`/simulator/world.db; opened by one process at a time.
 
-    `ensembles` are the etcd clusters by id (hexadecimal), `faults` the injected faults, `usage` the open connections.
+    `etcd_clusters` are keyed by hexadecimal id; `faults` are the injected faults, `usage` the open connections.
     `pace` is the factor by which everything takes longer (1 is fast). `shared` holds state that programs of several
     machines share, under keys that they choose.
     """
@@ -46,16 +46,16 @@ class World:
     def __init__(self, storage: Storage) -> None:
         self.storage = storage
         self.machines: dict[tuple[str, str], Machine] = {}
-        self.ensembles: dict[str, Ensemble] = {}
+        self.etcd_clusters: dict[str, EtcdCluster] = {}
         self.faults = Faults()
         self.usage = Usage()
         self.shared: dict[str, Any] = {}
-        kept = {key: value.decode() for key, value in storage.items("world")}
-        self.pace = float(kept.get("pace", "1"))
+        stored = {key: value.decode() for key, value in storage.items("world")}
+        self.pace = float(stored.get("pace", "1"))
         self._tasks: set[asyncio.Task[Any]] = set()
         self._ssh_servers: dict[tuple[str, str], SshServer] = {}
-        self._prepared = False
-        self._number, self._claim = addresses.claim(int(kept["number"]) if "number" in kept else None)
+        self._preloaded = False
+        self._number, self._reservation = addresses.claim_network(int(stored["number"]) if "number" in stored else None)
 
     def set_pace(self, pace: float) -> None:
         """Set the factor by which everything takes longer, also for later starts."""
@@ -78,14 +78,14 @@ class World:
         world.storage.put("world", "number", str(world._number).encode())
         world._load()
         if world.machines:
-            world.prepare()
+            world.preload()
         await world._resume()
         return world
 
-    def prepare(self) -> None:
+    def preload(self) -> None:
         """Import the modules that machines need, in a thread. Called when the first machine may soon be created."""
-        if not self._prepared:
-            self._prepared = True
+        if not self._preloaded:
+            self._preloaded = True
             self.spawn(asyncio.to_thread(_load_all), "programs and commands")
 
     async def close(self) -> None:
@@ -97,7 +97,7 @@ class World:
         if self._tasks:
             await asyncio.wait(self._tasks)
         self.storage.close()
-        self._claim.close()
+        self._reservation.close()
 
     async def create(self, spec: MachineSpec) -> Machine:
         """Create a machine, if it does not exist, and start it."""
@@ -112,13 +112,13 @@ class World:
             return
         await self._ssh_servers.pop(machine.key).close()
         await machine.halt()
-        machine.forget()
+        machine.delete_state()
         prune(self)
 
     async def power_on(self, machine: Machine) -> None:
         """Boot a machine. Returns when its SSH server is listening, unless a fault prevents that."""
         await machine.boot()
-        await self._ssh_servers[machine.key].adjust()
+        await self._ssh_servers[machine.key].reconcile()
 
     async def power_off(self, machine: Machine, *, orderly: bool = True) -> None:
         """Shut a machine down, or cut its power if not `orderly`."""
@@ -132,7 +132,7 @@ class World:
         await self.power_off(machine)
         await self.power_on(machine)
 
-    def holds(self, address: str) -> bool:
+    def owns_address(self, address: str) -> bool:
         """Whether an address belongs to the network of its machines."""
         return address.startswith(f"127.{self._number}.")
 
@@ -140,13 +140,13 @@ class World:
         """The machine with this address, None if there is none."""
         return next((machine for machine in self.machines.values() if machine.address == address), None)
 
-    def reach(self, machine: Machine, host: str, port: int) -> Handler | None:
+    def route(self, machine: Machine, host: str, port: int) -> Handler | None:
         """The handler for a connection from a machine to a host's port, None if the connection is refused."""
         if host in LOOPBACK or host == machine.address:
             return machine.ports.at(port, inside=True)
-        other = self.machine_at(host)
-        if other is not None:
-            return other.ports.at(port, inside=False) if other.powered else None
+        peer = self.machine_at(host)
+        if peer is not None:
+            return peer.ports.at(port, inside=False) if peer.powered else None
         return machine.ports.routed(host, port)
 
     def spawn(self, work: Coroutine[Any, Any, Result], name: str) -> asyncio.Task[Result]:
@@ -162,8 +162,8 @@ class World:
             _log.error("%s failed", task.get_name(), exc_info=error)
 
     def _add_machine(self, spec: MachineSpec) -> Machine:
-        taken = {machine.address for machine in self.machines.values()}
-        address = addresses.free_address(self._number, taken)
+        used_addresses = {machine.address for machine in self.machines.values()}
+        address = addresses.free_address(self._number, used_addresses)
         record = Record(spec, f"sim-{uuid.uuid4().hex[:12]}", uuid.uuid4().hex, address)
         machine = Machine(self, record)
         machine.install()
@@ -192,7 +192,7 @@ class World:
     async def _resume(self) -> None:
         """Start the programs again. Slow ones, such as an etcd without a quorum, continue in the background."""
         running = [machine for machine in self.machines.values() if machine.powered]
-        await asyncio.gather(*(self._ssh_servers[machine.key].adjust() for machine in running))
+        await asyncio.gather(*(self._ssh_servers[machine.key].reconcile() for machine in running))
         tasks = [machine.spawn(machine.units.resume(), "resume") for machine in running]
         if tasks:
             await asyncio.wait(tasks, timeout=RESUME_SECONDS)
@@ -200,7 +200,7 @@ class World:
     def _faults_changed(self) -> None:
         self.storage.put("faults", "all", msgspec.json.encode(self.faults.dump()))
         for server in self._ssh_servers.values():
-            self.spawn(server.adjust(), "faults changed")
+            self.spawn(server.reconcile(), "faults changed")
 
 
 def _load_all() -> None:

@@ -56,11 +56,11 @@ class Lab:
 
     async def inject(self, kind: str, machine: str = "", **given: Any) -> None:
         """Inject a fault into the environment or one of its machines."""
-        await self.client.ask("inject", dict, kind=kind, environment=self.environment, machine=machine, **given)
+        await self.client.request("inject", dict, kind=kind, environment=self.environment, machine=machine, **given)
 
     async def clear(self) -> None:
         """Clear every fault."""
-        await self.client.ask("clear", int)
+        await self.client.request("clear", int)
 
     async def plan(self) -> list[dict[str, Any]]:
         """The steps that a deployment would apply."""

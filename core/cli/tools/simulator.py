@@ -85,7 +85,7 @@ def start(idle: float | None, pace: float | None) -> None:
 
 async def _started(idle: float | None, pace: float | None) -> SimulatorStatus:
     client = _client()
-    await client.ask("adjust", type(None), idle=idle, pace=pace)
+    await client.request("adjust", type(None), idle=idle, pace=pace)
     return await client.start()
 
 
@@ -149,7 +149,7 @@ def faults(as_json: bool) -> None:
 
 
 async def _active() -> list[dict[str, Any]]:
-    return await _client().ask("faults", list[dict[str, Any]])
+    return await _client().request("faults", list[dict[str, Any]])
 
 
 def _fault_row(fault: dict[str, Any]) -> list[str]:
@@ -194,8 +194,8 @@ async def _injected(environment: str, machine: str, **given: Any) -> tuple[int, 
     """The number of the new fault, and whether its target exists."""
     client = _client()
     # Asked before: a machine that vanishes is not there afterwards.
-    machines = await client.ask("machines", list[MachineStatus], environment=environment)
-    fault = await client.ask("inject", dict[str, Any], environment=environment, machine=machine, **given)
+    machines = await client.request("machines", list[MachineStatus], environment=environment)
+    fault = await client.request("inject", dict[str, Any], environment=environment, machine=machine, **given)
     return fault["id"], any(machine in ("", seen.name) for seen in machines)
 
 
@@ -224,7 +224,7 @@ def clear(number: int | None, environment: str | None, everything: bool) -> None
     """Clear the fault NUMBER, those of an environment, or all."""
     if [number is not None, environment is not None, everything].count(True) != 1:
         raise click.UsageError("name a fault's NUMBER, or --environment, or --all")
-    cleared = _run(_client().ask("clear", int, number=number, environment=environment))
+    cleared = _run(_client().request("clear", int, number=number, environment=environment))
     if number is not None and not cleared:
         stop(NOT_FOUND, f"fault {number} does not exist; `gondolier simulator faults` lists the active ones")
     say("1 fault cleared" if cleared == 1 else f"{cleared} faults cleared")
@@ -244,7 +244,7 @@ def load(target: str, nodes: int, pods: int, *, updates: float, ends: bool) -> N
     environment, _, cluster = target.partition("/")
     about = {"environment": environment, "cluster": cluster}
     if ends:
-        say(f"{_run(_client().ask('unload', int, **about))} nodes removed, with their pods")
+        say(f"{_run(_client().request('unload', int, **about))} nodes removed, with their pods")
         return
-    made = _run(_client().ask("load", int, nodes=nodes, pods=pods, rate=updates, **about))
+    made = _run(_client().request("load", int, nodes=nodes, pods=pods, rate=updates, **about))
     say(f"{made} pods on {nodes} nodes, {updates:g} changes a second")

@@ -49,7 +49,7 @@ class SimulatedCloud:
 
     async def preflight(self, specs: Sequence[MachineSpec]) -> list[Obstacle]:
         """Check the quota for these machines."""
-        quota = await self._world.ask("quota", Quota, environment=self._environment)
+        quota = await self._world.request("quota", Quota, environment=self._environment)
         if quota.limit is None or quota.used + len(specs) <= quota.limit:
             return []
         message = f"the quota allows {quota.limit} machines: {quota.used} exist, {len(specs)} more needed"
@@ -57,7 +57,7 @@ class SimulatedCloud:
 
     async def machines(self) -> dict[str, CloudMachine]:
         """All machines of the environment by name."""
-        statuses = await self._world.ask("machines", list[MachineStatus], environment=self._environment)
+        statuses = await self._world.request("machines", list[MachineStatus], environment=self._environment)
         return {status.name: _machine(status) for status in statuses}
 
     async def create(self, spec: MachineSpec, report: Report) -> CloudMachine:
@@ -70,18 +70,18 @@ class SimulatedCloud:
             "host_key": await asyncio.to_thread(_host_key, spec),
             "login_key": spec.login_key,
         }
-        status = await self._world.ask("create", MachineStatus, wish=request)
+        status = await self._world.request("create", MachineStatus, wish=request)
         report(f"machine {spec.name} is running at {status.address} (simulated)")
         return _machine(status)
 
     async def delete(self, name: str, report: Report) -> None:
         """Remove the machine if it exists."""
-        if await self._world.ask("delete", bool, environment=self._environment, name=name):
+        if await self._world.request("delete", bool, environment=self._environment, name=name):
             report(f"machine {name} removed")
 
     async def remove_all(self, report: Report) -> None:
         """Remove all machines of the environment and all faults injected into it."""
-        await self._world.ask("remove", type(None), environment=self._environment)
+        await self._world.request("remove", type(None), environment=self._environment)
         report("simulated machines and faults removed")
 
     async def close(self) -> None:

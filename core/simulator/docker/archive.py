@@ -22,32 +22,34 @@ def unpack(engine: Engine, container: Container, path: str, content: bytes) -> N
     try:
         with tarfile.open(fileobj=io.BytesIO(content)) as archive:
             for member in archive:
-                place = f"{root}/{member.name}"
+                member_path = f"{root}/{member.name}"
                 if member.isdir():
-                    files.mkdir(place, member.mode, f"{member.uid}:{member.gid}")
+                    files.mkdir(member_path, member.mode, f"{member.uid}:{member.gid}")
                 elif source := archive.extractfile(member):
-                    files.write(place, source.read(), member.mode, f"{member.uid}:{member.gid}")
+                    files.write(member_path, source.read(), member.mode, f"{member.uid}:{member.gid}")
     except tarfile.TarError as error:
         raise EngineError(400, f"Error processing tar file: {error}") from error
 
 
 def pack(engine: Engine, container: Container, path: str) -> tuple[bytes, str]:
     """Pack a path into an archive; returns it and the value of the stat header. Raises `EngineError` 404."""
-    files, place = engine.machine.files, f"{engine.layer(container)}{path}".rstrip("/")
-    entry = files.entry(place)
+    files, host_path = engine.machine.files, f"{engine.layer(container)}{path}".rstrip("/")
+    entry = files.entry(host_path)
     if entry is None:
         raise EngineError(404, f"Could not find the file {path} in container {container.name}")
     name, buffer = path.rstrip("/").rpartition("/")[2], io.BytesIO()
     with tarfile.open(fileobj=buffer, mode="w") as archive:
-        for each, found in files.tree(place):
-            _add(archive, f"{name}{each.removeprefix(place)}".lstrip("/"), found, files.read(each) or b"")
+        for entry_path, child in files.tree(host_path):
+            _add(
+                archive, f"{name}{entry_path.removeprefix(host_path)}".lstrip("/"), child, files.read(entry_path) or b""
+            )
     return buffer.getvalue(), _stat(name, entry)
 
 
-def content(engine: Engine, container: Container, path: str) -> str | None:
+def read_text(engine: Engine, container: Container, path: str) -> str | None:
     """A file's text, None if it does not exist. Files from images are not found."""
-    found = engine.machine.files.read(f"{engine.layer(container)}{path}")
-    return None if found is None else found.decode(errors="replace")
+    raw = engine.machine.files.read(f"{engine.layer(container)}{path}")
+    return None if raw is None else raw.decode(errors="replace")
 
 
 def _add(archive: tarfile.TarFile, name: str, entry: Entry, data: bytes) -> None:

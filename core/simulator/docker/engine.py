@@ -12,7 +12,7 @@ from core.simulator.docker.lifecycle import Lifecycle
 from core.simulator.docker.limits import check_limits
 from core.simulator.docker.networks import Networks
 from core.simulator.docker.published import listener_of
-from core.simulator.docker.records import Body, Container, Kept, Place, Volume, new_id
+from core.simulator.docker.records import Body, Container, Endpoint, Resources, Volume, new_id
 from core.simulator.docker.store import Store, volume_directory
 from core.simulator.kubernetes.kubelet.mounts import Mount
 from core.simulator.machine.ports import Handler
@@ -31,23 +31,25 @@ class Engine:
         self._store = Store(machine.files)
         self.layer = self._store.layer
         self.events = Events(machine.clock)
-        self.containers = {each.id: each for each in self._store.containers()}
-        kept = self._store.others()
-        self.images = Images(kept.images, self._keep_others)
-        self.networks = Networks(kept.networks, machine.clock(), self._keep_others)
-        self.volumes = {volume.name: volume for volume in kept.volumes}
-        self.lifecycle = Lifecycle(machine, self.events, self._store.keep)
+        self.containers = {container.id: container for container in self._store.containers()}
+        resources = self._store.resources()
+        self.images = Images(resources.images, self._save_resources)
+        self.networks = Networks(resources.networks, machine.clock(), self._save_resources)
+        self.volumes = {volume.name: volume for volume in resources.volumes}
+        self.lifecycle = Lifecycle(machine, self.events, self._store.save)
 
-    # ── The engine's own life ─────────────────────────────────────────────────────────────────────────────────────
+    # ── The daemon's lifecycle ────────────────────────────────────────────────────────────────────────────────────
 
-    async def begin(self, bridge: str = "") -> None:
+    async def start_daemon(self, bridge: str = "") -> None:
         """Start the daemon: take over running containers, and start others according to their restart policy.
 
         The default bridge gets the subnet from the settings, unless a container is running (`initNetworkController` in
         moby's daemon/daemon_unix.go).
         """
-        if not any(each.running and each.boot == self.machine.boot_id for each in self.containers.values()):
-            self.networks.move_bridge(bridge)
+        if not any(
+            container.running and container.boot == self.machine.boot_id for container in self.containers.values()
+        ):
+            self.networks.set_bridge_subnet(bridge)
         for container in self._oldest_first():
             if container.running and container.boot == self.machine.boot_id:
                 if not self.lifecycle.published.of(container):
@@ -57,11 +59,11 @@ class Engine:
             if interrupted:
                 container.last.finished, container.last.code = self.machine.clock(), 255
                 container.state = "exited"
-                self._store.keep(container)
+                self._store.save(container)
             if self.lifecycle.should_restart(container, boot=True) and container.runs:
                 await self._start_quietly(container)
 
-    async def end(self) -> None:
+    async def stop_daemon(self) -> None:
         """Stop the daemon and its containers."""
         for container in self._oldest_first():
             await self.lifecycle.stop(container, by_user=False)
@@ -84,12 +86,12 @@ class Engine:
         for container in self.containers.values():
             if bare in (container.name, container.id):
                 return container
-        found = [each for each in self.containers.values() if bare and each.id.startswith(bare)]
-        if len(found) > 1:
+        candidates = [container for container in self.containers.values() if bare and container.id.startswith(bare)]
+        if len(candidates) > 1:
             raise EngineError(400, f"multiple IDs found with provided prefix: {name}")
-        if not found:
+        if not candidates:
             raise no_such("container", name)
-        return found[0]
+        return candidates[0]
 
     def create(self, name: str, body: Body) -> Container:
         """Create a container without starting it.
@@ -102,20 +104,20 @@ class Engine:
         check_limits(body.get("HostConfig") or {}, self.machine.record.spec.processors)
         container = Container(new_id(), name, self.machine.clock(), body, image.id)
         container.name = name or f"simulated_{container.id[:8]}"
-        container.places = _places(container)
-        for network in container.places:
+        container.endpoints = _endpoints(container)
+        for network in container.endpoints:
             self.networks.find(network)
-        self._make_volumes(container)
+        self._create_volumes(container)
         self.containers[container.id] = container
-        self._store.keep(container)
-        self.events.of_container("create", container)
+        self._store.save(container)
+        self.events.publish_container("create", container)
         return container
 
     async def start(self, container: Container) -> bool:
         """Start a container; returns False if it was already running."""
         if container.running:
             return False
-        self.networks.settle(container, self.containers.values())
+        self.networks.assign_addresses(container, self.containers.values())
         await self.lifecycle.start(container)
         return True
 
@@ -124,14 +126,14 @@ class Engine:
         if not container.running and container.state != "restarting":
             return False
         await self.lifecycle.stop(container, signal=signal.removeprefix("SIG"))
-        self.events.of_container("stop", container)
+        self.events.publish_container("stop", container)
         return True
 
     async def restart(self, container: Container) -> None:
         """Restart a container."""
         await self.stop(container)
         await self.start(container)
-        self.events.of_container("restart", container)
+        self.events.publish_container("restart", container)
 
     async def kill(self, container: Container, signal: str) -> None:
         """Send a signal to a container's process. Raises `EngineError` if it is not running."""
@@ -141,12 +143,12 @@ class Engine:
 
     def pause(self, container: Container, *, paused: bool) -> None:
         """Pause or resume a container."""
-        wanted, other = ("running", "paused") if paused else ("paused", "running")
-        if container.state != wanted:
-            raise EngineError(409, f"Container {container.name} is not {wanted}")
-        container.state = "paused" if other == "paused" else "running"
-        self._store.keep(container)
-        self.events.of_container("pause" if paused else "unpause", container)
+        required_state = "running" if paused else "paused"
+        if container.state != required_state:
+            raise EngineError(409, f"Container {container.name} is not {required_state}")
+        container.state = "paused" if paused else "running"
+        self._store.save(container)
+        self.events.publish_container("pause" if paused else "unpause", container)
 
     async def remove(self, container: Container, *, force: bool, volumes: bool) -> None:
         """Remove a container. Raises `EngineError` if it is running, unless `force` is set."""
@@ -159,37 +161,37 @@ class Engine:
         self._store.forget(container)
         for name in container.volumes.values() if volumes else ():
             self.remove_volume(name, force=True)
-        self.events.of_container("destroy", container)
+        self.events.publish_container("destroy", container)
 
     def rename(self, container: Container, name: str) -> None:
         """Rename a container. Raises `EngineError` if the name is invalid or taken."""
         self._check_name(name)
         container.name = name
-        self._store.keep(container)
-        self.events.of_container("rename", container)
+        self._store.save(container)
+        self.events.publish_container("rename", container)
 
     def update(self, container: Container, changes: Body) -> None:
         """Change a container's limits and restart policy."""
         container.body["HostConfig"] = container.host | {key: value for key, value in changes.items() if value}
-        self._store.keep(container)
-        self.events.of_container("update", container)
+        self._store.save(container)
+        self.events.publish_container("update", container)
 
-    def connect(self, container: Container, network: str, place: Place | None) -> None:
-        """Connect a container to a network, or disconnect it if `place` is None."""
+    def connect(self, container: Container, network: str, endpoint: Endpoint | None) -> None:
+        """Connect a container to a network, or disconnect it if `endpoint` is None."""
         name = self.networks.find(network).name
-        if place is None:
-            if name not in container.places:
+        if endpoint is None:
+            if name not in container.endpoints:
                 raise EngineError(403, f"container {container.id} is not connected to network {name}")
-            del container.places[name]
+            del container.endpoints[name]
         else:
-            container.places[name] = place
-            self.networks.settle(container, self.containers.values())
-        self._store.keep(container)
+            container.endpoints[name] = endpoint
+            self.networks.assign_addresses(container, self.containers.values())
+        self._store.save(container)
 
     def listener_at(self, address: str, port: int) -> Handler | None:
         """The handler of a port of the running container with this address, None if there is none."""
         for container in self.containers.values():
-            if container.running and any(place.address == address for place in container.places.values()):
+            if container.running and any(endpoint.address == address for endpoint in container.endpoints.values()):
                 return listener_of(container, port)
         return None
 
@@ -209,8 +211,8 @@ class Engine:
             raise EngineError(400, f'"{name}" includes invalid characters for a local volume name')
         if name not in self.volumes:
             self.volumes[name] = Volume(name, self.machine.clock(), labels)
-            self._store.make_volume(name)
-            self._keep_others()
+            self._store.create_volume(name)
+            self._save_resources()
         return self.volumes[name]
 
     def remove_volume(self, name: str, *, force: bool = False) -> None:
@@ -218,24 +220,24 @@ class Engine:
         if force and name not in self.volumes:
             return
         self.volume(name)
-        users = [each.id for each in self.containers.values() if name in volumes_of(each).values()]
+        users = [container.id for container in self.containers.values() if name in volumes_of(container).values()]
         if users:
             raise EngineError(409, f"remove {name}: volume is in use - [{', '.join(users)}]")
         del self.volumes[name]
-        self._store.drop_volume(name)
-        self._keep_others()
+        self._store.remove_volume(name)
+        self._save_resources()
 
-    # ── Parts ─────────────────────────────────────────────────────────────────────────────────────────────────────
+    # ── Helpers ───────────────────────────────────────────────────────────────────────────────────────────────────
 
     def _check_name(self, name: str) -> None:
         if name and not _NAME.fullmatch(name):
             text = "only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed"
             raise EngineError(400, f"Invalid container name ({name}), {text}")
-        other = next((each for each in self.containers.values() if each.name == name), None)
-        if other is not None:
-            raise name_taken(name, other.id)
+        namesake = next((container for container in self.containers.values() if container.name == name), None)
+        if namesake is not None:
+            raise name_taken(name, namesake.id)
 
-    def _make_volumes(self, container: Container) -> None:
+    def _create_volumes(self, container: Container) -> None:
         for mount in container.host.get("Mounts") or ():
             if mount.get("Type") == "volume":
                 volume = self.create_volume(str(mount.get("Source") or ""), {})
@@ -248,11 +250,11 @@ class Engine:
                 self.create_volume(source, {})
 
     def _oldest_first(self) -> list[Container]:
-        return sorted(self.containers.values(), key=lambda each: each.created)
+        return sorted(self.containers.values(), key=lambda container: container.created)
 
-    def _keep_others(self) -> None:
+    def _save_resources(self) -> None:
         networks = list(self.networks.all.values())
-        self._store.keep_others(Kept(list(self.images.all.values()), networks, list(self.volumes.values())))
+        self._store.save_resources(Resources(list(self.images.all.values()), networks, list(self.volumes.values())))
 
 
 def volumes_of(container: Container) -> dict[str, str]:
@@ -276,15 +278,15 @@ def mounts_of(container: Container) -> list[Mount]:
     return [Mount(target, volume_directory(name), target in read_only) for target, name in volumes]
 
 
-def _places(container: Container) -> dict[str, Place]:
+def _endpoints(container: Container) -> dict[str, Endpoint]:
     mode = container.mode
     endpoints = (container.body.get("NetworkingConfig") or {}).get("EndpointsConfig") or {}
     if mode in ("host", "none") or mode.startswith("container:"):
-        return {mode: Place()} if mode in ("host", "none") else {}
-    return {name: place_of(endpoints.get(name) or {}) for name in endpoints or [mode]}
+        return {mode: Endpoint()} if mode in ("host", "none") else {}
+    return {name: endpoint_of(endpoints.get(name) or {}) for name in endpoints or [mode]}
 
 
-def place_of(endpoint: Body) -> Place:
-    """A container's place in a network, from the endpoint settings of the API."""
-    asked = (endpoint.get("IPAMConfig") or {}).get("IPv4Address") or ""
-    return Place(asked=str(asked), aliases=list(endpoint.get("Aliases") or []))
+def endpoint_of(settings: Body) -> Endpoint:
+    """A container's endpoint in a network, from the endpoint settings of the API."""
+    requested_address = (settings.get("IPAMConfig") or {}).get("IPv4Address") or ""
+    return Endpoint(requested_address=str(requested_address), aliases=list(settings.get("Aliases") or []))

@@ -8,7 +8,7 @@ from typing import Any
 
 from core.simulator.docker.records import Body, Container
 
-_LATE = 256
+_MAX_PENDING = 256
 """The largest number of events that wait for a listener. Further events are dropped for it."""
 
 
@@ -19,22 +19,22 @@ class Events:
         self._clock = clock
         self._listeners: set[asyncio.Queue[Body]] = set()
 
-    def listen(self) -> asyncio.Queue[Body]:
-        """Start to listen; returns the queue for new events."""
-        queue: asyncio.Queue[Body] = asyncio.Queue(_LATE)
+    def subscribe(self) -> asyncio.Queue[Body]:
+        """Subscribe; returns the queue for new events."""
+        queue: asyncio.Queue[Body] = asyncio.Queue(_MAX_PENDING)
         self._listeners.add(queue)
         return queue
 
-    def leave(self, queue: asyncio.Queue[Body]) -> None:
-        """Stop listening."""
+    def unsubscribe(self, queue: asyncio.Queue[Body]) -> None:
+        """End a subscription."""
         self._listeners.discard(queue)
 
-    def of_container(self, action: str, container: Container, **more: str) -> None:
+    def publish_container(self, action: str, container: Container, **extra_attributes: str) -> None:
         """Publish an event of a container."""
-        attributes = {**container.labels, "image": container.reference, "name": container.name, **more}
-        self.tell("container", action, container.id, attributes)
+        attributes = {**container.labels, "image": container.reference, "name": container.name, **extra_attributes}
+        self.publish("container", action, container.id, attributes)
 
-    def tell(self, kind: str, action: str, id: str, attributes: Mapping[str, str]) -> None:
+    def publish(self, kind: str, action: str, id: str, attributes: Mapping[str, str]) -> None:
         """Publish an event."""
         now = self._clock()
         actor = {"ID": id, "Attributes": dict(attributes)}
@@ -67,7 +67,7 @@ def _matches(event: Body, name: str, value: str) -> bool:
     return True
 
 
-def has_label(labels: Mapping[str, str], wanted: str) -> bool:
+def has_label(labels: Mapping[str, str], selector: str) -> bool:
     """Whether a label matches "NAME" or "NAME=VALUE"."""
-    name, equals, value = wanted.partition("=")
+    name, equals, value = selector.partition("=")
     return name in labels and (not equals or labels[name] == value)

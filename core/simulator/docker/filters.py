@@ -20,8 +20,8 @@ Tests = Mapping[str, Callable[[Record, str], bool]]
 def read_filters(text: str | None) -> Filters:
     """Parse the query's `filters`: lists of values, or mappings from old clients. Raises `EngineError`."""
     try:
-        found = json.loads(text or "{}")
-        return {name: [str(value) for value in values] for name, values in found.items()}
+        document = json.loads(text or "{}")
+        return {name: [str(value) for value in values] for name, values in document.items()}
     except (ValueError, TypeError, AttributeError) as error:
         raise EngineError(400, f"invalid filters: {error}") from error
 
@@ -35,34 +35,34 @@ def matches(record: Record, filters: Filters, tests: Tests[Record]) -> bool:
 
 
 CONTAINER: Tests[Container] = {
-    "id": lambda each, value: each.id.startswith(value),
-    "name": lambda each, value: re.search(value, f"/{each.name}") is not None,
-    "label": lambda each, value: has_label(each.labels, value),
-    "status": lambda each, value: each.state == value,
-    "exited": lambda each, value: each.state == "exited" and str(each.last.code) == value,
-    "ancestor": lambda each, value: (
-        familiar_name(each.reference) == familiar_name(value) or each.image.startswith(value)
+    "id": lambda container, value: container.id.startswith(value),
+    "name": lambda container, value: re.search(value, f"/{container.name}") is not None,
+    "label": lambda container, value: has_label(container.labels, value),
+    "status": lambda container, value: container.state == value,
+    "exited": lambda container, value: container.state == "exited" and str(container.last.code) == value,
+    "ancestor": lambda container, value: (
+        familiar_name(container.reference) == familiar_name(value) or container.image.startswith(value)
     ),
-    "network": lambda each, value: value in each.places,
-    "volume": lambda each, value: value in each.volumes.values(),
+    "network": lambda container, value: value in container.endpoints,
+    "volume": lambda container, value: value in container.volumes.values(),
 }
 
 IMAGE: Tests[Image] = {
-    "reference": lambda each, value: (
-        any(re.fullmatch(value.replace("*", ".*"), tag) for tag in each.tags) or familiar_name(value) in each.tags
+    "reference": lambda image, value: (
+        any(re.fullmatch(value.replace("*", ".*"), tag) for tag in image.tags) or familiar_name(value) in image.tags
     ),
-    "dangling": lambda each, value: (value in ("1", "true")) == (not each.tags),
-    "label": lambda each, value: False,
+    "dangling": lambda image, value: (value in ("1", "true")) == (not image.tags),
+    "label": lambda image, value: False,
 }
 
 NETWORK: Tests[Network] = {
-    "id": lambda each, value: each.id.startswith(value),
-    "name": lambda each, value: re.search(value, each.name) is not None,
-    "label": lambda each, value: has_label(each.labels, value),
-    "driver": lambda each, value: each.driver == value,
+    "id": lambda network, value: network.id.startswith(value),
+    "name": lambda network, value: re.search(value, network.name) is not None,
+    "label": lambda network, value: has_label(network.labels, value),
+    "driver": lambda network, value: network.driver == value,
 }
 
 VOLUME: Tests[Volume] = {
-    "name": lambda each, value: re.search(value, each.name) is not None,
-    "label": lambda each, value: has_label(each.labels, value),
+    "name": lambda volume, value: re.search(value, volume.name) is not None,
+    "label": lambda volume, value: has_label(volume.labels, value),
 }

@@ -24,27 +24,27 @@ def familiar_name(reference: str) -> str:
 class Images:
     """The images by id."""
 
-    def __init__(self, kept: list[Image], changed: Callable[[], None]) -> None:
-        self.all = {image.id: image for image in kept}
+    def __init__(self, stored: list[Image], changed: Callable[[], None]) -> None:
+        self.all = {image.id: image for image in stored}
         self._changed = changed
 
     def find(self, name: str) -> Image:
         """Find an image by name, id or the start of its id. Raises `EngineError` 404."""
-        wanted, bare = familiar_name(name), name.removeprefix("sha256:")
+        reference, bare = familiar_name(name), name.removeprefix("sha256:")
         for image in self.all.values():
-            if wanted in image.tags or (bare and image.id.removeprefix("sha256:").startswith(bare)):
+            if reference in image.tags or (bare and image.id.removeprefix("sha256:").startswith(bare)):
                 return image
-        raise no_such("image", name if name.startswith("sha256:") else wanted)
+        raise no_such("image", name if name.startswith("sha256:") else reference)
 
     def check(self, reference: str) -> None:
         """Raise `EngineError` if the registry would refuse the image. Called before the response starts."""
         if is_invalid(reference):
             raise EngineError(400, "invalid reference format")
-        trouble = pull_problem(reference)
-        if not trouble:
+        problem = pull_problem(reference)
+        if not problem:
             return
         repository, _, tag = familiar_name(reference).rpartition(":")
-        if "no such host" in trouble:
+        if "no such host" in problem:
             host = reference.partition("/")[0]
             raise EngineError(500, f'Get "https://{host}/v2/": dial tcp: lookup {host}: no such host')
         if pull_problem(repository):
@@ -57,15 +57,15 @@ class Images:
         """Pull an image; yields the engine's progress messages."""
         name, identity = familiar_name(reference), image_id(reference)
         repository, _, tag = name.rpartition(":")
-        known = identity in self.all
+        is_present = identity in self.all
         yield {"status": f"Pulling from {repository if '/' in repository else f'library/{repository}'}", "id": tag}
         layers = [hashlib.sha256(f"{identity}{number}".encode()).hexdigest()[:12] for number in range(_LAYERS)]
-        if not known:
-            yield from _downloaded(layers, size_of(reference))
+        if not is_present:
+            yield from _download_progress(layers, size_of(reference))
         self.add(reference)
         yield {"status": f"Digest: {identity}"}
-        said = "Image is up to date for" if known else "Downloaded newer image for"
-        yield {"status": f"Status: {said} {name}"}
+        outcome = "Image is up to date for" if is_present else "Downloaded newer image for"
+        yield {"status": f"Status: {outcome} {name}"}
 
     def add(self, reference: str) -> Image:
         """Add an image with a name, and remove the name from other images."""
@@ -90,9 +90,9 @@ class Images:
         if image.id in used and not force:
             text = f'unable to remove repository reference "{name}" (must force)'
             raise EngineError(409, f"conflict: {text} - a container is using its referenced image {image.id[7:19]}")
-        gone = [familiar_name(name)] if familiar_name(name) in image.tags else list(image.tags)
-        image.tags = [tag for tag in image.tags if tag not in gone]
-        changes: list[Body] = [{"Untagged": tag} for tag in gone]
+        removed_tags = [familiar_name(name)] if familiar_name(name) in image.tags else list(image.tags)
+        image.tags = [tag for tag in image.tags if tag not in removed_tags]
+        changes: list[Body] = [{"Untagged": tag} for tag in removed_tags]
         if not image.tags:
             del self.all[image.id]
             changes.append({"Deleted": image.id})
@@ -100,18 +100,18 @@ class Images:
         return changes
 
 
-def _downloaded(layers: list[str], size: int) -> Iterator[Body]:
+def _download_progress(layers: list[str], size: int) -> Iterator[Body]:
     for layer in layers:
         yield {"status": "Pulling fs layer", "progressDetail": {}, "id": layer}
     for layer in layers:
         total = size // len(layers)
         for part in (4, 2, 1):
-            done = total // part
+            downloaded = total // part
             bar = "=" * (50 // part) + ">"
-            progress = f"[{bar:<51}] {done / 1e6:.1f}MB/{total / 1e6:.1f}MB"
+            progress = f"[{bar:<51}] {downloaded / 1e6:.1f}MB/{total / 1e6:.1f}MB"
             yield {
                 "status": "Downloading",
-                "progressDetail": {"current": done, "total": total},
+                "progressDetail": {"current": downloaded, "total": total},
                 "progress": progress,
                 "id": layer,
             }

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from core.simulator.docker.errors import EngineError
 from core.simulator.docker.events import Events
 from core.simulator.docker.output import program_of
-from core.simulator.docker.published import Published
+from core.simulator.docker.published import PublishedPorts
 from core.simulator.docker.records import KILLED, TERMINATED, Container, Run
 from core.simulator.kubernetes.kubelet.images import FOREVER, behaviour, lifetime
 
@@ -17,14 +17,14 @@ if TYPE_CHECKING:
     from core.simulator.machine.machine import Machine
 
 _START, _STOP = 0.03, 0.03
-_FIRST_DELAY, _LONGEST_DELAY, _RESET_AFTER = 0.1, 60.0, 10.0
+_FIRST_DELAY, _MAX_DELAY, _RESET_AFTER = 0.1, 60.0, 10.0
 """Seconds before a restart: the first, the longest, and the run time that resets the delay. It doubles each time."""
 
-_SHORTEST = 0.1
+_MIN_RUN_SECONDS = 0.1
 """The shortest run in seconds, so that there is time for its output."""
 
-_KEPT_RUNS = 20
-_DEADLY = {"KILL": KILLED, "9": KILLED, "TERM": TERMINATED, "15": TERMINATED, "INT": 130, "2": 130, "QUIT": 131}
+_MAX_RUNS = 20
+_FATAL_SIGNALS = {"KILL": KILLED, "9": KILLED, "TERM": TERMINATED, "15": TERMINATED, "INT": 130, "2": 130, "QUIT": 131}
 """Signals that end a process, with the resulting exit status."""
 
 
@@ -35,7 +35,7 @@ class Lifecycle:
         self._machine = machine
         self._events = events
         self._changed = changed
-        self.published = Published(machine)
+        self.published = PublishedPorts(machine)
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._ended: dict[str, asyncio.Event] = {}
 
@@ -48,17 +48,17 @@ class Lifecycle:
             container.error = error.message
             self._changed(container)
             raise
-        container.runs = [*container.runs[1 - _KEPT_RUNS :], Run(self._machine.clock())]
+        container.runs = [*container.runs[1 - _MAX_RUNS :], Run(self._machine.clock())]
         container.state, container.stopped, container.error = "running", False, ""
         container.boot = self._machine.boot_id
         self._changed(container)
-        self._events.of_container("start", container)
-        self._follow(container)
+        self._events.publish_container("start", container)
+        self._schedule_exit(container)
 
     async def adopt(self, container: Container) -> None:
         """Continue a container that was running when the simulator stopped."""
         await self.published.open(container)
-        self._follow(container)
+        self._schedule_exit(container)
 
     async def stop(self, container: Container, *, signal: str = "TERM", by_user: bool = True) -> None:
         """Stop a container in any state. If stopped `by_user`, it is not restarted."""
@@ -68,7 +68,7 @@ class Lifecycle:
             # Servers exit with status 0 on SIGTERM; other programs do not handle the signal.
             serves = signal == "TERM" and behaviour(container.reference).serves
             await asyncio.sleep(_STOP * self._machine.world.pace if signal != "KILL" else 0)
-            self._end(container, 0 if serves else _DEADLY.get(signal, TERMINATED))
+            self._end(container, 0 if serves else _FATAL_SIGNALS.get(signal, TERMINATED))
         elif container.state == "restarting":
             container.state = "exited"
             self._changed(container)
@@ -76,11 +76,11 @@ class Lifecycle:
     async def signal(self, container: Container, name: str) -> None:
         """Send a signal. Signals that do not end a process have no effect."""
         short = name.removeprefix("SIG")
-        self._events.of_container("kill", container, signal=short)
-        if short not in _DEADLY:
+        self._events.publish_container("kill", container, signal=short)
+        if short not in _FATAL_SIGNALS:
             return
         self._cancel(container)
-        self._end(container, _DEADLY[short])
+        self._end(container, _FATAL_SIGNALS[short])
         if short not in ("KILL", "9"):
             self._restart_later(container)
         else:
@@ -93,15 +93,15 @@ class Lifecycle:
 
     def should_restart(self, container: Container, *, boot: bool = False) -> bool:
         """Whether the restart policy starts the container after its exit, or when the engine starts (`boot`)."""
-        name, most = container.policy
+        name, max_restarts = container.policy
         match name:
             case "always":
                 return boot or not container.stopped
             case "unless-stopped":
                 return not container.stopped
             case "on-failure":
-                left = not most or container.restarts < most
-                return bool(container.last.code) and not container.stopped and left
+                may_retry = not max_restarts or container.restarts < max_restarts
+                return bool(container.last.code) and not container.stopped and may_retry
         return False
 
     def forget(self, container: Container) -> None:
@@ -111,16 +111,18 @@ class Lifecycle:
         if waiting := self._ended.pop(container.id, None):
             waiting.set()
 
-    def _follow(self, container: Container) -> None:
+    def _schedule_exit(self, container: Container) -> None:
         self._cancel(container)
         seconds, status = lifetime(program_of(container), once=False, init=False)
         if seconds == FOREVER:
             return
-        left = container.last.started + max(_SHORTEST, seconds) * self._machine.world.pace - self._machine.clock()
-        work = self._until_its_end(container, max(0.0, left), status)
+        left = (
+            container.last.started + max(_MIN_RUN_SECONDS, seconds) * self._machine.world.pace - self._machine.clock()
+        )
+        work = self._exit_after(container, max(0.0, left), status)
         self._tasks[container.id] = self._machine.spawn(work, f"container {container.name}")
 
-    async def _until_its_end(self, container: Container, seconds: float, status: int) -> None:
+    async def _exit_after(self, container: Container, seconds: float, status: int) -> None:
         await asyncio.sleep(seconds)
         while container.state == "paused":
             await asyncio.sleep(0.1)
@@ -150,7 +152,7 @@ class Lifecycle:
         run.finished, run.code = self._machine.clock(), status
         container.state = "exited"
         self._changed(container)
-        self._events.of_container("die", container, exitCode=str(status))
+        self._events.publish_container("die", container, exitCode=str(status))
         if waiting := self._ended.pop(container.id, None):
             waiting.set()
 
@@ -166,4 +168,4 @@ def _delay(container: Container) -> float:
         if run.finished - run.started >= _RESET_AFTER:
             break
         short += 1
-    return float(min(_LONGEST_DELAY, _FIRST_DELAY * 2 ** max(0, short - 1)))
+    return float(min(_MAX_DELAY, _FIRST_DELAY * 2 ** max(0, short - 1)))

@@ -7,12 +7,12 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from dataclasses import dataclass
 
 from core.simulator.docker.records import Body, Container, Run
-from core.simulator.kubernetes.kubelet.log import RunLog, nano_stamp
+from core.simulator.kubernetes.kubelet.log import RunLog, format_nano_time
 from core.simulator.kubernetes.kubelet.log_style import log_style_of
 
 STDOUT, STDERR = 1, 2
-_LOOK = 0.1
-_PIECE = 16 * 1024
+_POLL_INTERVAL = 0.1
+_MAX_CHUNK_BYTES = 16 * 1024
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,14 +22,14 @@ class Line:
     time: float
     text: str
 
-    def framed(self, *, tty: bool, timestamps: bool) -> bytes:
+    def encode(self, *, tty: bool, timestamps: bool) -> bytes:
         """The line in the API's format: with a header of stream and size, unless it comes from a terminal.
 
         A long line is split into pieces, each with the line's time (`copySrc` in moby's daemon/logger/copier.go).
         """
-        stamp = f"{nano_stamp(self.time)} ".encode() if timestamps else b""
+        stamp = f"{format_nano_time(self.time)} ".encode() if timestamps else b""
         data = self.text.encode()
-        pieces = [data[begin : begin + _PIECE] for begin in range(0, len(data) or 1, _PIECE)]
+        pieces = [data[begin : begin + _MAX_CHUNK_BYTES] for begin in range(0, len(data) or 1, _MAX_CHUNK_BYTES)]
         pieces[-1] += b"\n"
         return b"".join(stamp + piece if tty else frame(STDOUT, stamp + piece) for piece in pieces)
 
@@ -52,14 +52,14 @@ async def follow_lines(container: Container, clock: Callable[[], float], since: 
     """Yield the lines after a time as they are written, until the container stops, even for a moment."""
     run = container.last.started
     while True:
-        resting = not container.running and container.state != "restarting"
-        now, ends = clock(), resting or container.last.started != run
+        stopped = not container.running and container.state != "restarting"
+        now, ends = clock(), stopped or container.last.started != run
         for line in read_lines(container, now, since):
             yield line
         if ends:
             return
         since = now
-        await asyncio.sleep(_LOOK)
+        await asyncio.sleep(_POLL_INTERVAL)
 
 
 def program_of(container: Container) -> Body:

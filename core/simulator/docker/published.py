@@ -35,7 +35,7 @@ class Binding:
         return f"{self.inside}/{self.protocol}"
 
 
-class Published:
+class PublishedPorts:
     """The published ports of running containers."""
 
     def __init__(self, machine: Machine) -> None:
@@ -50,7 +50,7 @@ class Published:
         """Publish a container's ports. Raises `EngineError` and publishes none if one is in use."""
         bound = self._bound.setdefault(container.id, {})
         try:
-            for binding in self._wanted(container):
+            for binding in self._requested_bindings(container):
                 bound[binding] = await self._listen(container, binding)
         except EngineError:
             self.close(container)
@@ -72,35 +72,37 @@ class Published:
                     listener.close()
         self._bound.clear()
 
-    def _wanted(self, container: Container) -> list[Binding]:
+    def _requested_bindings(self, container: Container) -> list[Binding]:
         bindings: Body = container.host.get("PortBindings") or {}
-        found: list[Binding] = []
-        for key, places in bindings.items():
-            inside, _, protocol = key.partition("/")
-            for place in places or [{}]:
-                number = int(place.get("HostPort") or 0) or self._free({each.host for each in found})
-                loopback = place.get("HostIp") in LOOPBACK
-                found.append(Binding(number, int(inside), protocol or "tcp", loopback))
-        return found
+        requested: list[Binding] = []
+        for key, host_bindings in bindings.items():
+            container_port, _, protocol = key.partition("/")
+            for host_binding in host_bindings or [{}]:
+                number = int(host_binding.get("HostPort") or 0) or self._free_port(
+                    {binding.host for binding in requested}
+                )
+                loopback = host_binding.get("HostIp") in LOOPBACK
+                requested.append(Binding(number, int(container_port), protocol or "tcp", loopback))
+        return requested
 
-    def _free(self, besides: set[int]) -> int:
-        taken = besides | {binding.host for bound in self._bound.values() for binding in bound}
-        return next(number for number in range(_FIRST_FREE, 65536) if number not in taken)
+    def _free_port(self, reserved: set[int]) -> int:
+        used_ports = reserved | {binding.host for bound in self._bound.values() for binding in bound}
+        return next(number for number in range(_FIRST_FREE, 65536) if number not in used_ports)
 
     async def _listen(self, container: Container, binding: Binding) -> Any:
-        place = f"0.0.0.0:{binding.host}"
-        others = (each for bound in self._bound.values() for each, listener in bound.items())
-        if any((each.host, each.protocol) == (binding.host, binding.protocol) for each in others):
-            raise port_taken(container.name, place, by_docker=True)
+        address = f"0.0.0.0:{binding.host}"
+        published = (existing for bound in self._bound.values() for existing, listener in bound.items())
+        if any((existing.host, existing.protocol) == (binding.host, binding.protocol) for existing in published):
+            raise port_taken(container.name, address, by_docker=True)
         if binding.protocol == "tcp" and self._machine.ports.at(binding.host, inside=True) is not None:
-            raise port_taken(container.name, place, by_docker=False)
+            raise port_taken(container.name, address, by_docker=False)
         try:
             listener = await self._open(container, binding)
         except OSError as error:
-            raise port_taken(container.name, place, by_docker=False) from error
+            raise port_taken(container.name, address, by_docker=False) from error
         if binding.protocol == "tcp":
-            behind = _behind(container, binding.inside)
-            self._machine.ports.listen(binding.host, behind, loopback=binding.loopback)
+            proxy = _proxy_to(container, binding.inside)
+            self._machine.ports.listen(binding.host, proxy, loopback=binding.loopback)
         return listener
 
     async def _open(self, container: Container, binding: Binding) -> Any:
@@ -111,12 +113,12 @@ class Published:
             loop = asyncio.get_running_loop()
             answering = _Datagrams(server_identity(container))
             return (await loop.create_datagram_endpoint(lambda: answering, local_addr=(address, binding.host)))[0]
-        return await asyncio.start_server(self._connected(_behind(container, binding.inside)), address, binding.host)
+        return await asyncio.start_server(self._connected(_proxy_to(container, binding.inside)), address, binding.host)
 
-    def _connected(self, behind: Handler) -> Any:
+    def _connected(self, proxy: Handler) -> Any:
         async def connected(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
             with self._machine.world.usage.connection(), contextlib.suppress(OSError):
-                await behind(reader, writer)
+                await proxy(reader, writer)
             writer.close()
 
         return connected
@@ -131,22 +133,22 @@ def listener_of(container: Container, port: int) -> Handler | None:
     """The handler of a port inside a container, None if nothing listens there."""
     exposed = [key.partition("/")[0] for key in container.body.get("ExposedPorts") or {}]
     ports = [{"containerPort": int(number)} for number in exposed]
-    known = listens_on({"image": container.reference, "ports": ports})
-    return handler(server_identity(container)) if known is None or port in known else None
+    open_ports = listens_on({"image": container.reference, "ports": ports})
+    return handler(server_identity(container)) if open_ports is None or port in open_ports else None
 
 
-def _behind(container: Container, port: int) -> Handler:
+def _proxy_to(container: Container, port: int) -> Handler:
     """The host's proxy: it accepts every connection, and closes it if nothing listens in the container."""
 
-    async def nobody(reader: Reader, writer: Writer) -> None:
+    async def close_at_once(reader: Reader, writer: Writer) -> None:
         writer.close()
 
-    return listener_of(container, port) or nobody
+    return listener_of(container, port) or close_at_once
 
 
 class _Datagrams(asyncio.DatagramProtocol):
-    def __init__(self, who: Application) -> None:
-        self._who = who
+    def __init__(self, application: Application) -> None:
+        self._application = application
         self._transport: asyncio.DatagramTransport | None = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -155,4 +157,4 @@ class _Datagrams(asyncio.DatagramProtocol):
 
     def datagram_received(self, data: bytes, addr: Any) -> None:
         if self._transport is not None:
-            self._transport.sendto(datagram(self._who, data), addr)
+            self._transport.sendto(datagram(self._application, data), addr)

@@ -27,18 +27,18 @@ class Run(msgspec.Struct):
     code: int = 0
 
 
-class Place(msgspec.Struct):
-    """A container's place in a network. `asked` is the requested address, empty for any."""
+class Endpoint(msgspec.Struct):
+    """A container's endpoint in a network; `requested_address` is empty for any address."""
 
     address: str = ""
-    asked: str = ""
+    requested_address: str = msgspec.field(name="asked", default="")  # its key in the records of all releases
     aliases: list[str] = []
 
 
 class Container(msgspec.Struct):
     """A container. `body` is its creation request, `boot` the id of the machine's boot in which it was last started.
 
-    `stopped` means stopped by a user; `places` are its networks, `volumes` its anonymous volumes by path.
+    `stopped` means stopped by a user; `endpoints` are by network, `volumes` are its anonymous volumes by path.
     """
 
     id: str
@@ -52,14 +52,14 @@ class Container(msgspec.Struct):
     restarts: int = 0
     boot: str = ""
     error: str = ""
-    places: dict[str, Place] = {}
+    endpoints: dict[str, Endpoint] = msgspec.field(name="places", default_factory=dict)  # its key in all releases
     volumes: dict[str, str] = {}
 
     @property
     def host(self) -> Body:
         """Its HostConfig."""
-        found: Body = self.body.get("HostConfig") or {}
-        return found
+        host_config: Body = self.body.get("HostConfig") or {}
+        return host_config
 
     @property
     def reference(self) -> str:
@@ -127,7 +127,7 @@ class Volume(msgspec.Struct):
     labels: dict[str, str] = {}
 
 
-class Kept(msgspec.Struct):
+class Resources(msgspec.Struct):
     """All other records: images, networks and volumes."""
 
     images: list[Image] = []

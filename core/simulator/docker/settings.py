@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 from urllib.parse import urlsplit
 
-_KNOWN = {
+_KNOWN_KEYS = {
     "bip", "bridge", "cgroup-parent", "data-root", "debug", "default-address-pools", "default-runtime", "dns",
     "exec-opts", "experimental", "features", "fixed-cidr", "hosts", "icc", "insecure-registries", "ip", "ip-forward",
     "ip-masq", "iptables", "ipv6", "labels", "live-restore", "log-driver", "log-level", "log-opts",
@@ -18,17 +18,17 @@ _KNOWN = {
 _DOMAIN = re.compile(r"[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?(\.[a-zA-Z0-9]([a-zA-Z0-9-]*[a-zA-Z0-9])?)*(:[0-9]+)?")
 
 
-def refusal(settings: Mapping[str, Any]) -> str:
+def settings_error(settings: Mapping[str, Any]) -> str:
     """The error with which dockerd refuses to start with these settings, empty if they are valid."""
-    return next(_refusals(settings), "")
+    return next(_errors(settings), "")
 
 
-def _refusals(settings: Mapping[str, Any]) -> Iterator[str]:
+def _errors(settings: Mapping[str, Any]) -> Iterator[str]:
     """`findConfigurationConflicts` in daemon/config/config.go, then `newServiceConfig` in registry/config.go."""
-    if unknown := sorted(settings.keys() - _KNOWN):
+    if unknown := sorted(settings.keys() - _KNOWN_KEYS):
         yield f"the following directives don't match any configuration option: {', '.join(unknown)}"
     for mirror in settings.get("registry-mirrors", ()):
-        yield from _mirror(mirror)
+        yield from _mirror_errors(mirror)
     for registry in settings.get("insecure-registries", ()):
         address = registry[1:].partition("]")[0] if registry.startswith("[") else registry
         if not _DOMAIN.fullmatch(registry) and not _is_network(address):
@@ -37,7 +37,7 @@ def _refusals(settings: Mapping[str, Any]) -> Iterator[str]:
         yield f"invalid CIDR address: {settings['bip']}"
 
 
-def _mirror(mirror: str) -> Iterator[str]:
+def _mirror_errors(mirror: str) -> Iterator[str]:
     """`ValidateMirror` in registry/config.go."""
     parts = urlsplit(mirror)
     if parts.scheme not in ("http", "https"):

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from core.simulator.docker.engine import volumes_of
 from core.simulator.docker.networks import gateway_of
-from core.simulator.docker.records import Body, Container, Image, Network, Place, Volume
+from core.simulator.docker.records import Body, Container, Endpoint, Image, Network, Volume
 from core.simulator.docker.store import ROOT
 
 if TYPE_CHECKING:
@@ -17,11 +17,11 @@ if TYPE_CHECKING:
     from core.simulator.docker.published import Binding
 
 _NEVER = "0001-01-01T00:00:00Z"
-_STARTING = 0.3
+_HEALTH_START_SECONDS = 0.3
 """Seconds from the start of a container until its health check succeeds."""
 
 
-def moment(seconds: float) -> str:
+def format_time(seconds: float) -> str:
     """A time in the engine's format."""
     if not seconds:
         return _NEVER
@@ -55,7 +55,7 @@ def container_details(engine: Engine, container: Container) -> Body:
     defaults = {"Hostname": container.id[:12], "Tty": False, "OpenStdin": False, "Env": [], "Cmd": None}
     return {
         "Id": container.id,
-        "Created": moment(container.created),
+        "Created": format_time(container.created),
         "Path": command[0],
         "Args": command[1:],
         "State": _state(container, engine.machine.clock()),
@@ -79,10 +79,12 @@ def status(container: Container, now: float) -> str:
         case "created":
             return "Created"
         case "running" | "paused":
-            word = health(container, now)
-            shown = f" ({'health: starting' if word == 'starting' else word})" if word else ""
-            shown += " (Paused)" if container.state == "paused" else ""
-            return f"Up {_ago(now - run.started)}{shown}"
+            health_status = health(container, now)
+            suffix = (
+                f" ({'health: starting' if health_status == 'starting' else health_status})" if health_status else ""
+            )
+            suffix += " (Paused)" if container.state == "paused" else ""
+            return f"Up {_ago(now - run.started)}{suffix}"
         case "restarting":
             return f"Restarting ({run.code}) {_ago(now - run.finished)} ago"
     return f"Exited ({run.code}) {_ago(now - run.finished)} ago"
@@ -93,12 +95,12 @@ def health(container: Container, now: float) -> str:
     test = (container.body.get("Healthcheck") or {}).get("Test") or ["NONE"]
     if test[0] == "NONE" or not container.running:
         return ""
-    return "healthy" if now - container.last.started >= _STARTING else "starting"
+    return "healthy" if now - container.last.started >= _HEALTH_START_SECONDS else "starting"
 
 
 def image_row(image: Image, containers: Sequence[Container]) -> Body:
     """An image as an entry of a list."""
-    users = sum(each.image == image.id for each in containers)
+    users = sum(container.image == image.id for container in containers)
     return {
         "Id": image.id,
         "ParentId": "",
@@ -118,7 +120,7 @@ def image_details(image: Image) -> Body:
         "Id": image.id,
         "RepoTags": image.tags,
         "RepoDigests": _digests(image),
-        "Created": moment(image.created),
+        "Created": format_time(image.created),
         "Architecture": "amd64",
         "Os": "linux",
         "Size": image.size,
@@ -127,37 +129,37 @@ def image_details(image: Image) -> Body:
     }
 
 
-def network(engine: Engine, known: Network) -> Body:
+def network(engine: Engine, record: Network) -> Body:
     """A network and its running containers."""
-    pools = [{"Subnet": known.subnet, "Gateway": gateway_of(known)}] if known.subnet else []
-    inside = {
-        each.id: {"Name": each.name, "IPv4Address": f"{each.places[known.name].address}/16"}
-        for each in engine.containers.values()
-        if each.running and known.name in each.places
+    pools = [{"Subnet": record.subnet, "Gateway": gateway_of(record)}] if record.subnet else []
+    attached = {
+        container.id: {"Name": container.name, "IPv4Address": f"{container.endpoints[record.name].address}/16"}
+        for container in engine.containers.values()
+        if container.running and record.name in container.endpoints
     }
     return {
-        "Id": known.id,
-        "Name": known.name,
-        "Created": moment(known.created),
+        "Id": record.id,
+        "Name": record.name,
+        "Created": format_time(record.created),
         "Scope": "local",
-        "Driver": known.driver,
+        "Driver": record.driver,
         "EnableIPv6": False,
         "Internal": False,
         "IPAM": {"Driver": "default", "Config": pools},
-        "Containers": inside,
+        "Containers": attached,
         "Options": {},
-        "Labels": known.labels,
+        "Labels": record.labels,
     }
 
 
-def volume(known: Volume) -> Body:
+def volume(record: Volume) -> Body:
     """A volume."""
     return {
-        "Name": known.name,
+        "Name": record.name,
         "Driver": "local",
-        "Mountpoint": f"{ROOT}/volumes/{known.name}/_data",
-        "CreatedAt": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(known.created)),
-        "Labels": known.labels,
+        "Mountpoint": f"{ROOT}/volumes/{record.name}/_data",
+        "CreatedAt": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(record.created)),
+        "Labels": record.labels,
         "Options": {},
         "Scope": "local",
     }
@@ -165,7 +167,7 @@ def volume(known: Volume) -> Body:
 
 def _state(container: Container, now: float) -> Body:
     run = container.last
-    found: Body = {
+    state: Body = {
         "Status": container.state,
         "Running": container.running,
         "Paused": container.state == "paused",
@@ -175,43 +177,46 @@ def _state(container: Container, now: float) -> Body:
         "Pid": 1000 + int(container.id[:4], 16) if container.running else 0,
         "ExitCode": run.code,
         "Error": container.error,
-        "StartedAt": moment(run.started),
-        "FinishedAt": moment(run.finished),
+        "StartedAt": format_time(run.started),
+        "FinishedAt": format_time(run.finished),
     }
-    word = health(container, now)
-    return found | ({"Health": {"Status": word, "FailingStreak": 0, "Log": []}} if word else {})
+    health_status = health(container, now)
+    return state | ({"Health": {"Status": health_status, "FailingStreak": 0, "Log": []}} if health_status else {})
 
 
 def _network_settings(engine: Engine, container: Container) -> Body:
     ports: Body = dict.fromkeys(container.body.get("ExposedPorts") or {})
     for binding in engine.lifecycle.published.of(container):
-        place = {"HostIp": "127.0.0.1" if binding.loopback else "0.0.0.0", "HostPort": str(binding.host)}
-        ports[binding.key] = [*(ports.get(binding.key) or []), place]
+        host_binding = {"HostIp": "127.0.0.1" if binding.loopback else "0.0.0.0", "HostPort": str(binding.host)}
+        ports[binding.key] = [*(ports.get(binding.key) or []), host_binding]
     networks = _networks(engine, container)
     bridge = networks.get("bridge") or {}
     return {"Ports": ports, "Networks": networks, "IPAddress": bridge.get("IPAddress", "")}
 
 
 def _networks(engine: Engine, container: Container) -> Body:
-    return {name: _endpoint(engine.networks.find(name), container, place) for name, place in container.places.items()}
-
-
-def _endpoint(known: Network, container: Container, place: Place) -> Body:
-    inside = container.running
     return {
-        "IPAMConfig": {"IPv4Address": place.asked} if place.asked else None,
+        name: _endpoint(engine.networks.find(name), container, endpoint)
+        for name, endpoint in container.endpoints.items()
+    }
+
+
+def _endpoint(record: Network, container: Container, endpoint: Endpoint) -> Body:
+    running = container.running
+    return {
+        "IPAMConfig": {"IPv4Address": endpoint.requested_address} if endpoint.requested_address else None,
         "Links": None,
-        "Aliases": [*place.aliases, container.id[:12]],
-        "NetworkID": known.id,
-        "EndpointID": container.id[::-1] if inside else "",
-        "Gateway": gateway_of(known) if inside else "",
-        "IPAddress": place.address if inside else "",
-        "IPPrefixLen": int(known.subnet.rpartition("/")[2]) if inside and known.subnet else 0,
+        "Aliases": [*endpoint.aliases, container.id[:12]],
+        "NetworkID": record.id,
+        "EndpointID": container.id[::-1] if running else "",
+        "Gateway": gateway_of(record) if running else "",
+        "IPAddress": endpoint.address if running else "",
+        "IPPrefixLen": int(record.subnet.rpartition("/")[2]) if running and record.subnet else 0,
     }
 
 
 def _row_ports(container: Container, bindings: Sequence[Binding]) -> list[Body]:
-    found: list[Body] = [
+    published: list[Body] = [
         {
             "IP": "127.0.0.1" if binding.loopback else "0.0.0.0",
             "PrivatePort": binding.inside,
@@ -222,12 +227,12 @@ def _row_ports(container: Container, bindings: Sequence[Binding]) -> list[Body]:
     ]
     bound = {binding.key for binding in bindings}
     exposed = (key for key in container.body.get("ExposedPorts") or {} if key not in bound and container.running)
-    parted = (key.partition("/") for key in exposed)
-    return found + [{"PrivatePort": int(number), "Type": kind or "tcp"} for number, _, kind in parted]
+    unpublished = (key.partition("/") for key in exposed)
+    return published + [{"PrivatePort": int(number), "Type": kind or "tcp"} for number, _, kind in unpublished]
 
 
 def _mounts(container: Container) -> list[Body]:
-    found: list[Body] = [
+    mounts: list[Body] = [
         {
             "Type": "volume",
             "Name": name,
@@ -242,8 +247,8 @@ def _mounts(container: Container) -> list[Body]:
         source, _, rest = bind.partition(":")
         target, _, mode = rest.partition(":")
         if source.startswith("/"):
-            found.append({"Type": "bind", "Source": source, "Destination": target, "Mode": mode, "RW": mode != "ro"})
-    return found
+            mounts.append({"Type": "bind", "Source": source, "Destination": target, "Mode": mode, "RW": mode != "ro"})
+    return mounts
 
 
 def _digests(image: Image) -> list[str]:

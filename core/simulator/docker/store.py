@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import msgspec
 
-from core.simulator.docker.records import Container, Kept
+from core.simulator.docker.records import Container, Resources
 from core.simulator.machine.files import Files
 
 ROOT = "/var/lib/docker"
 _CONTAINERS = f"{ROOT}/containers"
-_OTHERS = f"{ROOT}/simulated.json"
+_RESOURCES = f"{ROOT}/simulated.json"
 
 
 class Store:
@@ -20,10 +20,10 @@ class Store:
 
     def containers(self) -> list[Container]:
         """The stored containers."""
-        found = (self._files.read(_path(id)) for id in self._files.listing(_CONTAINERS))
-        return [msgspec.json.decode(content, type=Container) for content in found if content]
+        contents = (self._files.read(_path(id)) for id in self._files.listing(_CONTAINERS))
+        return [msgspec.json.decode(content, type=Container) for content in contents if content]
 
-    def keep(self, container: Container) -> None:
+    def save(self, container: Container) -> None:
         """Store a container."""
         self._files.write(_path(container.id), msgspec.json.encode(container), 0o600)
 
@@ -36,20 +36,20 @@ class Store:
         """The directory of the files that were added to a container."""
         return f"{ROOT}/overlay2/{container.id}/diff"
 
-    def others(self) -> Kept:
+    def resources(self) -> Resources:
         """The stored images, networks and volumes."""
-        content = self._files.read(_OTHERS)
-        return msgspec.json.decode(content, type=Kept) if content else Kept()
+        content = self._files.read(_RESOURCES)
+        return msgspec.json.decode(content, type=Resources) if content else Resources()
 
-    def keep_others(self, kept: Kept) -> None:
+    def save_resources(self, resources: Resources) -> None:
         """Store the images, networks and volumes."""
-        self._files.write(_OTHERS, msgspec.json.encode(kept), 0o600)
+        self._files.write(_RESOURCES, msgspec.json.encode(resources), 0o600)
 
-    def make_volume(self, name: str) -> None:
+    def create_volume(self, name: str) -> None:
         """Create a volume's directory."""
         self._files.mkdir(volume_directory(name))
 
-    def drop_volume(self, name: str) -> None:
+    def remove_volume(self, name: str) -> None:
         """Delete a volume and its content."""
         self._files.remove(f"{ROOT}/volumes/{name}")
 

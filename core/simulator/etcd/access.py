@@ -52,8 +52,8 @@ class Access:
 
     def grant(self, role: str, permission: Permission) -> None:
         """Give a role a permission; it replaces an earlier one for the same keys."""
-        kept = [known for known in self.role(role) if known.keys != permission.keys]
-        self.roles[role] = [*kept, permission]
+        remaining = [granted for granted in self.role(role) if granted.keys != permission.keys]
+        self.roles[role] = [*remaining, permission]
         self.revision += 1
 
     def grant_role(self, user: str, role: str) -> None:

@@ -9,7 +9,7 @@ import json
 from collections.abc import Callable, Mapping, MutableMapping
 from dataclasses import dataclass
 
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.etcd.member import Member, cluster_id, member_id
 
 
@@ -19,13 +19,13 @@ class StartFailed(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Configuration:
-    """An etcd process's settings; `roster` maps the initial (or existing) members to their peer URLs."""
+    """An etcd process's settings; `initial_cluster` maps the initial or existing members to their peer URLs."""
 
     name: str
     data: str
     peer: str
     clients: tuple[str, ...]
-    roster: dict[str, str]
+    initial_cluster: dict[str, str]
     existing: bool
     token: str
 
@@ -34,13 +34,13 @@ class Configuration:
         """Read etcd's environment variables (etcd.io, "Configuration options"), with etcd's defaults."""
         name = environ.get("ETCD_NAME", "default")
         peer = environ.get("ETCD_INITIAL_ADVERTISE_PEER_URLS", "http://localhost:2380")
-        roster = environ.get("ETCD_INITIAL_CLUSTER", f"{name}={peer}")
+        members = environ.get("ETCD_INITIAL_CLUSTER", f"{name}={peer}")
         return cls(
             name=name,
             data=environ.get("ETCD_DATA_DIR", f"{name}.etcd"),
             peer=peer,
             clients=tuple(environ.get("ETCD_ADVERTISE_CLIENT_URLS", "http://localhost:2379").split(",")),
-            roster=dict(entry.partition("=")[::2] for entry in roster.split(",")),
+            initial_cluster=dict(entry.partition("=")[::2] for entry in members.split(",")),
             existing=environ.get("ETCD_INITIAL_CLUSTER_STATE", "new") == "existing",
             token=environ.get("ETCD_INITIAL_CLUSTER_TOKEN", "etcd-cluster"),
         )
@@ -60,99 +60,107 @@ class Identity:
     @classmethod
     def read(cls, content: bytes) -> Identity:
         """Parse the file's content."""
-        found = json.loads(content)
-        return cls(int(found["ClusterID"], 16), int(found["NodeID"], 16))
+        document = json.loads(content)
+        return cls(int(document["ClusterID"], 16), int(document["NodeID"], 16))
 
 
-Ensembles = MutableMapping[str, Ensemble]
+EtcdClusters = MutableMapping[str, EtcdCluster]
 """All clusters by id in hexadecimal."""
 
 
-def key_of(ensemble: int) -> str:
-    """A cluster's key in `Ensembles`."""
-    return f"{ensemble:x}"
+def key_of(cluster: int) -> str:
+    """A cluster's key in `EtcdClusters`."""
+    return f"{cluster:x}"
 
 
 def find_member(
     configuration: Configuration,
-    data: Identity | None,
-    ensembles: Ensembles,
-    make: Callable[[str, list[Member]], Ensemble],
+    identity: Identity | None,
+    etcd_clusters: EtcdClusters,
+    create_cluster: Callable[[str, list[Member]], EtcdCluster],
     has_data: Callable[[int], bool],
-) -> tuple[Ensemble, Member | None]:
+) -> tuple[EtcdCluster, Member | None]:
     """Return the process's cluster and its member, None if it was removed. A first start creates both.
 
     Args:
-        make: builds a cluster from a token and its initial members.
+        create_cluster: builds a cluster from a token and its initial members.
         has_data: whether any machine has data of the cluster with this id.
 
     Raises:
         StartFailed: the configuration does not match the existing cluster.
     """
-    if data is not None:
-        return _rejoin(data, ensembles)
-    if configuration.name not in configuration.roster:
+    if identity is not None:
+        return _rejoin(identity, etcd_clusters)
+    if configuration.name not in configuration.initial_cluster:
         raise StartFailed(f"couldn't find local name {configuration.name!r} in the initial cluster configuration")
     return (
-        _join(configuration, ensembles)
+        _join(configuration, etcd_clusters)
         if configuration.existing
-        else _bootstrap(configuration, ensembles, make, has_data)
+        else _bootstrap(configuration, etcd_clusters, create_cluster, has_data)
     )
 
 
-def _rejoin(data: Identity, ensembles: Ensembles) -> tuple[Ensemble, Member | None]:
-    ensemble = ensembles.get(key_of(data.cluster))
-    if ensemble is None:
-        raise StartFailed(f"request cluster ID mismatch: no peer has the local cluster ID {data.cluster:x}")
-    return ensemble, ensemble.members.get(data.member)
+def _rejoin(identity: Identity, etcd_clusters: EtcdClusters) -> tuple[EtcdCluster, Member | None]:
+    etcd_cluster = etcd_clusters.get(key_of(identity.cluster))
+    if etcd_cluster is None:
+        raise StartFailed(f"request cluster ID mismatch: no peer has the local cluster ID {identity.cluster:x}")
+    return etcd_cluster, etcd_cluster.members.get(identity.member)
 
 
 def _bootstrap(
     configuration: Configuration,
-    ensembles: Ensembles,
-    make: Callable[[str, list[Member]], Ensemble],
+    etcd_clusters: EtcdClusters,
+    create_cluster: Callable[[str, list[Member]], EtcdCluster],
     has_data: Callable[[int], bool],
-) -> tuple[Ensemble, Member]:
-    first = [Member(member_id([peer], configuration.token), (peer,)) for peer in configuration.roster.values()]
-    key = key_of(cluster_id(member.id for member in first))
-    own = member_id([configuration.roster[configuration.name]], configuration.token)
-    known = ensembles.get(key)
-    if known is None or not _is_alive(known, has_data):
-        known = ensembles[key] = make(configuration.token, first)
-    member = known.members.get(own)
-    others_run = any(other.up for other in known.members.values() if other.id != own)
-    if member is None or (member.started and others_run):
-        raise StartFailed(f"member {own:x} has already been bootstrapped")
-    return known, member
+) -> tuple[EtcdCluster, Member]:
+    initial_members = [
+        Member(member_id([peer], configuration.token), (peer,)) for peer in configuration.initial_cluster.values()
+    ]
+    key = key_of(cluster_id(member.id for member in initial_members))
+    local_id = member_id([configuration.initial_cluster[configuration.name]], configuration.token)
+    etcd_cluster = etcd_clusters.get(key)
+    if etcd_cluster is None or not _is_alive(etcd_cluster, has_data):
+        etcd_cluster = etcd_clusters[key] = create_cluster(configuration.token, initial_members)
+    member = etcd_cluster.members.get(local_id)
+    peers_running = any(peer_member.up for peer_member in etcd_cluster.members.values() if peer_member.id != local_id)
+    if member is None or (member.started and peers_running):
+        raise StartFailed(f"member {local_id:x} has already been bootstrapped")
+    return etcd_cluster, member
 
 
-def _is_alive(ensemble: Ensemble, has_data: Callable[[int], bool]) -> bool:
+def _is_alive(etcd_cluster: EtcdCluster, has_data: Callable[[int], bool]) -> bool:
     """Whether a process of the cluster runs, or data remains from which one can restart."""
-    return has_data(ensemble.id) or any(member.process for member in ensemble.members.values())
+    return has_data(etcd_cluster.id) or any(member.process for member in etcd_cluster.members.values())
 
 
-def _join(configuration: Configuration, ensembles: Ensembles) -> tuple[Ensemble, Member]:
-    others = {peer for name, peer in configuration.roster.items() if name != configuration.name}
-    ensemble = next((each for each in ensembles.values() if _is_reachable(each, others)), None)
-    if ensemble is None:
+def _join(configuration: Configuration, etcd_clusters: EtcdClusters) -> tuple[EtcdCluster, Member]:
+    peer_urls = {peer for name, peer in configuration.initial_cluster.items() if name != configuration.name}
+    etcd_cluster = next(
+        (candidate for candidate in etcd_clusters.values() if _is_reachable(candidate, peer_urls)), None
+    )
+    if etcd_cluster is None:
         raise StartFailed(
             "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs"
         )
-    _check_roster(configuration, ensemble)
-    return ensemble, next(m for m in ensemble.members.values() if configuration.roster[configuration.name] in m.peers)
+    _check_initial_cluster(configuration, etcd_cluster)
+    return etcd_cluster, next(
+        member
+        for member in etcd_cluster.members.values()
+        if configuration.initial_cluster[configuration.name] in member.peers
+    )
 
 
-def _is_reachable(ensemble: Ensemble, peers: set[str]) -> bool:
-    return any(member.up and peers & set(member.peers) for member in ensemble.members.values())
+def _is_reachable(etcd_cluster: EtcdCluster, peers: set[str]) -> bool:
+    return any(member.up and peers & set(member.peers) for member in etcd_cluster.members.values())
 
 
-def _check_roster(configuration: Configuration, ensemble: Ensemble) -> None:
-    """The roster must be exactly the cluster's (membership/cluster.go, ValidateClusterAndAssignIDs)."""
-    known = [peer for member in ensemble.members.values() for peer in member.peers]
+def _check_initial_cluster(configuration: Configuration, etcd_cluster: EtcdCluster) -> None:
+    """The initial cluster's members must be the actual ones (membership/cluster.go, ValidateClusterAndAssignIDs)."""
+    peer_urls = [peer for member in etcd_cluster.members.values() for peer in member.peers]
     problem = ""
-    if len(known) != len(configuration.roster):
+    if len(peer_urls) != len(configuration.initial_cluster):
         problem = "member count is unequal"
-    elif missing := sorted(set(known) - set(configuration.roster.values())):
+    elif missing := sorted(set(peer_urls) - set(configuration.initial_cluster.values())):
         problem = f"PeerURLs: no match found for existing member ({missing[0]})"
     if problem:
-        raise StartFailed(f"error validating peerURLs {sorted(known)}: {problem}")
+        raise StartFailed(f"error validating peerURLs {sorted(peer_urls)}: {problem}")

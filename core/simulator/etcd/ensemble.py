@@ -16,19 +16,19 @@ from core.simulator.etcd.keys import Keys
 from core.simulator.etcd.member import Member, Process, cluster_id, member_id
 from core.simulator.kubernetes.objects import Objects
 
-MOST_LEARNERS = 1
+MAX_LEARNERS = 1
 """etcd's --max-learners."""
 
 
-CONTACT, SYNC = 0.3, 0.1
+CONTACT_SECONDS, SYNC_SECONDS = 0.3, 0.1
 """Seconds; etcd itself uses 5 seconds and a few tenths of a second.
 
-CONTACT is how long members must have been connected before the strict check counts them as healthy, SYNC how long
-a learner needs to get the leader's log.
+The first is how long members must have been connected before the strict check counts them as healthy, the second how
+long a learner needs to get the leader's log.
 """
 
 
-class Ensemble:
+class EtcdCluster:
     """The members of one cluster. There is a leader, always a running voter, only while a majority of the voters is up.
 
     `keys` is what etcdctl reads and writes; `objects` are the Kubernetes objects stored in this etcd; `pace` is a
@@ -60,7 +60,7 @@ class Ensemble:
         self._leader = 0
         self._watchers: list[Callable[[], None]] = []
 
-    # ── Who is there ──────────────────────────────────────────────────────────────────────────────────────────────
+    # ── Members ───────────────────────────────────────────────────────────────────────────────────────────────────
 
     @property
     def voters(self) -> list[Member]:
@@ -83,12 +83,16 @@ class Ensemble:
 
     def at(self, address: str) -> Member | None:
         """The running member at this machine's address."""
-        found = (m for m in self.members.values() if m.up and m.process and m.process.address == address)
-        return next(found, None)
+        candidates = (
+            member
+            for member in self.members.values()
+            if member.up and member.process and member.process.address == address
+        )
+        return next(candidates, None)
 
     def in_sync(self, member: Member) -> bool:
         """Whether a learner has the leader's log."""
-        return member.up and self._age(member) >= SYNC * self.pace()
+        return member.up and self._age(member) >= SYNC_SECONDS * self.pace()
 
     # ── Processes ─────────────────────────────────────────────────────────────────────────────────────────────────
 
@@ -129,15 +133,15 @@ class Ensemble:
             EtcdError: the peer URL is known, there is a learner already, or too few voters are healthy.
         """
         self.require_leader()
-        known = {peer for member in self.members.values() for peer in member.peers}
+        peer_urls = {peer for member in self.members.values() for peer in member.peers}
         if not learner and not _can_add_voter(self.voters):
             raise EtcdError(errors.NOT_ENOUGH_STARTED)
         # The new member counts as missing, unless it joins a single voter.
         if len(self.voters) > 1 and self._count_healthy(receiver) < quorum(len(self.voters) + 1):
             raise EtcdError(errors.UNHEALTHY)
-        if known & set(peers):
+        if peer_urls & set(peers):
             raise EtcdError(errors.PEER_EXISTS)
-        if learner and sum(member.learner for member in self.members.values()) >= MOST_LEARNERS:
+        if learner and sum(member.learner for member in self.members.values()) >= MAX_LEARNERS:
             raise EtcdError(errors.TOO_MANY_LEARNERS)
         member = Member(member_id(peers, self.token, str(time.time_ns())), tuple(peers), learner=learner)
         self.members[member.id] = member
@@ -166,7 +170,9 @@ class Ensemble:
         """
         self.require_leader()
         member = self._member(id)
-        if any(set(peers) & set(other.peers) for other in self.members.values() if other is not member):
+        if any(
+            set(peers) & set(peer_member.peers) for peer_member in self.members.values() if peer_member is not member
+        ):
             raise EtcdError(errors.PEER_EXISTS)
         member.peers = tuple(peers)
         self.notify()
@@ -213,11 +219,11 @@ class Ensemble:
                 member.name, member.clients = member.process.name, member.process.clients
 
     def _elect(self) -> None:
-        standing = [voter for voter in self.voters if voter.up]
-        if any(voter.id == self._leader for voter in standing):
+        candidates = [voter for voter in self.voters if voter.up]
+        if any(voter.id == self._leader for voter in candidates):
             return
         # The member that has run longest has every entry of the log.
-        self._leader = max(standing, key=lambda voter: (self._age(voter), voter.id)).id
+        self._leader = max(candidates, key=lambda voter: (self._age(voter), voter.id)).id
         self.term += 1
 
     def _member(self, id: int) -> Member:
@@ -235,9 +241,11 @@ class Ensemble:
 
     def _count_healthy(self, receiver: Member) -> int:
         """The number of voters, `receiver` included, that it has been connected to for long enough."""
-        contact = CONTACT * self.pace()
-        own = self._age(receiver)
-        return sum(voter is receiver or (voter.up and min(own, self._age(voter)) >= contact) for voter in self.voters)
+        contact = CONTACT_SECONDS * self.pace()
+        receiver_age = self._age(receiver)
+        return sum(
+            voter is receiver or (voter.up and min(receiver_age, self._age(voter)) >= contact) for voter in self.voters
+        )
 
     def _age(self, member: Member) -> float:
         return self.clock() - member.process.since if member.process else 0.0

@@ -11,7 +11,7 @@ NOT_IN_SYNC = "etcdserver: can only promote a learner member which is in sync wi
 TOO_MANY_LEARNERS = "etcdserver: too many learner members in cluster"
 NO_LEADER = "etcdserver: no leader"
 BAD_TRANSFEREE = "etcdserver: bad leader transferee"
-LEARNER_ASKED = "etcdserver: rpc not supported for learner"
+NOT_FOR_LEARNER = "etcdserver: rpc not supported for learner"
 DEADLINE = "context deadline exceeded"
 
 NO_SPACE = "etcdserver: mvcc: database space exceeded"

@@ -8,7 +8,7 @@ from itertools import islice, takewhile
 
 
 @dataclass(frozen=True, slots=True)
-class Pair:
+class KeyValue:
     """A key and its value, with the store's revisions at creation and at the last change; `version` counts changes."""
 
     key: str
@@ -54,35 +54,35 @@ class Keys:
 
     def __init__(self) -> None:
         self.revision = 1
-        self._pairs: dict[str, Pair] = {}
+        self._pairs: dict[str, KeyValue] = {}
         self._order: list[str] = []
 
     def __len__(self) -> int:
         return len(self._pairs)
 
-    def get(self, wanted: Range) -> list[Pair]:
+    def get(self, key_range: Range) -> list[KeyValue]:
         """The pairs of a range, sorted by key."""
-        first = bisect_left(self._order, wanted.start)
-        return [self._pairs[key] for key in takewhile(wanted.__contains__, islice(self._order, first, None))]
+        first = bisect_left(self._order, key_range.start)
+        return [self._pairs[key] for key in takewhile(key_range.__contains__, islice(self._order, first, None))]
 
     def put(self, key: str, value: str) -> None:
         """Set a key."""
         self.revision += 1
         if key not in self._pairs:
             insort(self._order, key)
-        known = self._pairs.get(key) or Pair(key, value, self.revision, self.revision, 0)
-        self._pairs[key] = replace(known, value=value, modified=self.revision, version=known.version + 1)
+        previous = self._pairs.get(key) or KeyValue(key, value, self.revision, self.revision, 0)
+        self._pairs[key] = replace(previous, value=value, modified=self.revision, version=previous.version + 1)
 
-    def delete(self, wanted: Range) -> int:
+    def delete(self, key_range: Range) -> int:
         """Delete a range and return the number of deleted keys."""
-        found = self.get(wanted)
-        self.revision += bool(found)
-        for pair in found:
+        deleted = self.get(key_range)
+        self.revision += bool(deleted)
+        for pair in deleted:
             del self._pairs[pair.key]
             self._order.remove(pair.key)
-        return len(found)
+        return len(deleted)
 
-    def restore(self, revision: int, pairs: list[Pair]) -> None:
+    def restore(self, revision: int, pairs: list[KeyValue]) -> None:
         """Load saved pairs."""
         self.revision, self._pairs = revision, {pair.key: pair for pair in pairs}
         self._order = sorted(self._pairs)

@@ -12,7 +12,7 @@ class Process:
     """An etcd process.
 
     `address` is its machine's, `since` its start on the cluster's clock; `reachable` tells whether its machine can be
-    reached now. It presents its `certificate` (PEM), which it reads anew for each connection (etcd,
+    reached now. It presents its `certificate` (PEM), which it reads again for each connection (etcd,
     client/pkg/transport/listener.go, `GetCertificate`), and accepts clients whose certificate `authority` issued.
     """
 
@@ -29,7 +29,7 @@ class Process:
 class Member:
     """A member of the cluster: `name` and `clients` are empty until its process has joined for the first time.
 
-    `unused` are the bytes of its database that a defragmentation gives back.
+    `unused` is the number of bytes in its database that a defragmentation frees.
     """
 
     id: int

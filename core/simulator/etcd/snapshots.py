@@ -11,19 +11,19 @@ from collections.abc import Sequence
 
 import msgspec
 
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.etcd.errors import EtcdError
 from core.simulator.etcd.member import Member, cluster_id, member_id
 from core.simulator.etcd.secrets import secret_pairs, stored_form
 from core.simulator.etcd.storage import dump, load
-from core.simulator.kubernetes.objects import SEALS
+from core.simulator.kubernetes.objects import ENCRYPTION_KEYS
 
 _PAGE = 4096
 _DIGEST = 32
 
 
 class Snapshot(msgspec.Struct, frozen=True):
-    """A saved cluster: what `storage.dump` gives, and its Kubernetes objects with their latest version."""
+    """A saved cluster: the output of `storage.dump`, and its Kubernetes objects with their latest version."""
 
     cluster: bytes
     objects: dict[str, bytes]
@@ -37,7 +37,7 @@ class Snapshot(msgspec.Struct, frozen=True):
     @property
     def keys(self) -> int:
         """The number of keys."""
-        return len(load(self.cluster).keys) + sum(not path.startswith(SEALS) for path in self.objects)
+        return len(load(self.cluster).keys) + sum(not path.startswith(ENCRYPTION_KEYS) for path in self.objects)
 
 
 class Restored(msgspec.Struct, frozen=True):
@@ -53,27 +53,27 @@ class Restored(msgspec.Struct, frozen=True):
         """The id of the new cluster, the same on all its members."""
         return cluster_id(member_id([peer], self.token) for peer in self.peers)
 
-    def ensemble(self) -> Ensemble:
+    def etcd_cluster(self) -> EtcdCluster:
         """The new cluster with the old keys, users and roles; none of its members runs."""
         old = load(self.snapshot.cluster)
         members = [Member(member_id([peer], self.token), (peer,)) for peer in self.peers]
-        made = Ensemble(self.token, members, id=self.cluster)
-        made.keys, made.access = old.keys, old.access
-        made.keys.revision += self.bump
-        return made
+        restored = EtcdCluster(self.token, members, id=self.cluster)
+        restored.keys, restored.access = old.keys, old.access
+        restored.keys.revision += self.bump
+        return restored
 
 
-def save(ensemble: Ensemble) -> bytes:
+def save(etcd_cluster: EtcdCluster) -> bytes:
     """The file of a snapshot."""
-    found = Snapshot(dump(ensemble), dict(ensemble.objects.stored()), ensemble.objects.version)
+    snapshot = Snapshot(dump(etcd_cluster), dict(etcd_cluster.objects.stored()), etcd_cluster.objects.version)
     # `read` ignores what follows the compressed part: it shows the names of the Secrets' keys, as a real database does.
-    packed = zlib.compress(msgspec.msgpack.encode(found)) + b"".join(map(stored_form, secret_pairs(ensemble)))
+    packed = zlib.compress(msgspec.msgpack.encode(snapshot)) + b"".join(map(stored_form, secret_pairs(etcd_cluster)))
     database = packed + bytes(-len(packed) % _PAGE)
     return database + hashlib.sha256(database).digest()
 
 
 def read(content: bytes, *, checked: bool = False) -> Snapshot:
-    """Read a snapshot's file; `checked` if its hash must be right.
+    """Read a snapshot's file; with `checked`, verify its hash.
 
     Raises:
         EtcdError: it is damaged.

@@ -7,54 +7,60 @@ from dataclasses import asdict
 from typing import Any
 
 from core.simulator.etcd.access import Access, Permission
-from core.simulator.etcd.ensemble import Ensemble
-from core.simulator.etcd.keys import Pair, Range
+from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.keys import KeyValue, Range
 from core.simulator.etcd.member import Member
 
 
-def dump(ensemble: Ensemble) -> bytes:
+def dump(etcd_cluster: EtcdCluster) -> bytes:
     """The replicated state as JSON."""
     members = [
-        {"id": m.id, "peers": m.peers, "name": m.name, "clients": m.clients, "learner": m.learner}
-        for m in ensemble.members.values()
+        {
+            "id": member.id,
+            "peers": member.peers,
+            "name": member.name,
+            "clients": member.clients,
+            "learner": member.learner,
+        }
+        for member in etcd_cluster.members.values()
     ]
-    access = ensemble.access
+    access = etcd_cluster.access
     document = {
-        "token": ensemble.token,
-        "id": ensemble.id,
-        "term": ensemble.term,
+        "token": etcd_cluster.token,
+        "id": etcd_cluster.id,
+        "term": etcd_cluster.term,
         "members": members,
-        "removed": sorted(ensemble.removed),
-        "revision": ensemble.keys.revision,
-        "pairs": [asdict(pair) for pair in ensemble.keys.get(Range("", "\0"))],
+        "removed": sorted(etcd_cluster.removed),
+        "revision": etcd_cluster.keys.revision,
+        "pairs": [asdict(pair) for pair in etcd_cluster.keys.get(Range("", "\0"))],
         "access": {
             "enabled": access.enabled,
             "revision": access.revision,
             "users": {name: sorted(roles) for name, roles in access.users.items()},
-            "roles": {name: [asdict(each) for each in granted] for name, granted in access.roles.items()},
+            "roles": {name: [asdict(permission) for permission in granted] for name, granted in access.roles.items()},
         },
     }
     return json.dumps(document).encode()
 
 
-def load(content: bytes) -> Ensemble:
+def load(content: bytes) -> EtcdCluster:
     """Restore a cluster from `dump`; none of its members runs."""
-    found: dict[str, Any] = json.loads(content)
+    document: dict[str, Any] = json.loads(content)
     members = [
-        Member(each["id"], tuple(each["peers"]), each["name"], tuple(each["clients"]), each["learner"])
-        for each in found["members"]
+        Member(member["id"], tuple(member["peers"]), member["name"], tuple(member["clients"]), member["learner"])
+        for member in document["members"]
     ]
-    ensemble = Ensemble(found["token"], members, id=found["id"])
-    ensemble.term, ensemble.removed = found["term"], set(found["removed"])
-    ensemble.keys.restore(found["revision"], [Pair(**pair) for pair in found["pairs"]])
-    ensemble.access = _access(found["access"])
-    return ensemble
+    etcd_cluster = EtcdCluster(document["token"], members, id=document["id"])
+    etcd_cluster.term, etcd_cluster.removed = document["term"], set(document["removed"])
+    etcd_cluster.keys.restore(document["revision"], [KeyValue(**pair) for pair in document["pairs"]])
+    etcd_cluster.access = _access(document["access"])
+    return etcd_cluster
 
 
-def _access(found: dict[str, Any]) -> Access:
+def _access(document: dict[str, Any]) -> Access:
     roles = {
-        name: [Permission(each["kind"], Range(**each["keys"])) for each in granted]
-        for name, granted in found["roles"].items()
+        name: [Permission(permission["kind"], Range(**permission["keys"])) for permission in granted]
+        for name, granted in document["roles"].items()
     }
-    users = {name: set(granted) for name, granted in found["users"].items()}
-    return Access(found["enabled"], found["revision"], users, roles)
+    users = {name: set(granted) for name, granted in document["users"].items()}
+    return Access(document["enabled"], document["revision"], users, roles)

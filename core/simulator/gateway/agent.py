@@ -21,10 +21,10 @@ from core.simulator.programs.base import Context, ProgramFailed, program
 if TYPE_CHECKING:
     from aiohttp import ClientSession
 
-QUIET = 0.05
+DEBOUNCE_SECONDS = 0.05
 """Seconds over which changes are collected before they are applied."""
 
-_TICK = 10.0
+_RESYNC_SECONDS = 10.0
 _GATEWAYS = "/api/v1/namespaces/kube-system/configmaps?fieldSelector=metadata.name%3Dgondolier-gateways"
 _FIRST_LINE = "# Written by gondolier's gateway agent"
 
@@ -44,7 +44,7 @@ class GatewayAgent:
         slices = "/apis/discovery.k8s.io/v1/endpointslices"
         self._slices = WatchedCollection(slices, self._rules.slice_of, self._changed.set)
         self._watched = [self._services, self._slices]
-        # Agents of former releases know no load balancers.
+        # Agents of earlier releases do not support load balancers.
         self._gateways = None
         if hasattr(self._rules, "reports"):
             self._gateways = WatchedCollection(_GATEWAYS, self._rules.gateways_of, self._changed.set)
@@ -73,7 +73,7 @@ class GatewayAgent:
         self._datagrams.close()
 
     def _tls(self) -> ssl.SSLContext:
-        """The settings for the next connection: the agent reads its certificate anew for each."""
+        """The settings for the next connection: the agent reads its certificate again each time."""
         return client_context(*(self._file(getattr(self._settings, name)) for name in ("ca", "cert", "key")))
 
     async def _work(self) -> None:
@@ -88,60 +88,60 @@ class GatewayAgent:
             async with asyncio.TaskGroup() as group:
                 for watched in self._watched:
                     group.create_task(watched.follow(session, self._server, self._tls))
-                group.create_task(self._serve_for_ever(session))
+                group.create_task(self._serve_forever(session))
 
     def _server(self) -> str:
         """The real URL of the API server in its settings, or of one behind the machine's balancer."""
         parts = urlsplit(self._settings.server)
         host = parts.hostname or ""
-        found = api_server_behind(self._context.world, self._machine, host)
-        return socket_url(f"{parts.scheme}://{found.address if found else host}:{parts.port}")
+        api_machine = api_server_behind(self._context.world, self._machine, host)
+        return socket_url(f"{parts.scheme}://{api_machine.address if api_machine else host}:{parts.port}")
 
-    async def _serve_for_ever(self, session: ClientSession) -> None:
+    async def _serve_forever(self, session: ClientSession) -> None:
         while True:
             if all(watched.synced for watched in self._watched):
                 await self._report(session, await self._serve())
             self._write_status()
             try:
-                async with asyncio.timeout(_TICK):
+                async with asyncio.timeout(_RESYNC_SECONDS):
                     await self._changed.wait()
             except TimeoutError:
                 continue
-            await asyncio.sleep(QUIET * self._context.world.pace)
+            await asyncio.sleep(DEBOUNCE_SECONDS * self._context.world.pace)
             self._changed.clear()
 
     async def _report(self, session: ClientSession, reports: list[Any]) -> None:
         from aiohttp import ClientError
 
         self._reported &= {report.key for report in reports}
-        for report in [one for one in reports if one.key not in self._reported]:
+        for report in [pending for pending in reports if pending.key not in self._reported]:
             url, headers = f"{self._server()}{report.path}", {"Content-Type": report.content_type}
             try:
                 async with (
-                    asyncio.timeout(_TICK),
-                    session.request(report.method, url, json=report.body, headers=headers, ssl=self._tls()) as answer,
+                    asyncio.timeout(_RESYNC_SECONDS),
+                    session.request(report.method, url, json=report.body, headers=headers, ssl=self._tls()) as response,
                 ):
-                    if answer.status not in (404, 409):
-                        answer.raise_for_status()
+                    if response.status not in (404, 409):
+                        response.raise_for_status()
                 self._reported.add(report.key)
             except (ClientError, OSError) as error:
                 self._context.log(f"error: reports were not sent: {error}")
                 return
 
     async def _serve(self) -> list[Any]:
-        """Serve what the rules decide, and return what they have to tell the API."""
+        """Publish the Services that the rules select, and return the reports for the API."""
         services = list(self._services.objects.values())
         addresses: dict[str, str] = {}
         for gateways in self._gateways.objects.values() if self._gateways else ():
             services, addresses = gateways.view(services), gateways.addresses
-        found = self._rules.publications(
+        publications = self._rules.publications(
             services,
             self._slices.objects.values(),
             self._settings.reserved_ports,
             {SSH_PORT},
             **({"balancing": True} if addresses else {}),
         )
-        served = [publication for publication in found if publication.state == "served"]
+        served = [publication for publication in publications if publication.state == "served"]
         await self._publish([publication for publication in served if publication.protocol == "TCP"])
         unavailable = await self._datagrams.update_ports(
             {publication.port: publication.targets for publication in served if publication.protocol == "UDP"}
@@ -149,18 +149,23 @@ class GatewayAgent:
         unavailable |= {
             publication.port
             for publication in served
-            if publication.protocol == "TCP" and not self._listens(publication)
+            if publication.protocol == "TCP" and not self._is_listening(publication)
         }
-        found = [
-            _judged(one, unavailable) for one in sorted(found, key=lambda one: (one.namespace, one.name, one.port))
+        publications = [
+            _with_availability(publication, unavailable)
+            for publication in sorted(
+                publications, key=lambda publication: (publication.namespace, publication.name, publication.port)
+            )
         ]
-        self._status["services"] = [self._rules._row(one) for one in found]
-        return list(self._rules.reports(services, found, self._settings.node, addresses)) if self._gateways else []
+        self._status["services"] = [self._rules._row(publication) for publication in publications]
+        return (
+            list(self._rules.reports(services, publications, self._settings.node, addresses)) if self._gateways else []
+        )
 
-    async def _publish(self, wanted: list[Publication]) -> None:
-        text = self._rules.render_haproxy(wanted, self._settings)
+    async def _publish(self, publications: list[Publication]) -> None:
+        text = self._rules.render_haproxy(publications, self._settings)
         path = self._settings.haproxy_config
-        if self._machine.files.read(path) == text.encode() and all(map(self._listens, wanted)):
+        if self._machine.files.read(path) == text.encode() and all(map(self._is_listening, publications)):
             return
         self._write(path, text)
         self._status["errors"] = await self._machine.units.reload_or_restart("haproxy.service")
@@ -168,37 +173,39 @@ class GatewayAgent:
         self._status["last_reload"] = {"at": _now(), "reason": "services or endpoints changed"}
         self._context.log("reload: services or endpoints changed")
 
-    def _listens(self, publication: Publication) -> bool:
+    def _is_listening(self, publication: Publication) -> bool:
         return self._machine.ports.at(publication.port, inside=False) is not None
 
     def _write_status(self) -> None:
         error = next((watched.error for watched in self._watched if watched.error), "")
         if not self._connected[0] or self._connected[1] == bool(error):
             self._connected = (_now(), not error)
-            said = "the API is connected" if not error else "the API is away: the last good configuration stays"
-            self._context.log(said)
+            message = "the API is connected" if not error else "the API is away: the last good configuration stays"
+            self._context.log(message)
         since, connected = self._connected
         api = {"connected": connected, "since": since, "error": error}
         self._status |= {"api": api, "updated": _now(), "node": self._settings.node}
         self._write(f"{self._settings.state_dir}/status.json", json.dumps(self._status, indent=1) + "\n")
 
     def _read_settings(self, path: str) -> Any:
-        found = json.loads(self._file(path))
+        document = json.loads(self._file(path))
         fields = self._rules.Settings.__dataclass_fields__
-        values = {name: value for name, value in found.items() if name in fields}
-        return self._rules.Settings(**{k: tuple(v) if isinstance(v, list) else v for k, v in values.items()})
+        values = {name: value for name, value in document.items() if name in fields}
+        return self._rules.Settings(
+            **{name: tuple(value) if isinstance(value, list) else value for name, value in values.items()}
+        )
 
     def _file(self, path: str) -> bytes:
-        found = self._machine.files.read(path)
-        if found is None:
+        content = self._machine.files.read(path)
+        if content is None:
             raise ProgramFailed(f"FileNotFoundError: [Errno 2] No such file or directory: '{path}'")
-        return found
+        return content
 
     def _write(self, path: str, text: str) -> None:
         self._machine.files.write(path, text.encode())
 
 
-def _judged(publication: Any, unavailable: set[int]) -> Any:
+def _with_availability(publication: Any, unavailable: set[int]) -> Any:
     if publication.state != "served" or publication.port not in unavailable:
         return publication
     message = f"HAProxy was reloaded but does not listen on {publication.port}: see its journal"

@@ -20,12 +20,12 @@ class Datagrams:
         self._pods = PodRoute(context.machine)
         self._open: dict[int, tuple[asyncio.DatagramTransport, _Responder]] = {}
 
-    async def update_ports(self, wanted: dict[int, tuple[Target, ...]]) -> set[int]:
+    async def update_ports(self, desired: dict[int, tuple[Target, ...]]) -> set[int]:
         """Serve exactly these ports, each with the pods behind it; returns the ports that cannot be opened."""
-        for port in self._open.keys() - wanted.keys():
+        for port in self._open.keys() - desired.keys():
             self._open.pop(port)[0].close()
         unavailable = set()
-        for port, targets in wanted.items():
+        for port, targets in desired.items():
             if port in self._open:
                 self._open[port][1].targets = targets
             elif not await self._listen(port, targets):
@@ -39,11 +39,11 @@ class Datagrams:
         self._open.clear()
 
     async def _listen(self, port: int, targets: tuple[Target, ...]) -> bool:
-        place = (host_of(self._context.machine.address), port)
+        address = (host_of(self._context.machine.address), port)
         try:
             loop = asyncio.get_running_loop()
             responder = _Responder(self._pods, targets)
-            transport, protocol = await loop.create_datagram_endpoint(lambda: responder, local_addr=place)
+            transport, protocol = await loop.create_datagram_endpoint(lambda: responder, local_addr=address)
         except OSError as error:
             self._context.log(f"nftables: port {port}/UDP: {error.strerror}")
             return False

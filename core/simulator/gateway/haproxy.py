@@ -33,22 +33,22 @@ class Frontend:
     port: int
     loopback: bool = False
     targets: tuple[Target, ...] = ()
-    turn: Iterator[int] = field(default_factory=itertools.count)
+    round_robin: Iterator[int] = field(default_factory=itertools.count)
     counter: Counter = field(default_factory=Counter)
     servers: dict[Target, Counter] = field(default_factory=dict)
 
 
 def backend_names(text: str) -> dict[int, str]:
     """The backend behind each bound port."""
-    found: dict[int, str] = {}
+    backends: dict[int, str] = {}
     port = 0
     for line in text.splitlines():
         words = line.split()
         if words[:1] == ["bind"]:
             port = int(words[1].rpartition(":")[2])
         elif words[:1] == ["default_backend"]:
-            found[port] = words[1]
-    return found
+            backends[port] = words[1]
+    return backends
 
 
 def parse_configuration(text: str) -> dict[int, tuple[Target, ...]]:
@@ -57,17 +57,17 @@ def parse_configuration(text: str) -> dict[int, tuple[Target, ...]]:
     servers: dict[str, list[Target]] = {}
     port, section = 0, ""
     for line in text.splitlines():
-        found = _LINE.match(line)
-        if found is None:
+        directive = _LINE.match(line)
+        if directive is None:
             continue
-        kind, name, word, rest = found.groups()
+        kind, name, keyword, rest = directive.groups()
         if kind:
             section = name if kind in ("frontend", "backend") else ""
-        elif section and word == "bind":
+        elif section and keyword == "bind":
             port = int(rest.rpartition(":")[2])
-        elif section and word == "default_backend":
+        elif section and keyword == "default_backend":
             bound[port] = rest.strip()
-        elif section and word == "server":
+        elif section and keyword == "server":
             host, _, number = rest.split()[1].rpartition(":")
             servers.setdefault(section, []).append((host, int(number)))
     # A server may be listed again as its own backup.
@@ -124,10 +124,10 @@ class Haproxy:
 
     async def reload(self) -> None:
         """Apply the configuration file again; a port that cannot be opened is logged."""
-        wanted = self._read_configuration()
-        for port in self._frontends.keys() - wanted.keys():
+        desired = self._read_configuration()
+        for port in self._frontends.keys() - desired.keys():
             self._close(port)
-        for port, targets in wanted.items():
+        for port, targets in desired.items():
             try:
                 await self._open(port, targets)
             except OSError as error:
@@ -165,7 +165,7 @@ class Haproxy:
         return Proxy(self._names.get(frontend.port, str(frontend.port)), frontend.counter, servers)
 
     def _is_reachable(self, host: str, port: int) -> bool:
-        return self._context.world.reach(self._machine, host, port) is not None
+        return self._context.world.route(self._machine, host, port) is not None
 
     async def _open(self, port: int, targets: tuple[Target, ...]) -> None:
         if port in self._frontends:
@@ -206,15 +206,15 @@ class Haproxy:
 
     def _handler(self, frontend: Frontend) -> Handler:
         async def serve(reader: Reader, writer: Writer) -> None:
-            found = self._next_server(frontend)
-            if found is None:
+            selected = self._next_server(frontend)
+            if selected is None:
                 return
-            target, answering = found
+            target, server_handler = selected
             counters = frontend.counter, frontend.servers.setdefault(target, Counter())
             for counter in counters:
                 counter.begin()
             try:
-                await answering(reader, writer)
+                await server_handler(reader, writer)
             finally:
                 for counter in counters:
                     counter.end()
@@ -222,12 +222,12 @@ class Haproxy:
         return serve
 
     def _next_server(self, frontend: Frontend) -> tuple[Target, Handler] | None:
-        """The next reachable server, in turn, and its handler."""
+        """The next reachable server in round-robin order, and its handler."""
         count = len(frontend.targets)
-        first = next(frontend.turn)
-        for place in range(count):
-            host, port = frontend.targets[(first + place) % count]
-            found = self._context.world.reach(self._machine, host, port)
-            if found is not None:
-                return (host, port), found
+        first = next(frontend.round_robin)
+        for offset in range(count):
+            host, port = frontend.targets[(first + offset) % count]
+            server_handler = self._context.world.route(self._machine, host, port)
+            if server_handler is not None:
+                return (host, port), server_handler
         return None

@@ -36,19 +36,19 @@ class Rules(Protocol):
 
     def gateways_of(self, item: dict[str, Any]) -> Any: ...
 
-    def reports(self, services: Any, found: Any, node: str, addresses: Mapping[str, str]) -> Iterable[Any]: ...
+    def reports(self, services: Any, publications: Any, node: str, addresses: Mapping[str, str]) -> Iterable[Any]: ...
 
     def publications(
-        self, services: Any, slices: Any, reserved: Any, taken: Any, balancing: bool = False
+        self, services: Any, slices: Any, reserved: Any, used_ports: Any, balancing: bool = False
     ) -> list[Publication]: ...
 
-    def render_haproxy(self, found: list[Publication], settings: Any) -> str: ...
+    def render_haproxy(self, publications: list[Publication], settings: Any) -> str: ...
 
     def _row(self, publication: Publication) -> dict[str, Any]: ...
 
 
 def agent_sources(files: Files, program: str) -> dict[str, bytes]:
-    """The modules of the agent on a machine, by file name; none for that of former releases, which is one file."""
+    """The modules of the agent on a machine, by file name; empty for the single-file agent of earlier releases."""
     package = f"{parent(program)}/gondolier_gateway"
     if not files.is_directory(package):
         return {}

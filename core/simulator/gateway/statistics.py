@@ -40,18 +40,18 @@ class Counter:
 
     clock: Callable[[], float] = time.monotonic
     current: int = 0
-    most: int = 0
+    peak: int = 0
     total: int = 0
-    fastest: int = 0
+    peak_rate: int = 0
     recent: deque[float] = field(default_factory=deque)
 
     def begin(self) -> None:
         """Count a new connection."""
         self.current += 1
         self.total += 1
-        self.most = max(self.most, self.current)
+        self.peak = max(self.peak, self.current)
         self.recent.append(self.clock())
-        self.fastest = max(self.fastest, self.rate)
+        self.peak_rate = max(self.peak_rate, self.rate)
 
     def end(self) -> None:
         """Count a closed connection."""
@@ -85,16 +85,16 @@ class Proxy:
 
 def answer_commands(command: str, proxies: Sequence[Proxy], uptime: float) -> str:
     """Answer a line of commands separated by ";"; an empty line follows each answer."""
-    found = []
-    for word in command.split(";"):
-        match word.split():
+    responses = []
+    for statement in command.split(";"):
+        match statement.split():
             case ["show", "info"]:
-                found.append(_info(proxies, uptime))
+                responses.append(_info(proxies, uptime))
             case ["show", "stat"]:
-                found.append(_stat(proxies, uptime))
+                responses.append(_stat(proxies, uptime))
             case _:
-                found.append("Unknown command: 'help' lists those there are.\n")
-    return "".join(f"{text}\n" for text in found)
+                responses.append("Unknown command: 'help' lists those there are.\n")
+    return "".join(f"{text}\n" for text in responses)
 
 
 def _info(proxies: Sequence[Proxy], uptime: float) -> str:
@@ -133,9 +133,9 @@ def _row(proxy: str, name: str, status: str, counter: Counter) -> dict[str, obje
         "pxname": proxy,
         "svname": name,
         "scur": counter.current,
-        "smax": counter.most,
+        "smax": counter.peak,
         "stot": counter.total,
         "status": status,
         "rate": counter.rate,
-        "rate_max": counter.fastest,
+        "rate_max": counter.peak_rate,
     }

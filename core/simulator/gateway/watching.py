@@ -15,10 +15,9 @@ if TYPE_CHECKING:
 
 Item = dict[str, Any]
 
-_LONGEST_LINE = 16 * 1024 * 1024
-_SECONDS = 300
+_WATCH_SECONDS = 300
 _FIRST_PAUSE = 0.1
-_LONGEST_PAUSE = 2.0
+_MAX_PAUSE = 2.0
 
 
 def client_context(authority: bytes, certificate: bytes, key: bytes) -> ssl.SSLContext:
@@ -55,7 +54,7 @@ class WatchedCollection:
     async def follow(
         self, session: ClientSession, server: Callable[[], str], tls: Callable[[], ssl.SSLContext]
     ) -> None:
-        """List and watch forever; retry after errors. `server` gives the URL of the API server to ask, `tls` how."""
+        """List and watch forever; retry after errors. `server` returns the API server's URL, `tls` the context."""
         from aiohttp import ClientError
 
         pause = _FIRST_PAUSE
@@ -69,26 +68,26 @@ class WatchedCollection:
             except (ClientError, OSError, ValueError, KeyError, TimeoutError) as error:
                 self._set_error(str(error) or type(error).__name__)
             await asyncio.sleep(pause)
-            pause = min(_LONGEST_PAUSE, pause * 2)
+            pause = min(_MAX_PAUSE, pause * 2)
 
     async def _list(self, session: ClientSession, url: str, tls: ssl.SSLContext) -> None:
-        async with session.get(url, ssl=tls) as answer:
-            found = json.loads(await answer.read())
-            if answer.status != 200:
-                raise ValueError(f"{self.path}: {answer.status} {found.get('message', answer.reason)}")
-        self.objects = {_key(item): self._project(item) for item in found["items"] or ()}
-        self._version = found["metadata"]["resourceVersion"]
+        async with session.get(url, ssl=tls) as response:
+            document = json.loads(await response.read())
+            if response.status != 200:
+                raise ValueError(f"{self.path}: {response.status} {document.get('message', response.reason)}")
+        self.objects = {_key(item): self._project(item) for item in document["items"] or ()}
+        self._version = document["metadata"]["resourceVersion"]
         self.synced = True
         self._changed()
 
     async def _watch(self, session: ClientSession, url: str, tls: ssl.SSLContext) -> None:
         query = {"watch": "1", "allowWatchBookmarks": "true", "resourceVersion": self._version}
-        query |= {"timeoutSeconds": str(_SECONDS)}
-        async with session.get(url, params=query, ssl=tls) as answer:
-            if answer.status != 200:
-                raise ValueError(f"{self.path}: {answer.status} {answer.reason}")
+        query |= {"timeoutSeconds": str(_WATCH_SECONDS)}
+        async with session.get(url, params=query, ssl=tls) as response:
+            if response.status != 200:
+                raise ValueError(f"{self.path}: {response.status} {response.reason}")
             self._set_error("")
-            async for line in answer.content:
+            async for line in response.content:
                 self._handle_event(json.loads(line))
 
     def _handle_event(self, event: Item) -> None:

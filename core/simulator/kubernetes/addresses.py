@@ -6,12 +6,10 @@ import ipaddress
 import itertools
 import random
 from collections.abc import Iterator
-from typing import Any
 
 from core.simulator.kubernetes.errors import ApiError, invalid
 from core.simulator.kubernetes.objects import Objects
-
-Object = dict[str, Any]
+from core.simulator.kubernetes.shape import Object
 
 NODE_PORTS = range(30000, 32768)
 # The start of the range is for addresses requested by users (kubernetes.io, "Service ClusterIP allocation").
@@ -30,7 +28,7 @@ class ServiceAddresses:
         """The cluster IP of the API itself."""
         return str(self.network.network_address + 1)
 
-    def complete(self, service: Object, before: Object | None) -> None:
+    def allocate(self, service: Object, before: Object | None) -> None:
         """Fill in cluster IP and node ports; those of `before` stay. ApiError 422 if a requested one is unavailable."""
         spec = service.setdefault("spec", {})
         if spec.get("type") == "ExternalName":
@@ -58,51 +56,51 @@ class ServiceAddresses:
             return
         text = f'Invalid value: ["{address}"]: failed to allocate IP {address}: '
         if not _is_inside(address, self.network):
-            fault = "the provided network does not match the current range"
-            raise invalid("Service", "", name, [("spec.clusterIPs", text + fault)])
+            reason = "the provided network does not match the current range"
+            raise invalid("Service", "", name, [("spec.clusterIPs", text + reason)])
         if address in self._addresses():
             raise invalid("Service", "", name, [("spec.clusterIPs", text + "provided IP is already allocated")])
 
     def _addresses(self) -> set[str]:
-        return {str(each["spec"].get("clusterIP")) for each in self._objects.list("services")}
+        return {str(service["spec"].get("clusterIP")) for service in self._objects.list("services")}
 
     def _free_address(self) -> str:
-        taken, size = self._addresses(), self.network.num_addresses
+        allocated, size = self._addresses(), self.network.num_addresses
         start = min(_RESERVED, size // 16)
         for _ in range(64):
-            found = str(self.network.network_address + random.randrange(max(2, start), size - 1))
-            if found not in taken:
-                return found
+            address = str(self.network.network_address + random.randrange(max(2, start), size - 1))
+            if address not in allocated:
+                return address
         hosts = (str(self.network.network_address + offset) for offset in range(2, size - 1))
-        found = next((address for address in itertools.islice(hosts, 1 << 20) if address not in taken), "")
-        if not found:
+        address = next((address for address in itertools.islice(hosts, 1 << 20) if address not in allocated), "")
+        if not address:
             raise ApiError(500, "InternalError", "failed to allocate a serviceIP: range is full")
-        return found
+        return address
 
     def _add_ports(self, service: Object, old: Object) -> None:
-        known = {(port.get("name"), port["port"]): port.get("nodePort") for port in old.get("ports") or ()}
-        taken = self._node_ports(service)
+        previous = {(port.get("name"), port["port"]): port.get("nodePort") for port in old.get("ports") or ()}
+        allocated = self._node_ports(service)
         for index, port in enumerate(service["spec"].get("ports") or ()):
-            given = port.get("nodePort") or known.get((port.get("name"), port.get("port")))
-            if given in taken:
-                text = f"Invalid value: {given}: provided port is already allocated"
+            requested = port.get("nodePort") or previous.get((port.get("name"), port.get("port")))
+            if requested in allocated:
+                text = f"Invalid value: {requested}: provided port is already allocated"
                 raise invalid("Service", "", service["metadata"]["name"], [(f"spec.ports[{index}].nodePort", text)])
-            port["nodePort"] = given or next(_free(taken))
-            taken.add(port["nodePort"])
+            port["nodePort"] = requested or next(_free_ports(allocated))
+            allocated.add(port["nodePort"])
 
     def _node_ports(self, service: Object) -> set[int]:
-        own = (service["metadata"].get("namespace"), service["metadata"].get("name"))
+        service_key = (service["metadata"].get("namespace"), service["metadata"].get("name"))
         return {
             port["nodePort"]
-            for each in self._objects.list("services")
-            if (each["metadata"]["namespace"], each["metadata"]["name"]) != own
-            for port in each["spec"].get("ports") or ()
+            for existing in self._objects.list("services")
+            if (existing["metadata"]["namespace"], existing["metadata"]["name"]) != service_key
+            for port in existing["spec"].get("ports") or ()
             if port.get("nodePort")
         }
 
 
-def _free(taken: set[int]) -> Iterator[int]:
-    free = [port for port in NODE_PORTS if port not in taken]
+def _free_ports(allocated: set[int]) -> Iterator[int]:
+    free = [port for port in NODE_PORTS if port not in allocated]
     random.shuffle(free)
     if not free:
         raise ApiError(500, "InternalError", "failed to allocate a nodePort: range is full")

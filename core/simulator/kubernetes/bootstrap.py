@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from core.simulator.kubernetes.access import builtin
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.pod_defaults import PRIORITIES
-
-Object = dict[str, Any]
+from core.simulator.kubernetes.shape import Object
 
 _NAMESPACES = ("default", "kube-system", "kube-public", "kube-node-lease")
 _RBAC = "rbac.authorization.k8s.io"
@@ -48,20 +45,20 @@ def remove_endpoint(objects: Objects, address: str, port: int) -> None:
 
 def _endpoint_addresses(objects: Objects) -> set[str]:
     live = objects.get("endpoints", *_SERVICE) or {}
-    return {each["ip"] for subset in live.get("subsets") or () for each in subset.get("addresses") or ()}
+    return {address["ip"] for subset in live.get("subsets") or () for address in subset.get("addresses") or ()}
 
 
 def _publish(objects: Objects, addresses: list[str], port: int) -> None:
     ports = [{"name": "https", "port": port, "protocol": "TCP"}]
-    subsets = [{"addresses": [{"ip": each} for each in addresses], "ports": ports}] if addresses else []
+    subsets = [{"addresses": [{"ip": address} for address in addresses], "ports": ports}] if addresses else []
     _replace(
         objects,
         "endpoints",
         _kubernetes_service_metadata({"endpointslice.kubernetes.io/skip-mirror": "true"}) | {"subsets": subsets},
     )
-    endpoints = [{"addresses": [each], "conditions": {"ready": True}} for each in addresses]
-    marks = _kubernetes_service_metadata({"kubernetes.io/service-name": "kubernetes"})
-    _replace(objects, _SLICES, marks | {"addressType": "IPv4", "endpoints": endpoints, "ports": ports})
+    endpoints = [{"addresses": [address], "conditions": {"ready": True}} for address in addresses]
+    slice_metadata = _kubernetes_service_metadata({"kubernetes.io/service-name": "kubernetes"})
+    _replace(objects, _SLICES, slice_metadata | {"addressType": "IPv4", "endpoints": endpoints, "ports": ports})
 
 
 def _kubernetes_service_metadata(labels: dict[str, str]) -> Object:

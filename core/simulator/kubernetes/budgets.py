@@ -8,11 +8,9 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Any
 
 from core.simulator.kubernetes.selectors import selects
-
-Object = dict[str, Any]
+from core.simulator.kubernetes.shape import Object
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +50,7 @@ def status_of_counts(spec: Object, healthy: int, expected: int) -> BudgetStatus:
 def is_healthy(pod: Object) -> bool:
     """Whether a pod is ready and not terminating."""
     conditions = pod.get("status", {}).get("conditions") or ()
-    ready = any(each["type"] == "Ready" and each["status"] == "True" for each in conditions)
+    ready = any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
     return ready and "deletionTimestamp" not in pod["metadata"]
 
 

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
 
 from core.simulator.kubernetes.kinds import BY_RESOURCE, Column, Kind
+from core.simulator.kubernetes.shape import Object
 
-Object = dict[str, Any]
 
-
-class Catalogue:
+class KindRegistry:
     """Kinds by resource ("pods", "deployments.apps"), including custom ones."""
 
     def __init__(self) -> None:
@@ -26,8 +24,8 @@ class Catalogue:
 
     def find_served(self, group: str, version: str, plural: str) -> Kind | None:
         """The kind at an API path, None if that version is not served."""
-        found = self.find(f"{plural}.{group}" if group else plural)
-        return found if found is not None and found.version == version else None
+        kind = self.find(f"{plural}.{group}" if group else plural)
+        return kind if kind is not None and kind.version == version else None
 
     def add(self, definition: Object) -> Kind:
         """Add a CustomResourceDefinition's kind; only its storage version is served."""
@@ -43,8 +41,8 @@ class Catalogue:
 
 def _custom_kind(spec: Object) -> Kind:
     names = spec["names"]
-    version = next((each for each in spec["versions"] if each.get("storage")), spec["versions"][0])
-    parts = version.get("subresources") or {}
+    version = next((candidate for candidate in spec["versions"] if candidate.get("storage")), spec["versions"][0])
+    subresources = version.get("subresources") or {}
     columns = version.get("additionalPrinterColumns") or ()
     return Kind(
         spec["group"],
@@ -54,10 +52,12 @@ def _custom_kind(spec: Object) -> Kind:
         tuple(names.get("shortNames") or ()),
         namespaced=spec.get("scope") == "Namespaced",
         categories=tuple(names.get("categories") or ()),
-        status="status" in parts,
-        scaled="scale" in parts,
-        counted=True,
+        status="status" in subresources,
+        has_scale="scale" in subresources,
+        has_generation=True,
         singular=names.get("singular", ""),
         custom=True,
-        columns=tuple(Column(c["name"], c["type"], c["jsonPath"], c.get("priority", 0)) for c in columns),
+        columns=tuple(
+            Column(column["name"], column["type"], column["jsonPath"], column.get("priority", 0)) for column in columns
+        ),
     )

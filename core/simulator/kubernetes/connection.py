@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 import yaml
 
 from core.simulator.certificates import is_trusted
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.machine.ports import LOOPBACK
 from core.simulator.programs.base import ProgramFailed
 
@@ -42,21 +42,21 @@ class ApiConnection:
         self._server = urlsplit(str(cluster["server"]))
         self._authority = base64.b64decode(cluster.get("certificate-authority-data", ""))
         self._certificate = base64.b64decode(user.get("client-certificate-data", ""))
-        self._checked = -1.0
-        self._found: Ensemble | None = None
+        self._checked_at = -1.0
+        self._cached: EtcdCluster | None = None
 
-    def ensemble(self) -> Ensemble | None:
+    def etcd_cluster(self) -> EtcdCluster | None:
         """The etcd cluster behind the API server, None while the server does not answer."""
         now = time.monotonic()
-        if now > self._checked + _CACHE_SECONDS:
-            self._checked, self._found = now, self._find_ensemble()
-        return self._found
+        if now > self._checked_at + _CACHE_SECONDS:
+            self._checked_at, self._cached = now, self._find_etcd_cluster()
+        return self._cached
 
     def usable(self) -> bool:
         """Whether the API server answers."""
-        return self.ensemble() is not None
+        return self.etcd_cluster() is not None
 
-    def _find_ensemble(self) -> Ensemble | None:
+    def _find_etcd_cluster(self) -> EtcdCluster | None:
         machine = api_server_behind(self._world, self._machine, self._server.hostname or "")
         return served_by(machine) if machine is not None and self._trusts(machine) else None
 
@@ -70,22 +70,24 @@ class ApiConnection:
         return accepted and (not self._authority or is_trusted(settings.certificate, self._authority, now))
 
 
-def served_by(machine: Machine) -> Ensemble | None:
+def served_by(machine: Machine) -> EtcdCluster | None:
     """The etcd cluster behind a machine's API server, None while it does not answer."""
     if not machine.powered:
         return None
-    serving: Ensemble | None = getattr(machine.units.service(API_SERVER).program, "serving", None)
+    serving: EtcdCluster | None = getattr(machine.units.service(API_SERVER).program, "serving", None)
     return serving
 
 
 def api_server_behind(world: World, machine: Machine, host: str) -> Machine | None:
-    """The machine whose API server a client asks, for the host in its kubeconfig."""
+    """The machine with the API server that the host in a client's kubeconfig resolves to."""
     if host not in LOOPBACK:
         return world.machine_at(host)
     balancer = machine.units.service(BALANCER).program
     hosts: Sequence[str] = getattr(balancer, "hosts", ())
-    found = (world.machine_at(each) for each in hosts)
-    return next((each for each in found if each is not None and served_by(each) is not None), None)
+    candidates = (world.machine_at(backend_host) for backend_host in hosts)
+    return next(
+        (candidate for candidate in candidates if candidate is not None and served_by(candidate) is not None), None
+    )
 
 
 def _entries(machine: Machine, path: str) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -94,8 +96,8 @@ def _entries(machine: Machine, path: str) -> tuple[dict[str, Any], dict[str, Any
     if content is None:
         raise ProgramFailed(f'error loading config file "{path}": open {path}: no such file or directory')
     try:
-        found = yaml.safe_load(content)
-        user = (found.get("users") or [{"user": {}}])[0]["user"]
-        return {"server": found["clusters"][0]["cluster"]["server"], **found["clusters"][0]["cluster"]}, user
+        kubeconfig = yaml.safe_load(content)
+        user = (kubeconfig.get("users") or [{"user": {}}])[0]["user"]
+        return {"server": kubeconfig["clusters"][0]["cluster"]["server"], **kubeconfig["clusters"][0]["cluster"]}, user
     except (yaml.YAMLError, LookupError, TypeError) as error:
         raise ProgramFailed(f'error loading config file "{path}": {error}') from error

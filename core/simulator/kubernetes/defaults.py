@@ -7,23 +7,21 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Callable
-from typing import Any
 
 import msgspec
 
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.pod_defaults import fill_pod, fill_template
+from core.simulator.kubernetes.shape import Object
 
-Object = dict[str, Any]
 
-
-def complete(kind: Kind, obj: Object) -> Object:
+def with_defaults(kind: Kind, obj: Object) -> Object:
     """A copy of an object with the API's defaults filled in; idempotent."""
-    fresh: Object = msgspec.json.decode(msgspec.json.encode(obj))
+    defaulted: Object = msgspec.json.decode(msgspec.json.encode(obj))
     fill = _FILLERS.get(kind.resource)
     if fill is not None:
-        fill(fresh)
-    return fresh
+        fill(defaulted)
+    return defaulted
 
 
 def _fill(target: Object, **values: object) -> None:
@@ -104,10 +102,13 @@ def _job(obj: Object) -> None:
     spec, metadata = obj.setdefault("spec", {}), obj["metadata"]
     _job_spec(spec)
     if "uid" in metadata and "selector" not in spec:
-        own = {"batch.kubernetes.io/controller-uid": metadata["uid"], "batch.kubernetes.io/job-name": metadata["name"]}
-        old = {"controller-uid": metadata["uid"], "job-name": metadata["name"]}
+        labels = {
+            "batch.kubernetes.io/controller-uid": metadata["uid"],
+            "batch.kubernetes.io/job-name": metadata["name"],
+        }
+        legacy_labels = {"controller-uid": metadata["uid"], "job-name": metadata["name"]}
         template = spec["template"]["metadata"]
-        template["labels"] = (template.get("labels") or {}) | own | old
+        template["labels"] = (template.get("labels") or {}) | labels | legacy_labels
         spec["selector"] = {"matchLabels": {"batch.kubernetes.io/controller-uid": metadata["uid"]}}
         _label(obj, dict(template["labels"]))
     obj.setdefault("status", {})
@@ -166,11 +167,11 @@ def _storage_class(obj: Object) -> None:
     _fill(obj, reclaimPolicy="Delete", volumeBindingMode="Immediate")
 
 
-_BUSY = {"type": "Utilization", "averageUtilization": 80}
+_DEFAULT_UTILIZATION = {"type": "Utilization", "averageUtilization": 80}
 
 
 def _autoscaler(obj: Object) -> None:
-    metrics = [{"type": "Resource", "resource": {"name": "cpu", "target": _BUSY}}]
+    metrics = [{"type": "Resource", "resource": {"name": "cpu", "target": _DEFAULT_UTILIZATION}}]
     _fill(obj.setdefault("spec", {}), minReplicas=1, metrics=metrics)
     _fill(obj.setdefault("status", {}), desiredReplicas=0)
 
@@ -232,7 +233,7 @@ def _definition(obj: Object) -> None:
         {"type": "Established", "status": "True", "reason": "InitialNamesAccepted"}
         | {"message": "the initial names have been accepted"},
     ]
-    stored = [each["name"] for each in spec.get("versions") or () if each.get("storage")]
+    stored = [version["name"] for version in spec.get("versions") or () if version.get("storage")]
     obj.setdefault("status", {"conditions": conditions, "acceptedNames": names, "storedVersions": stored})
 
 

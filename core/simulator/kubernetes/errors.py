@@ -33,7 +33,7 @@ class ApiError(Exception):
 
     def body(self) -> dict[str, Any]:
         """The response body, a metav1.Status."""
-        found: dict[str, Any] = {
+        status: dict[str, Any] = {
             "kind": "Status",
             "apiVersion": "v1",
             "metadata": {},
@@ -42,12 +42,12 @@ class ApiError(Exception):
             "reason": self.reason,
             "code": self.status,
         }
-        return found | ({"details": self.details} if self.details else {})
+        return status | ({"details": self.details} if self.details else {})
 
 
 def not_found(resource: str, name: str) -> ApiError:
     """The object does not exist; `resource` is "pods" or "deployments.apps"."""
-    return ApiError(404, "NotFound", f'{resource} "{name}" not found', details=_about(resource, name))
+    return ApiError(404, "NotFound", f'{resource} "{name}" not found', details=_details(resource, name))
 
 
 def no_such_path() -> ApiError:
@@ -57,19 +57,19 @@ def no_such_path() -> ApiError:
 
 def already_exists(resource: str, name: str) -> ApiError:
     """An object with this name exists."""
-    return ApiError(409, "AlreadyExists", f'{resource} "{name}" already exists', details=_about(resource, name))
+    return ApiError(409, "AlreadyExists", f'{resource} "{name}" already exists', details=_details(resource, name))
 
 
-def conflict(resource: str, name: str, why: str) -> ApiError:
+def conflict(resource: str, name: str, reason: str) -> ApiError:
     """The object or its version is not the one that the request expects."""
-    text = f'Operation cannot be fulfilled on {resource} "{name}": {why}'
-    return ApiError(409, "Conflict", text, details=_about(resource, name))
+    text = f'Operation cannot be fulfilled on {resource} "{name}": {reason}'
+    return ApiError(409, "Conflict", text, details=_details(resource, name))
 
 
 def modified(resource: str, name: str) -> ApiError:
     """The object has changed since it was read."""
-    why = "the object has been modified; please apply your changes to the latest version and try again"
-    return conflict(resource, name, why)
+    reason = "the object has been modified; please apply your changes to the latest version and try again"
+    return conflict(resource, name, reason)
 
 
 def gone(version: int, oldest: int) -> ApiError:
@@ -84,18 +84,18 @@ def bad_request(message: str) -> ApiError:
 
 def invalid(kind: str, group: str, name: str, causes: Sequence[tuple[str, str]]) -> ApiError:
     """The object is invalid; `causes` are pairs of a field and its error."""
-    told = [f"{field}: {text}" for field, text in causes]
-    listed = told[0] if len(told) == 1 else f"[{', '.join(told)}]"
+    messages = [f"{field}: {text}" for field, text in causes]
+    listed = messages[0] if len(messages) == 1 else f"[{', '.join(messages)}]"
     about = {key: value for key, value in {"name": name, "group": group, "kind": kind}.items() if value}
     listed_causes = [{"reason": _cause(text), "message": text, "field": field} for field, text in causes]
     title = f"{kind}.{group}" if group else kind
     return ApiError(422, "Invalid", f'{title} "{name}" is invalid: {listed}', details=about | {"causes": listed_causes})
 
 
-def forbidden(resource: str, name: str, why: str) -> ApiError:
+def forbidden(resource: str, name: str, reason: str) -> ApiError:
     """The user is not permitted to do this."""
     target = f'{resource} "{name}"' if name else resource
-    return ApiError(403, "Forbidden", f"{target} is forbidden: {why}", details=_about(resource, name))
+    return ApiError(403, "Forbidden", f"{target} is forbidden: {reason}", details=_details(resource, name))
 
 
 def unauthorized() -> ApiError:
@@ -119,10 +119,10 @@ def unavailable(message: str) -> ApiError:
     return ApiError(503, "ServiceUnavailable", message, headers={"Retry-After": "1"})
 
 
-def _about(resource: str, name: str) -> dict[str, Any]:
+def _details(resource: str, name: str) -> dict[str, Any]:
     plural, _, group = resource.partition(".")
-    found = {"name": name, "group": group, "kind": plural}
-    return {key: value for key, value in found.items() if value}
+    details = {"name": name, "group": group, "kind": plural}
+    return {key: value for key, value in details.items() if value}
 
 
 _CAUSES = {

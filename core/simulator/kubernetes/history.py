@@ -13,19 +13,19 @@ from core.simulator.kubernetes.errors import gone
 
 EventType = Literal["ADDED", "MODIFIED", "DELETED", "BOOKMARK"]
 
-_KEPT_EVENTS = 10_000
+_MAX_EVENTS = 10_000
 # A subscriber with more unread events gets the error that its version is too old, as from etcd.
-_LONGEST_QUEUE = 20_000
+_MAX_QUEUE = 20_000
 
 
-class Head(msgspec.Struct, frozen=True, rename="camel"):
+class _Labels(msgspec.Struct, frozen=True, rename="camel"):
     """The metadata that selectors need, decoded without the rest of the object."""
 
     labels: dict[str, str] | None = None
 
 
-class _Headed(msgspec.Struct, frozen=True):
-    metadata: Head
+class _LabelledObject(msgspec.Struct, frozen=True):
+    metadata: _Labels
 
 
 class Event:
@@ -58,8 +58,8 @@ class Event:
     @property
     def object(self) -> dict[str, Any]:
         """The object, decoded separately for each caller."""
-        found: dict[str, Any] = msgspec.json.decode(self.raw)
-        return found
+        obj: dict[str, Any] = msgspec.json.decode(self.raw)
+        return obj
 
     @property
     def line(self) -> bytes:
@@ -71,7 +71,7 @@ class Event:
 
 def labels_of(raw: bytes) -> dict[str, str]:
     """An object's labels, decoded without the rest of the object."""
-    return msgspec.json.decode(raw, type=_Headed).metadata.labels or {}
+    return msgspec.json.decode(raw, type=_LabelledObject).metadata.labels or {}
 
 
 class Subscription:
@@ -81,7 +81,7 @@ class Subscription:
         self.resources = resources
         self._history = history
         self._queue: deque[Event] = deque(past)
-        self._news = asyncio.Event()
+        self._arrived = asyncio.Event()
         self._closed = False
         self._fell_behind = False
 
@@ -90,20 +90,20 @@ class Subscription:
 
     async def __anext__(self) -> Event:
         while not self._queue and not self._closed:
-            self._news.clear()
-            await self._news.wait()
+            self._arrived.clear()
+            await self._arrived.wait()
         if self._queue:
             return self._queue.popleft()
         raise self._end()
 
     async def batch(self) -> list[Event]:
         """All pending events; waits for at least one. Raises StopAsyncIteration once closed."""
-        found = [await self.__anext__(), *self._queue]
+        events = [await self.__anext__(), *self._queue]
         self._queue.clear()
-        return found
+        return events
 
     @property
-    def waiting(self) -> int:
+    def pending(self) -> int:
         """The number of pending events."""
         return len(self._queue)
 
@@ -111,21 +111,21 @@ class Subscription:
         """All pending events, without waiting. Raises ApiError 410 if too many had accumulated."""
         if self._fell_behind:
             raise self._end()
-        found = list(self._queue)
+        events = list(self._queue)
         self._queue.clear()
-        return found
+        return events
 
     def close(self) -> None:
         """End the subscription and wake its reader."""
         self._history.unsubscribe(self)
         self._closed = True
-        self._news.set()
+        self._arrived.set()
 
     def put(self, event: Event) -> None:
         """Queue an event; a subscription with too many pending events is closed."""
         self._queue.append(event)
-        self._news.set()
-        if len(self._queue) > _LONGEST_QUEUE:
+        self._arrived.set()
+        if len(self._queue) > _MAX_QUEUE:
             self._queue.clear()
             self._fell_behind = True
             self.close()
@@ -146,7 +146,7 @@ class History:
     def add(self, event: Event) -> None:
         """Store an event and pass it to its subscribers."""
         self._events.append(event)
-        if len(self._events) > _KEPT_EVENTS:
+        if len(self._events) > _MAX_EVENTS:
             self.oldest = self._events.popleft().version
         for subscription in self.subscribers(event.resource):
             subscription.put(event)
@@ -165,12 +165,12 @@ class History:
         """
         if since is not None and since < self.oldest:
             raise gone(since, self.oldest)
-        found = Subscription(self, resources, self._past(resources, since))
+        subscription = Subscription(self, resources, self._past(resources, since))
         for resource in resources:
-            self._subscribers.setdefault(resource, []).append(found)
+            self._subscribers.setdefault(resource, []).append(subscription)
         if not resources:
-            self._of_all_resources.append(found)
-        return found
+            self._of_all_resources.append(subscription)
+        return subscription
 
     def subscribers(self, resource: str) -> list[Subscription]:
         """The subscribers of a resource, including those of all resources."""
@@ -188,10 +188,10 @@ class History:
     def _past(self, resources: tuple[str, ...], since: int | None) -> list[Event]:
         if since is None:
             return []
-        found: list[Event] = []
+        events: list[Event] = []
         for event in reversed(self._events):
             if event.version <= since:
                 break
             if not resources or event.resource in resources:
-                found.append(event)
-        return found[::-1]
+                events.append(event)
+        return events[::-1]

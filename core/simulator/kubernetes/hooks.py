@@ -6,9 +6,9 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Protocol
+from typing import Protocol
 
-Object = dict[str, Any]
+from core.simulator.kubernetes.shape import Object
 
 
 @dataclass(frozen=True, slots=True)

@@ -22,8 +22,9 @@ class Column:
 class Kind:
     """A kind in its storage version.
 
-    `status`: the status is a subresource, which writes to the object do not change. `scaled`: there is a scale
-    subresource. `counted`: `metadata.generation` counts changes of the spec. `columns` are custom resources' own.
+    `status`: the status is a subresource, which writes to the object do not change. `has_scale`: there is a scale
+    subresource. `has_generation`: `metadata.generation` counts changes of the spec.
+    `columns` are the additional printer columns of a custom resource.
     """
 
     group: str
@@ -34,8 +35,8 @@ class Kind:
     namespaced: bool = True
     categories: tuple[str, ...] = ()
     status: bool = False
-    scaled: bool = False
-    counted: bool = False
+    has_scale: bool = False
+    has_generation: bool = False
     singular: str = ""
     custom: bool = False
     columns: tuple[Column, ...] = ()
@@ -51,7 +52,7 @@ class Kind:
         return f"{self.group}/{self.version}" if self.group else self.version
 
     @property
-    def one(self) -> str:
+    def singular_name(self) -> str:
         """The singular name."""
         return self.singular or self.name.lower()
 
@@ -69,7 +70,7 @@ KINDS: tuple[Kind, ...] = (
     Kind("", "v1", "nodes", "Node", ("no",), namespaced=False, status=True),
     Kind("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", ("pvc",), status=True),
     Kind("", "v1", "persistentvolumes", "PersistentVolume", ("pv",), namespaced=False, status=True),
-    Kind("", "v1", "pods", "Pod", ("po",), categories=_ALL, status=True, counted=True),
+    Kind("", "v1", "pods", "Pod", ("po",), categories=_ALL, status=True, has_generation=True),
     Kind("", "v1", "podtemplates", "PodTemplate"),
     Kind(
         "",
@@ -79,8 +80,8 @@ KINDS: tuple[Kind, ...] = (
         ("rc",),
         categories=_ALL,
         status=True,
-        scaled=True,
-        counted=True,
+        has_scale=True,
+        has_generation=True,
     ),
     Kind("", "v1", "resourcequotas", "ResourceQuota", ("quota",), status=True),
     Kind("", "v1", "secrets", "Secret"),
@@ -93,7 +94,7 @@ KINDS: tuple[Kind, ...] = (
         "MutatingWebhookConfiguration",
         namespaced=False,
         categories=("api-extensions",),
-        counted=True,
+        has_generation=True,
     ),
     Kind(
         _HOOKS,
@@ -102,7 +103,7 @@ KINDS: tuple[Kind, ...] = (
         "ValidatingWebhookConfiguration",
         namespaced=False,
         categories=("api-extensions",),
-        counted=True,
+        has_generation=True,
     ),
     Kind(
         "apiextensions.k8s.io",
@@ -113,7 +114,7 @@ KINDS: tuple[Kind, ...] = (
         namespaced=False,
         categories=("api-extensions",),
         status=True,
-        counted=True,
+        has_generation=True,
     ),
     Kind(
         "apiregistration.k8s.io",
@@ -125,13 +126,39 @@ KINDS: tuple[Kind, ...] = (
         status=True,
     ),
     Kind("apps", "v1", "controllerrevisions", "ControllerRevision"),
-    Kind("apps", "v1", "daemonsets", "DaemonSet", ("ds",), categories=_ALL, status=True, counted=True),
+    Kind("apps", "v1", "daemonsets", "DaemonSet", ("ds",), categories=_ALL, status=True, has_generation=True),
     Kind(
-        "apps", "v1", "deployments", "Deployment", ("deploy",), categories=_ALL, status=True, scaled=True, counted=True
+        "apps",
+        "v1",
+        "deployments",
+        "Deployment",
+        ("deploy",),
+        categories=_ALL,
+        status=True,
+        has_scale=True,
+        has_generation=True,
     ),
-    Kind("apps", "v1", "replicasets", "ReplicaSet", ("rs",), categories=_ALL, status=True, scaled=True, counted=True),
     Kind(
-        "apps", "v1", "statefulsets", "StatefulSet", ("sts",), categories=_ALL, status=True, scaled=True, counted=True
+        "apps",
+        "v1",
+        "replicasets",
+        "ReplicaSet",
+        ("rs",),
+        categories=_ALL,
+        status=True,
+        has_scale=True,
+        has_generation=True,
+    ),
+    Kind(
+        "apps",
+        "v1",
+        "statefulsets",
+        "StatefulSet",
+        ("sts",),
+        categories=_ALL,
+        status=True,
+        has_scale=True,
+        has_generation=True,
     ),
     Kind(
         "autoscaling",
@@ -142,8 +169,8 @@ KINDS: tuple[Kind, ...] = (
         categories=_ALL,
         status=True,
     ),
-    Kind("batch", "v1", "cronjobs", "CronJob", ("cj",), categories=_ALL, status=True, counted=True),
-    Kind("batch", "v1", "jobs", "Job", categories=_ALL, status=True, counted=True),
+    Kind("batch", "v1", "cronjobs", "CronJob", ("cj",), categories=_ALL, status=True, has_generation=True),
+    Kind("batch", "v1", "jobs", "Job", categories=_ALL, status=True, has_generation=True),
     Kind(
         "certificates.k8s.io",
         "v1",
@@ -154,19 +181,19 @@ KINDS: tuple[Kind, ...] = (
         status=True,
     ),
     Kind("coordination.k8s.io", "v1", "leases", "Lease"),
-    Kind("discovery.k8s.io", "v1", "endpointslices", "EndpointSlice", counted=True),
+    Kind("discovery.k8s.io", "v1", "endpointslices", "EndpointSlice", has_generation=True),
     Kind("metrics.k8s.io", "v1beta1", "nodes", "NodeMetrics", namespaced=False),
     Kind("metrics.k8s.io", "v1beta1", "pods", "PodMetrics"),
-    Kind("networking.k8s.io", "v1", "ingressclasses", "IngressClass", namespaced=False, counted=True),
-    Kind("networking.k8s.io", "v1", "ingresses", "Ingress", ("ing",), status=True, counted=True),
-    Kind("networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy", ("netpol",), counted=True),
+    Kind("networking.k8s.io", "v1", "ingressclasses", "IngressClass", namespaced=False, has_generation=True),
+    Kind("networking.k8s.io", "v1", "ingresses", "Ingress", ("ing",), status=True, has_generation=True),
+    Kind("networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy", ("netpol",), has_generation=True),
     Kind("node.k8s.io", "v1", "runtimeclasses", "RuntimeClass", namespaced=False),
-    Kind("policy", "v1", "poddisruptionbudgets", "PodDisruptionBudget", ("pdb",), status=True, counted=True),
+    Kind("policy", "v1", "poddisruptionbudgets", "PodDisruptionBudget", ("pdb",), status=True, has_generation=True),
     Kind(_RBAC, "v1", "clusterrolebindings", "ClusterRoleBinding", namespaced=False),
     Kind(_RBAC, "v1", "clusterroles", "ClusterRole", namespaced=False),
     Kind(_RBAC, "v1", "rolebindings", "RoleBinding"),
     Kind(_RBAC, "v1", "roles", "Role"),
-    Kind("scheduling.k8s.io", "v1", "priorityclasses", "PriorityClass", ("pc",), namespaced=False, counted=True),
+    Kind("scheduling.k8s.io", "v1", "priorityclasses", "PriorityClass", ("pc",), namespaced=False, has_generation=True),
     Kind("storage.k8s.io", "v1", "csidrivers", "CSIDriver", namespaced=False),
     Kind("storage.k8s.io", "v1", "csinodes", "CSINode", namespaced=False),
     Kind("storage.k8s.io", "v1", "storageclasses", "StorageClass", ("sc",), namespaced=False),

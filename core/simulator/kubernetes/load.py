@@ -26,7 +26,7 @@ POD_CIDR = "10.128.0.0/9"
 _PREFIX = "load-"
 _NAMESPACES = 10
 _IMAGES = ("nginx:1.29", "redis:8", "shop/api:4", "shop/worker:4", "postgres:18")
-_TURN = 0.05
+_CHURN_INTERVAL = 0.05
 _FLIPS = 50
 
 
@@ -43,14 +43,14 @@ def populate(objects: Objects, nodes: int = 200, pods: int = 5000, network: PodN
     """
     now, network = time.time(), network or PodNetwork(POD_CIDR)
     facts = [node_facts(number) for number in range(nodes)]
-    for one in facts:
-        made = with_fields(new_node(one), {"spec": {"taints": None}})
-        objects.create("nodes", made | {"status": node_status(one, {}, _IMAGES, "", now)})
-    turns = itertools.cycle(facts)
+    for node_fact in facts:
+        node = with_fields(new_node(node_fact), {"spec": {"taints": None}})
+        objects.create("nodes", node | {"status": node_status(node_fact, {}, _IMAGES, "", now)})
+    node_cycle = itertools.cycle(facts)
     for number in range(_NAMESPACES):
         objects.create("namespaces", new_object("namespaces", {"name": f"{_PREFIX}{number}"}))
     for number, start in enumerate(range(0, pods, REPLICAS)):
-        _create_workload(objects, network, turns, _deployment(number, min(REPLICAS, pods - start)), now)
+        _create_workload(objects, network, node_cycle, _deployment(number, min(REPLICAS, pods - start)), now)
     return network
 
 
@@ -59,14 +59,14 @@ async def churn(objects: Objects, rate: float = 500.0, flips: int = _FLIPS) -> N
     so that controllers have work to do.
     """
     keys = [key for key, _ in objects.items("pods") if key[0].startswith(_PREFIX)]
-    generator, done, began = random.Random(1), 0, time.monotonic()
+    generator, changed, began = random.Random(1), 0, time.monotonic()
     while True:
         due = int((time.monotonic() - began) * rate)
         # Skip changes that are overdue, so that a slow machine is not flooded.
-        for number in range(max(done, due - int(rate)), due):
+        for number in range(max(changed, due - int(rate)), due):
             _change_pod(objects, generator.choice(keys), flip=number % flips == 0)
-        done = due
-        await asyncio.sleep(_TURN)
+        changed = due
+        await asyncio.sleep(_CHURN_INTERVAL)
 
 
 def unload(objects: Objects, network: PodNetwork) -> int:
@@ -87,16 +87,16 @@ def unload(objects: Objects, network: PodNetwork) -> int:
 
 
 def _create_workload(
-    objects: Objects, network: PodNetwork, nodes: Iterator[NodeFacts], wanted: Object, now: float
+    objects: Objects, network: PodNetwork, nodes: Iterator[NodeFacts], manifest: Object, now: float
 ) -> None:
-    made = objects.create(deployment.RESOURCE, wanted)
-    a_set = next(_create_objects(objects, deployment.reconcile(made, [], now)))
+    created = objects.create(deployment.RESOURCE, manifest)
+    replica_set = next(_create_objects(objects, deployment.reconcile(created, [], now)))
     rows = []
-    for pod in _create_objects(objects, replicas.reconcile(deployment.SETS, a_set, [], now), next_node=nodes):
+    for pod in _create_objects(objects, replicas.reconcile(deployment.SETS, replica_set, [], now), next_node=nodes):
         rows.append(_start_pod(objects, network, pod, now))
-    _apply_statuses(objects, replicas.reconcile(deployment.SETS, a_set, rows, now))
-    ready = objects.get(deployment.SETS, *key_of(a_set))
-    live = objects.get(deployment.RESOURCE, *key_of(made))
+    _apply_statuses(objects, replicas.reconcile(deployment.SETS, replica_set, rows, now))
+    ready = objects.get(deployment.SETS, *key_of(replica_set))
+    live = objects.get(deployment.RESOURCE, *key_of(created))
     if ready is not None and live is not None:
         _apply_statuses(objects, deployment.reconcile(live, [ready], now))
 
@@ -119,7 +119,10 @@ def _apply_statuses(objects: Objects, changes: Iterator[Change]) -> None:
 def _start_pod(objects: Objects, network: PodNetwork, pod: Object, now: float) -> PodRow:
     """Mark a pod as running, in the form that its kubelet expects."""
     name = pod["spec"]["nodeName"]
-    containers = [ContainerRun(one["name"], "main", "running", "", started=now, ready=True) for one in _containers(pod)]
+    containers = [
+        ContainerRun(container["name"], "main", "running", "", started=now, ready=True)
+        for container in _containers(pod)
+    ]
     run = PodRun(key_of(pod), uid_of(pod), name, network.allocate(name), now, "running", containers=containers)
     status = pod_status(run, pod, node_facts(int(name.rpartition("-")[2])).address, now)
     objects.update_status("pods", *run.key, status)
@@ -127,8 +130,8 @@ def _start_pod(objects: Objects, network: PodNetwork, pod: Object, now: float) -
 
 
 def _containers(pod: Object) -> list[Object]:
-    found: list[Object] = pod["spec"]["containers"]
-    return found
+    containers: list[Object] = pod["spec"]["containers"]
+    return containers
 
 
 def _deployment(number: int, replicas: int) -> Object:

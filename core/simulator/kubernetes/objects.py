@@ -8,28 +8,28 @@ import uuid
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
-from typing import Any, TypeVar
+from typing import TypeVar
 
 import msgspec
 
 from core.simulator.kubernetes import errors
-from core.simulator.kubernetes.catalogue import Catalogue
-from core.simulator.kubernetes.defaults import complete
+from core.simulator.kubernetes.catalogue import KindRegistry
+from core.simulator.kubernetes.defaults import with_defaults
 from core.simulator.kubernetes.errors import ApiError
 from core.simulator.kubernetes.history import Event, EventType, History, Subscription
 from core.simulator.kubernetes.kinds import Kind
-from core.simulator.kubernetes.sealing import Seal
+from core.simulator.kubernetes.sealing import EncryptionKey
+from core.simulator.kubernetes.shape import Object
 
 __all__ = ["ApiError", "Event", "Objects", "Subscription", "now"]
 
-Object = dict[str, Any]
 Key = tuple[str, str]
 Journal = Callable[[str, bytes | None], None]
 T = TypeVar("T")
 
 DEFINITIONS = "customresourcedefinitions.apiextensions.k8s.io"
-SEALS = "#seals"
-"""Stands for the resource where the seal of a Secret is stored beside the objects."""
+ENCRYPTION_KEYS = "#seals"
+"""The pseudo-resource under which each Secret's encryption key is stored with the objects."""
 # Suffixes for `generateName`: no vowels or digits that could form words (k8s.io/apimachinery/pkg/util/rand).
 _LETTERS = "bcdfghjklmnpqrstvwxz2456789"
 # An upper bound for deletions since the newest object was written; watches from before a restart must start again.
@@ -48,21 +48,21 @@ class Objects:
 
     def __init__(self, journal: Journal | None = None) -> None:
         self.version = 1
-        self.kinds = Catalogue()
+        self.kinds = KindRegistry()
         self.history = History()
         self._journal = journal
         self._dry_run = False
         self._collections: dict[str, dict[Key, bytes]] = {}
         self._created: dict[tuple[str, Key], int] = {}
-        self.seals: dict[Key, Seal] = {}
-        """The key with which an API server wrote each Secret last."""
+        self.encryption_keys: dict[Key, EncryptionKey] = {}
+        """The encryption key with which each Secret was last written."""
 
     def load(self, items: Iterable[tuple[str, bytes]]) -> None:
         """Restore what `journal` received; must be called before anything else."""
         for path, raw in items:
             resource, namespace, name = path.split("/", 2)
-            if resource == SEALS:
-                self.seals[namespace, name] = msgspec.json.decode(raw, type=Seal)
+            if resource == ENCRYPTION_KEYS:
+                self.encryption_keys[namespace, name] = msgspec.json.decode(raw, type=EncryptionKey)
                 continue
             self._collections.setdefault(resource, {})[namespace, name] = raw
             self.version = max(self.version, int(msgspec.json.decode(raw)["metadata"]["resourceVersion"]))
@@ -77,11 +77,11 @@ class Objects:
         self.history.compact(self.version)
 
     def stored(self) -> Iterator[tuple[str, bytes]]:
-        """What `load` restores."""
+        """The items that `load` restores."""
         for resource, collection in self._collections.items():
             yield from ((f"{resource}/{namespace}/{name}", raw) for (namespace, name), raw in collection.items())
-        for (namespace, name), seal in self.seals.items():
-            yield f"{SEALS}/{namespace}/{name}", msgspec.json.encode(seal)
+        for (namespace, name), encryption_key in self.encryption_keys.items():
+            yield f"{ENCRYPTION_KEYS}/{namespace}/{name}", msgspec.json.encode(encryption_key)
 
     def created_since(self, version: int) -> Iterator[tuple[str, str, str]]:
         """Resource, namespace and name of the objects that were created from a version on, since the last `load`."""
@@ -93,10 +93,10 @@ class Objects:
 
     def kind(self, resource: str) -> Kind:
         """The kind of a resource."""
-        found = self.kinds.find(resource)
-        if found is None:
+        kind = self.kinds.find(resource)
+        if kind is None:
             raise errors.no_such_path()
-        return found
+        return kind
 
     def get(self, resource: str, namespace: str, name: str) -> Object | None:
         """An object, None if it does not exist."""
@@ -133,9 +133,9 @@ class Objects:
     # ── Writing ──
 
     @contextmanager
-    def dry_run(self, wanted: bool = True) -> Iterator[None]:
+    def dry_run(self, enabled: bool = True) -> Iterator[None]:
         """Within this context, writes return their results but change nothing; it must not contain an `await`."""
-        self._dry_run = wanted
+        self._dry_run = enabled
         try:
             yield
         finally:
@@ -145,11 +145,11 @@ class Objects:
         """Store a new object; `generateName` becomes a name. ApiError 409 if the name exists."""
         kind = self.kind(resource)
         metadata = self._identity(kind, obj.get("metadata") or {})
-        fresh = complete(kind, _type_fields(kind) | obj | _type_fields(kind) | {"metadata": metadata})
+        created = with_defaults(kind, _type_fields(kind) | obj | _type_fields(kind) | {"metadata": metadata})
         key = (metadata.get("namespace", ""), metadata["name"])
         if key in self._collection(resource):
             raise errors.already_exists(resource, key[1])
-        return self._put("ADDED", resource, key, fresh)
+        return self._put("ADDED", resource, key, created)
 
     def update(self, resource: str, obj: Object, *, expected: str | None = None) -> Object:
         """Replace an object; the status is unchanged if it is a subresource.
@@ -162,12 +162,12 @@ class Objects:
         old = self._get_expected(resource, key, metadata.get("resourceVersion", "") if expected is None else expected)
         if metadata.get("uid", old["metadata"]["uid"]) != old["metadata"]["uid"]:
             raise errors.conflict(resource, key[1], "the UID in the object is not that of the object that is there")
-        identity = {"metadata": _kept_identity(old["metadata"], metadata)}
+        identity = {"metadata": _preserve_identity(old["metadata"], metadata)}
         status = {"status": old.get("status", {})} if kind.status else {}
-        fresh = complete(kind, _type_fields(kind) | obj | _type_fields(kind) | identity | status)
-        if kind.counted and _spec_fields(fresh) != _spec_fields(old):
-            fresh["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1
-        return self._store_change(resource, key, old, fresh)
+        updated = with_defaults(kind, _type_fields(kind) | obj | _type_fields(kind) | identity | status)
+        if kind.has_generation and _spec_fields(updated) != _spec_fields(old):
+            updated["metadata"]["generation"] = old["metadata"].get("generation", 0) + 1
+        return self._store_change(resource, key, old, updated)
 
     def update_status(self, resource: str, namespace: str, name: str, status: Object) -> Object:
         """Replace only an object's status."""
@@ -195,20 +195,22 @@ class Objects:
         if raw is not None:
             self._drop(resource, (namespace, name), msgspec.json.decode(raw))
 
-    def seal(self, secret: Object, seal: Seal, *, unchanged: bool = False) -> Object:
-        """Note the key that a Secret was written with; an `unchanged` one is written again if it had another."""
+    def record_encryption_key(
+        self, secret: Object, encryption_key: EncryptionKey, *, unchanged: bool = False
+    ) -> Object:
+        """Record the key that a Secret was written with; an `unchanged` one is written again if it had another."""
         key = (secret["metadata"]["namespace"], secret["metadata"]["name"])
-        if self._dry_run or key not in self._collection("secrets") or self.seals.get(key) == seal:
+        if self._dry_run or key not in self._collection("secrets") or self.encryption_keys.get(key) == encryption_key:
             return secret
-        self.seals[key] = seal
-        self._store_seal(key, msgspec.json.encode(seal))
+        self.encryption_keys[key] = encryption_key
+        self._store_encryption_key(key, msgspec.json.encode(encryption_key))
         return self._put("MODIFIED", "secrets", key, secret) if unchanged else secret
 
-    # ── Inside ──
+    # ── Helpers ──
 
-    def _store_seal(self, key: Key, raw: bytes | None) -> None:
+    def _store_encryption_key(self, key: Key, raw: bytes | None) -> None:
         if self._journal is not None:
-            self._journal("/".join((SEALS, *key)), raw)
+            self._journal("/".join((ENCRYPTION_KEYS, *key)), raw)
 
     def _collection(self, resource: str) -> dict[Key, bytes]:
         collection = self._collections.get(resource)
@@ -226,30 +228,32 @@ class Objects:
             raise errors.modified(resource, key[1])
         return old
 
-    def _identity(self, kind: Kind, given: Object) -> Object:
-        name = given.get("name") or self._free_name(kind, given.get("generateName", ""), given.get("namespace", ""))
-        own: Object = {"name": name, "uid": str(uuid.uuid4()), "creationTimestamp": now()}
-        if kind.counted:
-            own["generation"] = 1
-        metadata = given | own
+    def _identity(self, kind: Kind, requested: Object) -> Object:
+        name = requested.get("name") or self._free_name(
+            kind, requested.get("generateName", ""), requested.get("namespace", "")
+        )
+        generated: Object = {"name": name, "uid": str(uuid.uuid4()), "creationTimestamp": now()}
+        if kind.has_generation:
+            generated["generation"] = 1
+        metadata = requested | generated
         for key in ("deletionTimestamp", "deletionGracePeriodSeconds", *(() if kind.namespaced else ("namespace",))):
             metadata.pop(key, None)
         return metadata
 
-    def _free_name(self, kind: Kind, beginning: str, namespace: str) -> str:
-        if not beginning:
+    def _free_name(self, kind: Kind, prefix: str, namespace: str) -> str:
+        if not prefix:
             causes = [("metadata.name", "Required value: name or generateName is required")]
             raise errors.invalid(kind.name, kind.group, "", causes)
         collection = self._collection(kind.resource)
-        tries = (beginning + "".join(random.choices(_LETTERS, k=5)) for _ in itertools.count())
-        return next(name for name in tries if (namespace, name) not in collection)
+        candidates = (prefix + "".join(random.choices(_LETTERS, k=5)) for _ in itertools.count())
+        return next(name for name in candidates if (namespace, name) not in collection)
 
-    def _store_change(self, resource: str, key: Key, old: Object, fresh: Object) -> Object:
-        metadata = fresh["metadata"]
+    def _store_change(self, resource: str, key: Key, old: Object, updated: Object) -> Object:
+        metadata = updated["metadata"]
         metadata["resourceVersion"] = old["metadata"]["resourceVersion"]
         if "deletionTimestamp" in metadata and _is_released(resource, old, metadata):
-            return self._drop(resource, key, fresh)
-        return old if fresh == old else self._put("MODIFIED", resource, key, fresh)
+            return self._drop(resource, key, updated)
+        return old if updated == old else self._put("MODIFIED", resource, key, updated)
 
     def _put(self, type: EventType, resource: str, key: Key, obj: Object) -> Object:
         if self._dry_run:
@@ -272,8 +276,8 @@ class Objects:
         obj["metadata"]["resourceVersion"] = str(self.version)
         before = self._collection(resource).pop(key)
         self._created.pop((resource, key), None)
-        if resource == "secrets" and self.seals.pop(key, None) is not None:
-            self._store_seal(key, None)
+        if resource == "secrets" and self.encryption_keys.pop(key, None) is not None:
+            self._store_encryption_key(key, None)
         if resource == DEFINITIONS:
             self._remove_kind(obj)
         self._publish(Event("DELETED", resource, key, msgspec.json.encode(obj), self.version, before=before), None)
@@ -302,7 +306,7 @@ def _type_fields(kind: Kind) -> Object:
     return {"apiVersion": kind.api_version, "kind": kind.name}
 
 
-_FIXED = (
+_IMMUTABLE = (
     "name",
     "namespace",
     "uid",
@@ -313,13 +317,13 @@ _FIXED = (
 )
 
 
-def _kept_identity(old: Object, given: Object) -> Object:
+def _preserve_identity(old: Object, requested: Object) -> Object:
     """The caller's metadata, with the immutable fields taken from the existing object."""
-    theirs = {key: value for key, value in given.items() if key not in _FIXED}
-    ours = {key: old[key] for key in _FIXED if key in old}
+    mutable = {key: value for key, value in requested.items() if key not in _IMMUTABLE}
+    immutable = {key: old[key] for key in _IMMUTABLE if key in old}
     if "generateName" in old:
-        ours["generateName"] = old["generateName"]
-    return ours | theirs
+        immutable["generateName"] = old["generateName"]
+    return immutable | mutable
 
 
 def _spec_fields(obj: Object) -> Object:
@@ -340,10 +344,10 @@ def _is_released(resource: str, old: Object, metadata: Object) -> bool:
     return not metadata.get("deletionGracePeriodSeconds")
 
 
-def _grace(pod: Object, asked: int | None) -> int:
+def _grace(pod: Object, requested: int | None) -> int:
     """A pod's grace period in seconds: 0 if it is on no node or has already ended."""
     spec, phase = pod.get("spec", {}), pod.get("status", {}).get("phase", "")
     if not spec.get("nodeName") or phase in ("Succeeded", "Failed"):
         return 0
     default: int = spec.get("terminationGracePeriodSeconds", 30)
-    return default if asked is None else max(0, asked)
+    return default if requested is None else max(0, requested)

@@ -6,9 +6,7 @@ DefaultTolerationSeconds and Priority for pods themselves.
 
 from __future__ import annotations
 
-from typing import Any
-
-Object = dict[str, Any]
+from core.simulator.kubernetes.shape import Object
 
 _POD_SPEC = {
     "restartPolicy": "Always",
@@ -53,7 +51,7 @@ def fill_spec(spec: Object) -> None:
         spec.setdefault(key, value)
     spec.setdefault("securityContext", {})
     parts = ("initContainers", "containers", "ephemeralContainers")
-    for container in [each for part in parts for each in spec.get(part) or ()]:
+    for container in [declared for part in parts for declared in spec.get(part) or ()]:
         if isinstance(container, dict):
             _fill_container(container)
     for volume in spec.get("volumes") or ():
@@ -64,7 +62,7 @@ def fill_spec(spec: Object) -> None:
 def qos_class(spec: Object) -> str:
     """The quality of service class, derived from the containers' requests and limits."""
     resources = [container.get("resources") or {} for container in spec.get("containers") or ()]
-    requests, limits = ([each.get(part) or {} for each in resources] for part in ("requests", "limits"))
+    requests, limits = ([requirements.get(part) or {} for requirements in resources] for part in ("requests", "limits"))
     if not any(requests) and not any(limits):
         return "BestEffort"
     full = all(
@@ -85,7 +83,8 @@ def _add_tolerations(spec: Object) -> None:
     tolerations = spec.setdefault("tolerations", [])
     for taint in _EVICTING_TAINTS:
         if not any(
-            each.get("key", taint) == taint and each.get("effect") in (None, "NoExecute") for each in tolerations
+            toleration.get("key", taint) == taint and toleration.get("effect") in (None, "NoExecute")
+            for toleration in tolerations
         ):
             extra = {"key": taint, "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": _TOLERATED_SECONDS}
             tolerations.append(extra)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import msgspec
 
-from core.simulator.kubernetes.shape import Key, Object, moment_of
+from core.simulator.kubernetes.shape import Key, Object, parse_time
 
 FINISHED = ("Succeeded", "Failed")
 
@@ -177,7 +177,7 @@ class PodRow(_Part, frozen=True):
 
     @property
     def finished(self) -> bool:
-        """Whether all its containers have ended for good."""
+        """Whether all its containers have terminated permanently."""
         return self.status.phase in FINISHED
 
     @property
@@ -188,8 +188,8 @@ class PodRow(_Part, frozen=True):
     @property
     def ready(self) -> bool:
         """Whether its condition Ready is true."""
-        found = self.condition("Ready")
-        return found is not None and found.status == "True"
+        condition = self.condition("Ready")
+        return condition is not None and condition.status == "True"
 
     @property
     def owner(self) -> OwnerRow | None:
@@ -198,16 +198,16 @@ class PodRow(_Part, frozen=True):
 
     def condition(self, kind: str) -> ConditionRow | None:
         """The condition of this type, None if there is none."""
-        return next((found for found in self.status.conditions if found.type == kind), None)
+        return next((condition for condition in self.status.conditions if condition.type == kind), None)
 
     def available_in(self, min_ready: int, now: float) -> float | None:
         """Seconds until it has been ready for `min_ready` seconds, 0 if it has; None if it is not ready."""
-        found = self.condition("Ready")
-        if found is None or found.status != "True":
+        condition = self.condition("Ready")
+        if condition is None or condition.status != "True":
             return None
         if not min_ready:
             return 0.0
-        return max(0.0, moment_of(found.last_transition_time) + min_ready - now)
+        return max(0.0, parse_time(condition.last_transition_time) + min_ready - now)
 
     def available(self, min_ready: int, now: float) -> bool:
         """Whether it has been ready for `min_ready` seconds."""

@@ -14,8 +14,8 @@ import msgspec
 
 from core.simulator.kubernetes.errors import bad_request
 from core.simulator.kubernetes.history import Event, EventType, labels_of
+from core.simulator.kubernetes.shape import Object
 
-Object = dict[str, Any]
 Labels = Mapping[str, str]
 Test = Callable[[Labels], bool]
 
@@ -29,7 +29,7 @@ _REQUIREMENT = re.compile(
 )
 _FIELD = re.compile(r"(?P<path>[A-Za-z0-9.\[\]-]+)(?P<operator>==|!=|=)(?P<value>.*)")
 
-_EVERYWHERE = ("metadata.name", "metadata.namespace")
+_COMMON_FIELDS = ("metadata.name", "metadata.namespace")
 _EVENT_FIELDS = ("kind", "namespace", "name", "uid", "apiVersion", "resourceVersion", "fieldPath")
 _FIELDS: dict[str, tuple[str, ...]] = {
     "pods": (
@@ -70,26 +70,26 @@ def parse_label_selector(text: str) -> Test:
     tests: list[Test] = []
     position = 0
     while position < len(text):
-        found = _REQUIREMENT.match(text, position)
-        if found is None:
+        requirement = _REQUIREMENT.match(text, position)
+        if requirement is None:
             raise bad_request(f'unable to parse requirement: found "{text[position:]}", expected a label requirement')
-        tests.append(_label_requirement(found))
-        position = found.end()
+        tests.append(_label_requirement(requirement))
+        position = requirement.end()
     return lambda labels: all(test(labels) for test in tests)
 
 
-def _label_requirement(found: re.Match[str]) -> Test:
-    key, value, operator = found["key"], found["value"], found["operator"]
-    if absent := found["absent"]:
+def _label_requirement(requirement: re.Match[str]) -> Test:
+    key, value, operator = requirement["key"], requirement["value"], requirement["operator"]
+    if absent := requirement["absent"]:
         return lambda labels: absent not in labels
-    if present := found["present"]:
+    if present := requirement["present"]:
         return lambda labels: present in labels
-    if chosen := found["set"]:
-        values = {each.strip() for each in found["values"].split(",")}
+    if set_key := requirement["set"]:
+        values = {member.strip() for member in requirement["values"].split(",")}
         return (
-            (lambda labels: labels.get(chosen) in values)
-            if found["how"] == "in"
-            else (lambda labels: labels.get(chosen) not in values)
+            (lambda labels: labels.get(set_key) in values)
+            if requirement["how"] == "in"
+            else (lambda labels: labels.get(set_key) not in values)
         )
     if operator in (">", "<"):
         return _ordered(key, operator, value)
@@ -101,10 +101,10 @@ def _ordered(key: str, operator: str, value: str) -> Test:
         raise bad_request(f'unable to parse requirement: "{value}" must be an integer')
 
     def test(labels: Labels) -> bool:
-        given = labels.get(key, "")
-        if not given.lstrip("-").isdecimal():
+        label_value = labels.get(key, "")
+        if not label_value.lstrip("-").isdecimal():
             return False
-        return int(given) > int(value) if operator == ">" else int(given) < int(value)
+        return int(label_value) > int(value) if operator == ">" else int(label_value) < int(value)
 
     return test
 
@@ -115,7 +115,7 @@ def selects(selector: Mapping[str, Any] | None, labels: Labels) -> bool:
         return False
     if any(labels.get(key) != value for key, value in (selector.get("matchLabels") or {}).items()):
         return False
-    return all(_expression(each, labels) for each in selector.get("matchExpressions") or ())
+    return all(_expression(expression, labels) for expression in selector.get("matchExpressions") or ())
 
 
 def _expression(rule: Mapping[str, Any], labels: Labels) -> bool:
@@ -139,12 +139,12 @@ class FieldRule:
     value: str
     equal: bool
 
-    def may_hold(self, raw: bytes) -> bool:
+    def may_match(self, raw: bytes) -> bool:
         """Whether an object can match, judged by its JSON alone: the value must occur in it. This saves decoding."""
         plain = self.equal and self.value.isascii() and self.value.replace("-", "").isalnum()
         return not plain or self.value.encode() in raw
 
-    def holds(self, obj: Object) -> bool:
+    def matches(self, obj: Object) -> bool:
         """Whether an object matches."""
         return (_text_at(obj, self.path) == self.value) is self.equal
 
@@ -157,13 +157,13 @@ def parse_field_selector(resource: str, text: str) -> list[FieldRule]:
     """
     rules = []
     for part in filter(None, text.split(",")):
-        found = _FIELD.fullmatch(part.strip())
-        if found is None:
+        requirement = _FIELD.fullmatch(part.strip())
+        if requirement is None:
             raise bad_request(f"invalid selector: '{text}'; can't understand '{part}'")
-        path = found["path"]
-        if path not in _EVERYWHERE and path not in _FIELDS.get(resource, ()):
+        path = requirement["path"]
+        if path not in _COMMON_FIELDS and path not in _FIELDS.get(resource, ()):
             raise bad_request(f"field label not supported: {path}")
-        rules.append(FieldRule(_path(path), found["value"], found["operator"] != "!="))
+        rules.append(FieldRule(_path(path), requirement["value"], requirement["operator"] != "!="))
     return rules
 
 
@@ -173,12 +173,12 @@ def _path(text: str) -> tuple[str, ...]:
 
 
 def _text_at(obj: Object, path: tuple[str, ...]) -> str:
-    found: Any = obj
+    current: Any = obj
     for part in path:
-        found = found.get(part) if isinstance(found, dict) else None
-    if isinstance(found, bool):
-        return str(found).lower()
-    return str(found) if isinstance(found, str | int) else ""
+        current = current.get(part) if isinstance(current, dict) else None
+    if isinstance(current, bool):
+        return str(current).lower()
+    return str(current) if isinstance(current, str | int) else ""
 
 
 _EVENT_TYPES: dict[tuple[bool, bool], EventType | None] = {
@@ -211,16 +211,16 @@ class Selection:
             return False
         if self._test is not None and not self._test(labels_of(raw)):
             return False
-        return not self._rules or self._fit(key, raw)
+        return not self._rules or self._matches_fields(key, raw)
 
-    def _fit(self, key: tuple[str, str], raw: bytes) -> bool:
+    def _matches_fields(self, key: tuple[str, str], raw: bytes) -> bool:
         if all(rule.path[0] == "metadata" for rule in self._rules):
             obj: Object = {"metadata": {"namespace": key[0], "name": key[1]}}
-        elif not all(rule.may_hold(raw) for rule in self._rules):
+        elif not all(rule.may_match(raw) for rule in self._rules):
             return False
         else:
             obj = msgspec.json.decode(raw)
-        return all(rule.holds(obj) for rule in self._rules)
+        return all(rule.matches(obj) for rule in self._rules)
 
     def event_type(self, event: Event) -> EventType | None:
         """The event type to report: an object that starts to match is added, one that stops matching is deleted."""

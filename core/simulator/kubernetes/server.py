@@ -10,7 +10,7 @@ from pathlib import Path
 
 from aiohttp import web
 
-from core.simulator.kubernetes.access.rules import Attempt, Authorizer
+from core.simulator.kubernetes.access.rules import AccessRequest, Authorizer
 from core.simulator.kubernetes.access.users import AUTHENTICATED, Tokens, User, from_certificate
 from core.simulator.kubernetes.addresses import ServiceAddresses
 from core.simulator.kubernetes.bootstrap import add_endpoint, bootstrap, remove_endpoint
@@ -38,7 +38,7 @@ from core.simulator.kubernetes.web import (
 )
 from core.simulator.kubernetes.web.answers import error_response, json_response
 from core.simulator.kubernetes.web.backend import Backend
-from core.simulator.kubernetes.web.bodies import LARGEST_BODY
+from core.simulator.kubernetes.web.bodies import MAX_BODY_BYTES
 from core.simulator.kubernetes.web.target import Target, target_of
 
 _log = logging.getLogger(__name__)
@@ -92,7 +92,7 @@ class ApiServer:
         """Start listening, and create the objects that every cluster has."""
         context = _tls(self._settings)
         addresses = ServiceAddresses(self._objects, self._settings.service_cidr)
-        app = web.Application(client_max_size=LARGEST_BODY)
+        app = web.Application(client_max_size=MAX_BODY_BYTES)
         app.router.add_route("*", "/{path:.*}", self._handle)
         runner = web.AppRunner(app, access_log=None, handler_cancellation=True, shutdown_timeout=_STOP_SECONDS)
         await runner.setup()
@@ -114,7 +114,7 @@ class ApiServer:
             return
         self._backend.close()
         await runner.cleanup()
-        if self._settings.obstacle() is None:
+        if self._settings.outage() is None:
             remove_endpoint(self._objects, self._advertised, self.port)
 
     @property
@@ -130,8 +130,8 @@ class ApiServer:
         if backend is None:
             return error_response(ApiError(503, "ServiceUnavailable", "the server is starting"))
         try:
-            with self._settings.using(request.remote or ""):
-                return await self._answer(backend, request)
+            with self._settings.track_request(request.remote or ""):
+                return await self._respond(backend, request)
         except ApiError as error:
             return error_response(error)
         except (RecursionError, OverflowError) as error:
@@ -145,14 +145,14 @@ class ApiServer:
                 ApiError(500, "InternalError", f"Internal error occurred: {type(error).__name__}: {error}")
             )
 
-    async def _answer(self, backend: Backend, request: web.Request) -> web.StreamResponse:
+    async def _respond(self, backend: Backend, request: web.Request) -> web.StreamResponse:
         user = _user(backend, request)
         target = target_of(request.method, request.path, request.query)
         if target is None:
-            backend.authorizer.require(user, Attempt(request.method.lower(), path=request.path))
-            return _answer_plain_path(backend, request)
-        backend.authorizer.require(user, target.attempt)
-        if (error := backend.settings.obstacle()) is not None:
+            backend.authorizer.require(user, AccessRequest(request.method.lower(), path=request.path))
+            return _serve_non_resource_path(backend, request)
+        backend.authorizer.require(user, target.access_request)
+        if (error := backend.settings.outage()) is not None:
             raise error
         if (target.group, target.plural) in reviews.REVIEWS:
             return await reviews.review(backend, request, user, target)
@@ -163,9 +163,9 @@ class ApiServer:
 
 def _require_keys(backend: Backend, target: Target) -> None:
     """One Secret that cannot be decrypted fails a whole list, whatever its selectors are."""
-    for (namespace, name), seal in backend.objects.seals.items():
+    for (namespace, name), encryption_key in backend.objects.encryption_keys.items():
         if target.namespace in ("", namespace) and (target.name or target.selected) in ("", name):
-            require_key(seal, backend.settings.keys)
+            require_key(encryption_key, backend.settings.keys)
 
 
 def _kind(backend: Backend, target: Target) -> Kind:
@@ -181,22 +181,22 @@ def _find_handler(backend: Backend, target: Target) -> RequestHandler:
     kind = _kind(backend, target)
     if target.group == metrics.GROUP:
         return metrics.usage
-    if not target.part:
+    if not target.subresource:
         return _VERBS[target.verb]
-    if target.part == writing.STATUS and kind.status:
+    if target.subresource == writing.STATUS and kind.status:
         if target.verb not in _STATUS_VERBS:
             raise not_allowed()
         return _VERBS[target.verb]
-    if target.part == "scale":
+    if target.subresource == "scale":
         return scaling.scale
-    handler = _SUBRESOURCES.get((target.resource, target.part))
+    handler = _SUBRESOURCES.get((target.resource, target.subresource))
     if handler is None:
         raise no_such_path()
     return handler
 
 
-def _answer_plain_path(backend: Backend, request: web.Request) -> web.StreamResponse:
-    """Answer a request whose path is not a resource."""
+def _serve_non_resource_path(backend: Backend, request: web.Request) -> web.StreamResponse:
+    """Serve a request for a non-resource path."""
     if request.method not in ("GET", "HEAD"):
         raise not_allowed()
     match [part for part in request.path.split("/") if part]:
@@ -233,10 +233,10 @@ def _user(backend: Backend, request: web.Request) -> User:
     impersonated = request.headers.get("Impersonate-User", "")
     if not impersonated:
         return user
-    backend.authorizer.require(user, Attempt("impersonate", resource="users", name=impersonated))
+    backend.authorizer.require(user, AccessRequest("impersonate", resource="users", name=impersonated))
     groups = request.headers.getall("Impersonate-Group", [])
     for group in groups:
-        backend.authorizer.require(user, Attempt("impersonate", resource="groups", name=group))
+        backend.authorizer.require(user, AccessRequest("impersonate", resource="groups", name=group))
     return User(impersonated, (*groups, AUTHENTICATED))
 
 

@@ -7,7 +7,7 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 
 from core.simulator.kubernetes.errors import ApiError
-from core.simulator.kubernetes.sealing import Seal
+from core.simulator.kubernetes.sealing import EncryptionKey
 
 
 def _ready() -> ApiError | None:
@@ -22,9 +22,9 @@ def _uncounted(address: str) -> AbstractContextManager[None]:
 class ServerSettings:
     """Address, identity and trusted authority of an API server; certificates and keys are PEM.
 
-    `signing_key` signs and verifies service account tokens; without it none are issued. `obstacle` returns the error
-    for all requests while the server is unavailable (its etcd has no quorum), else None. `using` counts a request
-    while it is in progress, by its source address. Times are in seconds. `shared` is the real socket where
+    `signing_key` signs and verifies service account tokens; without it none are issued. `outage` returns the error
+    for all requests while the server is unavailable (its etcd has no quorum), else None. `track_request` counts a
+    request while it is in progress, by its source address. Times are in seconds. `shared` is the real socket where
     several machines share an address. Secrets are read with any of `keys`, and written with the first.
     """
 
@@ -38,14 +38,14 @@ class ServerSettings:
     advertised: str = ""
     signing_key: bytes = b""
     issuer: str = "https://kubernetes.default.svc.cluster.local"
-    obstacle: Callable[[], ApiError | None] = _ready
-    using: Callable[[str], AbstractContextManager[None]] = _uncounted
+    outage: Callable[[], ApiError | None] = _ready
+    track_request: Callable[[str], AbstractContextManager[None]] = _uncounted
     bookmarks: float = 30.0
     longest_watch: float = 1800.0
     shared: tuple[str, int] | None = None
-    keys: tuple[Seal, ...] = ()
+    keys: tuple[EncryptionKey, ...] = ()
 
     @property
     def socket(self) -> tuple[str, int]:
-        """Where it really listens: at its address, or where machines share one."""
+        """The socket that it really listens on: its own address, or the one that machines share."""
         return self.shared or (self.address, self.port)

@@ -18,30 +18,30 @@ _ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
 """Letters that cannot form words (apimachinery's rand package)."""
 
 
-def key_of(thing: Object) -> Key:
+def key_of(obj: Object) -> Key:
     """The namespace and name of an object."""
-    metadata = thing["metadata"]
+    metadata = obj["metadata"]
     return metadata.get("namespace", ""), metadata["name"]
 
 
-def uid_of(thing: Object) -> str:
+def uid_of(obj: Object) -> str:
     """The uid, empty if the object is not created yet."""
-    return str(thing["metadata"].get("uid", ""))
+    return str(obj["metadata"].get("uid", ""))
 
 
-def labels_of(thing: Object) -> dict[str, str]:
+def labels_of(obj: Object) -> dict[str, str]:
     """The labels; must not be modified."""
-    return thing["metadata"].get("labels") or {}
+    return obj["metadata"].get("labels") or {}
 
 
-def annotations_of(thing: Object) -> dict[str, str]:
+def annotations_of(obj: Object) -> dict[str, str]:
     """The annotations; must not be modified."""
-    return thing["metadata"].get("annotations") or {}
+    return obj["metadata"].get("annotations") or {}
 
 
-def is_terminating(thing: Object) -> bool:
+def is_terminating(obj: Object) -> bool:
     """Whether the object is being deleted."""
-    return "deletionTimestamp" in thing["metadata"]
+    return "deletionTimestamp" in obj["metadata"]
 
 
 def owner_reference(resource: str, owner: Object) -> Object:
@@ -57,22 +57,22 @@ def owner_reference(resource: str, owner: Object) -> Object:
     }
 
 
-def reference(resource: str, thing: Object) -> Object:
+def reference(resource: str, obj: Object) -> Object:
     """The object reference for events about this object."""
-    kind, metadata = BY_RESOURCE[resource], thing["metadata"]
-    found = {
+    kind, metadata = BY_RESOURCE[resource], obj["metadata"]
+    fields = {
         "apiVersion": kind.api_version,
         "kind": kind.name,
         "name": metadata["name"],
-        "uid": uid_of(thing),
+        "uid": uid_of(obj),
         "resourceVersion": metadata.get("resourceVersion", ""),
     }
-    return found | ({"namespace": metadata["namespace"]} if metadata.get("namespace") else {})
+    return fields | ({"namespace": metadata["namespace"]} if metadata.get("namespace") else {})
 
 
-def replicas_of(thing: Object) -> int:
+def replicas_of(obj: Object) -> int:
     """The desired number of replicas; the API's default is one."""
-    return int(thing["spec"].get("replicas", 1))
+    return int(obj["spec"].get("replicas", 1))
 
 
 def new_object(resource: str, metadata: Object, **body: Any) -> Object:
@@ -81,59 +81,59 @@ def new_object(resource: str, metadata: Object, **body: Any) -> Object:
     return {"apiVersion": kind.api_version, "kind": kind.name, "metadata": metadata, **body}
 
 
-def with_fields(thing: Object, change: Mapping[str, Any]) -> Object:
+def with_fields(obj: Object, change: Mapping[str, Any]) -> Object:
     """A copy with these fields merged in; None removes a field. Unchanged parts are shared with the original."""
-    result = dict(thing)
+    merged = dict(obj)
     for name, value in change.items():
         if value is None:
-            result.pop(name, None)
-        elif isinstance(value, dict) and isinstance(result.get(name), dict):
-            result[name] = with_fields(result[name], value)
+            merged.pop(name, None)
+        elif isinstance(value, dict) and isinstance(merged.get(name), dict):
+            merged[name] = with_fields(merged[name], value)
         else:
-            result[name] = value
-    return result
+            merged[name] = value
+    return merged
 
 
-def condition(thing: Object, kind: str) -> Object | None:
+def condition(obj: Object, kind: str) -> Object | None:
     """The condition of this type in an object's status, None if there is none."""
-    listed = thing.get("status", {}).get("conditions") or ()
-    return next((found for found in listed if found["type"] == kind), None)
+    conditions = obj.get("status", {}).get("conditions") or ()
+    return next((candidate for candidate in conditions if candidate["type"] == kind), None)
 
 
-def has_condition(thing: Object, kind: str) -> bool:
+def has_condition(obj: Object, kind: str) -> bool:
     """Whether the object has this condition with status True."""
-    found = condition(thing, kind)
-    return found is not None and found["status"] == "True"
+    current = condition(obj, kind)
+    return current is not None and current["status"] == "True"
 
 
 def with_condition(conditions: Iterable[Object], new: Object, now: float) -> list[Object]:
     """The conditions with one replaced or added; its `lastTransitionTime` changes only with its status."""
     listed = list(conditions)
-    old = next((found for found in listed if found["type"] == new["type"]), None)
-    since = old["lastTransitionTime"] if old and old["status"] == new["status"] else stamp(now)
+    old = next((existing for existing in listed if existing["type"] == new["type"]), None)
+    since = old["lastTransitionTime"] if old and old["status"] == new["status"] else format_time(now)
     new = new | {"lastTransitionTime": since}
     if old is None:
         return [*listed, new]
-    return [new if found is old else found for found in listed]
+    return [new if existing is old else existing for existing in listed]
 
 
-def stamp(moment: float) -> str:
+def format_time(seconds: float) -> str:
     """Format a time like the API, in whole seconds."""
-    return _stamp(int(moment))
+    return _format_second(int(seconds))
 
 
 @lru_cache(maxsize=1024)
-def _stamp(second: int) -> str:
+def _format_second(second: int) -> str:
     return datetime.fromtimestamp(second, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def micro_stamp(moment: float) -> str:
+def format_micro_time(seconds: float) -> str:
     """Format a time with microseconds, as in leases and events."""
-    return datetime.fromtimestamp(moment, UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+    return datetime.fromtimestamp(seconds, UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
 @lru_cache(maxsize=4096)
-def moment_of(text: str) -> float:
+def parse_time(text: str) -> float:
     """Parse an API timestamp into seconds since the epoch."""
     return datetime.fromisoformat(text).timestamp()
 

@@ -1,4 +1,4 @@
-"""What the controllers, the scheduler and the kubelet read from claims and volumes."""
+"""Accessors for claims and volumes, shared by the controllers, the scheduler and the kubelet."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ def claims_of(spec: Object) -> list[str]:
     return [volume["persistentVolumeClaim"]["claimName"] for volume in volumes if "persistentVolumeClaim" in volume]
 
 
-def annotation(thing: Object, name: str) -> str:
+def annotation(obj: Object, name: str) -> str:
     """The value of an object's annotation; empty if it has none."""
-    return str((thing["metadata"].get("annotations") or {}).get(name, ""))
+    return str((obj["metadata"].get("annotations") or {}).get(name, ""))
 
 
-def phase(thing: Object) -> str:
+def phase(obj: Object) -> str:
     """The phase of a claim, volume or pod."""
-    return str((thing.get("status") or {}).get("phase", ""))
+    return str((obj.get("status") or {}).get("phase", ""))
 
 
 def directory_of(source: Object) -> str:
-    """The directory on a node that a PersistentVolume's spec, or a pod's volume, stands for; empty if none."""
+    """The directory on a node that a PersistentVolume's spec, or a pod's volume, refers to; empty if none."""
     return str((source.get("hostPath") or source.get("local") or {}).get("path", ""))
 
 

@@ -5,28 +5,28 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Iterable
 
-PAUSE = 0.005
+DEBOUNCE_SECONDS = 0.005
 """Seconds over which changes are collected."""
 
 RETRY = 0.2
 """Seconds until the next attempt while the API is unavailable."""
 
-_SLICE = 20
-"""The number of work items before other tasks get a turn."""
+_BATCH_SIZE = 20
+"""The number of work items before the loop yields to other tasks."""
 
 
 async def run_work_loop(
-    wake: asyncio.Event, usable: Callable[[], bool], waiting: Callable[[], Iterable[Callable[[], None]]]
+    wake: asyncio.Event, usable: Callable[[], bool], pending: Callable[[], Iterable[Callable[[], None]]]
 ) -> None:
-    """Process everything `waiting` after each `wake`, forever; pause while the API is not `usable`."""
+    """Process everything `pending` after each `wake`, forever; pause while the API is not `usable`."""
     while True:
         await wake.wait()
-        await asyncio.sleep(PAUSE)
+        await asyncio.sleep(DEBOUNCE_SECONDS)
         if not usable():
             await asyncio.sleep(RETRY)
             continue
         wake.clear()
-        for number, work in enumerate(waiting(), start=1):
+        for number, work in enumerate(pending(), start=1):
             work()
-            if number % _SLICE == 0:
+            if number % _BATCH_SIZE == 0:
                 await asyncio.sleep(0)

@@ -12,7 +12,7 @@ import msgspec
 
 from core.simulator.errors import MachineError, no_file, no_space, not_a_directory
 
-KEPT_SIZE = 1 << 20
+MAX_STORED_SIZE = 1 << 20
 """The largest file in bytes whose content is stored. Of larger files, only size and checksum are."""
 
 Kind = Literal["f", "d", "l"]
@@ -40,26 +40,26 @@ class Entry(msgspec.Struct, array_like=True, frozen=True):
 class Files:
     """The file system. Paths are absolute, missing parents are created, owners are "USER" or "USER:GROUP".
 
-    `full` returns whether the disk is full. `keep` stores a changed entry, or deletes it if given None.
+    `full` returns whether the disk is full. `save` stores a changed entry, or deletes it if given None.
     Every method that writes raises `MachineError` when a real kernel would fail.
     """
 
     def __init__(
-        self, clock: Callable[[], float], full: Callable[[], bool], keep: Callable[[str, bytes | None], None]
+        self, clock: Callable[[], float], full: Callable[[], bool], save: Callable[[str, bytes | None], None]
     ) -> None:
         self._clock = clock
         self._full = full
-        self._keep = keep
+        self._save = save
         self._entries: dict[str, Entry] = {}
         self._names: dict[str, set[str]] = {}
 
     def entry(self, path: str, *, follow: bool = True) -> Entry | None:
         """The entry at a path, None if there is none. Symbolic links are followed by default."""
-        found = self._entries.get(canonical(path))
+        entry = self._entries.get(canonical(path))
         for _ in range(8):
-            if found is None or found.kind != "l" or not follow:
-                return found
-            found = self._entries.get(canonical(found.target))
+            if entry is None or entry.kind != "l" or not follow:
+                return entry
+            entry = self._entries.get(canonical(entry.target))
         return None
 
     def exists(self, path: str) -> bool:
@@ -68,8 +68,8 @@ class Files:
 
     def is_directory(self, path: str) -> bool:
         """Whether the path is a directory."""
-        found = self.entry(path)
-        return found is not None and found.kind == "d"
+        entry = self.entry(path)
+        return entry is not None and entry.kind == "d"
 
     def read(self, path: str) -> bytes | None:
         """A file's content, None if there is no file.
@@ -77,24 +77,24 @@ class Files:
         Raises:
             MachineError: the content was not stored, because the file is too large.
         """
-        found = self.entry(path)
-        if found is None or found.kind != "f":
+        entry = self.entry(path)
+        if entry is None or entry.kind != "f":
             return None
-        if found.content is None:
+        if entry.content is None:
             raise MachineError(errno.EIO, "Input/output error: the simulator keeps no content of this size", path)
-        return found.content
+        return entry.content
 
     def text(self, path: str) -> str:
         """A file's content as text, empty if there is no file."""
         return (self.read(path) or b"").decode(errors="replace")
 
     def write(
-        self, path: str, content: bytes | str, mode: int = 0o644, owner: str = "root", *, whole: bool = False
+        self, path: str, content: bytes | str, mode: int = 0o644, owner: str = "root", *, keep_content: bool = False
     ) -> None:
-        """Write a file and replace an existing one. With `whole`, its content is stored however large it is."""
+        """Write a file and replace an existing one. With `keep_content`, its content is stored however large it is."""
         data = content.encode() if isinstance(content, str) else content
         self.write_digest(path, len(data), hashlib.sha256(data).hexdigest(), mode, owner, content=data)
-        if whole and len(data) > KEPT_SIZE:
+        if keep_content and len(data) > MAX_STORED_SIZE:
             self._set(path, msgspec.structs.replace(self._entries[canonical(path)], content=data))
 
     def write_digest(
@@ -105,35 +105,35 @@ class Files:
         self._check_not_directory(path)
         self.mkdir(parent(path))
         user, group = _owner(owner)
-        kept = content if content is not None and size <= KEPT_SIZE else None
+        stored = content if content is not None and size <= MAX_STORED_SIZE else None
         now = self._clock()
-        self._set(path, Entry("f", mode, user, group, size, sha256, kept, modified=now, changed=now))
+        self._set(path, Entry("f", mode, user, group, size, sha256, stored, modified=now, changed=now))
 
     def mkdir(self, path: str, mode: int | None = None, owner: str | None = None) -> None:
         """Create a directory and its parents (0755). If it exists, only its mode and owner are changed, if given."""
         path = canonical(path)
-        found = self.entry(path)
-        if found is None:
+        entry = self.entry(path)
+        if entry is None:
             if path != "/":
                 self.mkdir(parent(path))
             self._check_space()
-            now, rights = self._clock(), 0o755 if mode is None else mode
-            self._set(path, Entry("d", rights, *_owner(owner or "root"), modified=now, changed=now))
-        elif found.kind != "d":
+            now, new_mode = self._clock(), 0o755 if mode is None else mode
+            self._set(path, Entry("d", new_mode, *_owner(owner or "root"), modified=now, changed=now))
+        elif entry.kind != "d":
             raise not_a_directory(path)
         else:
             self.set_permissions(path, mode, owner)
 
     def set_permissions(self, path: str, mode: int | None, owner: str | None) -> None:
         """Change mode and owner, if given."""
-        found = self.entry(path)
-        if found is None:
+        entry = self.entry(path)
+        if entry is None:
             raise no_file(path)
-        user, group = _owner(owner, found) if owner else (found.owner, found.group)
-        wanted = found.mode if mode is None else mode
-        if (wanted, user, group) != (found.mode, found.owner, found.group):
-            fields = {"mode": wanted, "owner": user, "group": group, "changed": self._clock()}
-            self._set(path, msgspec.structs.replace(found, **fields))
+        user, group = _owner(owner, entry) if owner else (entry.owner, entry.group)
+        new_mode = entry.mode if mode is None else mode
+        if (new_mode, user, group) != (entry.mode, entry.owner, entry.group):
+            fields = {"mode": new_mode, "owner": user, "group": group, "changed": self._clock()}
+            self._set(path, msgspec.structs.replace(entry, **fields))
 
     def touch(self, path: str, modified: float) -> None:
         """Set the time of an existing entry's last modification."""
@@ -147,12 +147,12 @@ class Files:
 
     def remove(self, path: str) -> bool:
         """Remove a file, or a directory with its contents; returns whether the path existed."""
-        removed = [each for each, _ in self.tree(path)]
-        for each in removed:
-            del self._entries[each]
-            self._names.pop(each, None)
-            self._names.get(parent(each), set()).discard(each)
-            self._keep(each, None)
+        removed = [child_path for child_path, _ in self.tree(path)]
+        for child_path in removed:
+            del self._entries[child_path]
+            self._names.pop(child_path, None)
+            self._names.get(parent(child_path), set()).discard(child_path)
+            self._save(child_path, None)
         return bool(removed)
 
     def move(self, source: str, target: str) -> None:
@@ -160,7 +160,7 @@ class Files:
         source, target = canonical(source), canonical(target)
         if self.entry(source, follow=False) is None:
             raise no_file(source)
-        moved = [(each.removeprefix(source), entry) for each, entry in self.tree(source)]
+        moved = [(child_path.removeprefix(source), entry) for child_path, entry in self.tree(source)]
         self.remove(source)
         self.remove(target)
         self.mkdir(parent(target))
@@ -171,22 +171,22 @@ class Files:
         """Replace the target with a copy of a file, or of a directory with its contents."""
         self._check_space()
         self.remove(target)
-        for each, entry in list(self.tree(source)):
-            self._set(target + each.removeprefix(canonical(source)), entry)
+        for child_path, entry in list(self.tree(source)):
+            self._set(target + child_path.removeprefix(canonical(source)), entry)
 
     def tree(self, path: str) -> Iterator[tuple[str, Entry]]:
         """The entry at a path and everything below it, with their paths."""
         path = canonical(path)
-        found = self._entries.get(path)
-        if found is None:
+        entry = self._entries.get(path)
+        if entry is None:
             return
-        yield path, found
-        for each in sorted(self._names.get(path, ())):
-            yield from self.tree(each)
+        yield path, entry
+        for child_path in sorted(self._names.get(path, ())):
+            yield from self.tree(child_path)
 
     def listing(self, path: str) -> list[str]:
         """The names in a directory, sorted."""
-        return sorted(each.rpartition("/")[2] for each in self._names.get(canonical(path), ()))
+        return sorted(child_path.rpartition("/")[2] for child_path in self._names.get(canonical(path), ()))
 
     def load(self, items: Iterator[tuple[str, bytes]]) -> None:
         """Restore the stored entries."""
@@ -202,7 +202,7 @@ class Files:
     def _set(self, path: str, entry: Entry) -> None:
         path = canonical(path)
         self._index(path, entry)
-        self._keep(path, msgspec.msgpack.encode(entry))
+        self._save(path, msgspec.msgpack.encode(entry))
 
     def _check_space(self) -> None:
         if self._full():

@@ -24,11 +24,11 @@ class Line(msgspec.Struct, array_like=True, frozen=True):
 
 
 class Journal:
-    """The lines of a machine. `keep` stores a new line, or deletes a dropped one if given None."""
+    """The lines of a machine. `save` stores a new line, or deletes a dropped one if given None."""
 
-    def __init__(self, clock: Callable[[], float], keep: Callable[[str, bytes | None], None]) -> None:
+    def __init__(self, clock: Callable[[], float], save: Callable[[str, bytes | None], None]) -> None:
         self._clock = clock
-        self._keep = keep
+        self._save = save
         self._lines: deque[Line] = deque()
         self._arrived = asyncio.Event()
         self._next = 1
@@ -37,8 +37,8 @@ class Journal:
         """Append each line of a text, with the given time or the current one."""
         stem = source or unit.removesuffix(".service")
         when = self._clock() if time is None else time
-        for each in text.splitlines() or [""]:
-            self._add(Line(self._next, when, unit, stem, pid, each))
+        for line in text.splitlines() or [""]:
+            self._add(Line(self._next, when, unit, stem, pid, line))
         self._arrived.set()
         self._arrived = asyncio.Event()
 
@@ -65,6 +65,6 @@ class Journal:
     def _add(self, line: Line) -> None:
         self._next += 1
         self._lines.append(line)
-        self._keep(f"{line.number:012}", msgspec.msgpack.encode(line))
+        self._save(f"{line.number:012}", msgspec.msgpack.encode(line))
         if len(self._lines) > CAPACITY:
-            self._keep(f"{self._lines.popleft().number:012}", None)
+            self._save(f"{self._lines.popleft().number:012}", None)

@@ -114,7 +114,7 @@ class Kernel:
         changed = {path: value for path, value in self._sysctls.items() if SYSCTLS.get(path) != value}
         return KernelState(changed, sorted(self._modules))
 
-    def load(self, kept: KernelState) -> None:
+    def load(self, state: KernelState) -> None:
         """Restore the stored state."""
-        self._sysctls = {**SYSCTLS, **kept.sysctls}
-        self._modules = set(kept.modules)
+        self._sysctls = {**SYSCTLS, **state.sysctls}
+        self._modules = set(state.modules)

@@ -71,10 +71,10 @@ class Machine:
         spec = record.spec
         self.environment, self.name, self.role, self.component = spec.environment, spec.name, spec.role, spec.component
         self.id, self.address = record.id, record.address
-        keep = world.storage
-        self.files = Files(self.clock, self._disk_full, keep.journal(f"files:{self.id}"))
-        self.journal = Journal(self.clock, keep.journal(f"journal:{self.id}"))
-        self.units = Units(self, lambda: keep.put("units", self.id, self.units.dump))
+        storage = world.storage
+        self.files = Files(self.clock, self._disk_full, storage.writer(f"files:{self.id}"))
+        self.journal = Journal(self.clock, storage.writer(f"journal:{self.id}"))
+        self.units = Units(self, lambda: storage.put("units", self.id, self.units.dump))
         self.packages = Packages(self)
         self.kernel = Kernel()
         self.ports = Ports()
@@ -129,7 +129,7 @@ class Machine:
             machine_id=self.record.machine_id,
             login_key=spec.login_key,
         )
-        self.keep()
+        self.save()
 
     async def boot(self) -> None:
         """Power the machine on. Returns when the kernel is running; its units start in the background."""
@@ -144,7 +144,7 @@ class Machine:
         self.kernel.boot(*_configured_settings(self.files))
         self.journal.append("", f"Linux version for {self.name} (simulated)", source="kernel")
         self.spawn(self.units.boot(), "boot")
-        self.keep()
+        self.save()
 
     async def halt(self) -> None:
         """Cut the machine's power at once."""
@@ -155,18 +155,18 @@ class Machine:
         await self.units.shut_down(orderly=False)
         self.ports.clear()
         self.runtime = None
-        self.keep()
+        self.save()
 
     async def suspend(self) -> None:
         """Stop everything because the simulator stops. The stored state still says that the machine is running."""
-        kept = self.units.dump()
+        unit_states = self.units.dump()
         self.record.powered, powered = False, self.record.powered
         await self._end_tasks()
         await self.units.shut_down(orderly=False)
         self.record.powered = powered
-        self.world.storage.put("units", self.id, kept)
+        self.world.storage.put("units", self.id, unit_states)
 
-    def keep(self) -> None:
+    def save(self) -> None:
         """Store the record with the next batch."""
         self.world.storage.put("machines", f"{self.environment}/{self.name}", self._dump)
 
@@ -180,11 +180,11 @@ class Machine:
         if self.record.kernel is not None:
             self.kernel.load(self.record.kernel)
 
-    def forget(self) -> None:
+    def delete_state(self) -> None:
         """Delete the stored state."""
         storage = self.world.storage
-        for room in ("files", "journal"):
-            storage.drop(f"{room}:{self.id}")
+        for bucket in ("files", "journal"):
+            storage.drop(f"{bucket}:{self.id}")
         storage.put("units", self.id, None)
         storage.put("machines", f"{self.environment}/{self.name}", None)
 

@@ -75,7 +75,7 @@ class Package:
     unit: str = ""
 
 
-LISTS: Mapping[str, Package] = {
+AVAILABLE_PACKAGES: Mapping[str, Package] = {
     "ca-certificates": Package("20250419"),
     "conntrack": Package("1:1.4.8-2", ("/usr/sbin/conntrack",)),
     "cri-tools": Package("1.26.0-1", ("/usr/bin/crictl",)),
@@ -115,10 +115,10 @@ LISTS: Mapping[str, Package] = {
     "tar": Package("1.35+dfsg-3.1", ("/usr/bin/tar",)),
     "xz-utils": Package("5.8.1-1", ("/usr/bin/xz",)),
 }
-"""What a machine can install."""
+"""The packages that a machine can install."""
 
-INSTALLED = ("ca-certificates", "iproute2", "kmod", "openssh-server", "procps", "systemd", "tar")
-"""What a fresh machine has."""
+PREINSTALLED = ("ca-certificates", "iproute2", "kmod", "openssh-server", "procps", "systemd", "tar")
+"""The packages of a new machine."""
 
 
 class Packages:
@@ -126,12 +126,12 @@ class Packages:
 
     def __init__(self, machine: Machine) -> None:
         self._machine = machine
-        self.installed: dict[str, str] = {name: LISTS[name].version for name in INSTALLED}
+        self.installed: dict[str, str] = {name: AVAILABLE_PACKAGES[name].version for name in PREINSTALLED}
         self.held_by = ""
 
     async def install(self, name: str) -> None:
         """Install a package and start its unit. Raises `MachineError` if its files cannot be written."""
-        package = LISTS[name]
+        package = AVAILABLE_PACKAGES[name]
         if name in self.installed:
             return
         for path in package.programs:

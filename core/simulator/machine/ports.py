@@ -71,7 +71,7 @@ class Ports:
 
     def routed(self, host: str, port: int) -> Handler | None:
         """The handler that a route has for an address, None if there is none."""
-        return next((found for route in self._routes if (found := route(host, port))), None)
+        return next((handler for route in self._routes if (handler := route(host, port))), None)
 
     def clear(self) -> None:
         """Remove all ports, routes and sockets, because the machine is off."""

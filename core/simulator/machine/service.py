@@ -60,11 +60,11 @@ class Service:
     @property
     def definition(self) -> Definition:
         """The definition that systemd has in memory. The files of an inactive unit are read again if they changed."""
-        known = self._definition
+        definition = self._definition
         unloaded = self.state.active == "inactive" and not self.restarting
-        outdated = unloaded and current_stamps(self._machine.files, known) != known.stamps
-        if outdated or known.load == "not-found":
-            self.read_again()
+        outdated = unloaded and current_stamps(self._machine.files, definition) != definition.stamps
+        if outdated or definition.load == "not-found":
+            self.reload_definition()
         return self._definition
 
     @property
@@ -77,15 +77,17 @@ class Service:
         """The running program, if any."""
         return self._program
 
-    def read_again(self) -> None:
+    def reload_definition(self) -> None:
         """Read the unit's files again (daemon-reload)."""
         self._definition = read_definition(self._machine.files, self.name)
 
     def status(self, enabled: str) -> UnitStatus:
         """The unit as systemctl shows it."""
-        known = self.definition
-        stale = bool(known.path) and current_stamps(self._machine.files, known) != known.stamps
-        return UnitStatus(self.name, known.description, known.load, enabled, stale, known.path, self.state)
+        definition = self.definition
+        stale = bool(definition.path) and current_stamps(self._machine.files, definition) != definition.stamps
+        return UnitStatus(
+            self.name, definition.description, definition.load, enabled, stale, definition.path, self.state
+        )
 
     async def start(self) -> bool:
         """Start the unit, unless it is active. Returns whether it is active afterwards, or a oneshot succeeded."""
@@ -109,7 +111,7 @@ class Service:
             environ = self._environment(self.definition)
             self._program = program = self._create_program(_expand(commands[-1].argv, environ), environ)
         except StartFailed as failure:
-            await self._give_up(failure)
+            await self._fail_start(failure)
             return
         await self._start_simple(program)
 
@@ -120,11 +122,11 @@ class Service:
         program, self._program = self._program, None
         if program is not None:
             self._enter("deactivating", "stop-sigterm")
-            self._say(f"Stopping {self._title}...")
+            self._log(f"Stopping {self._title}...")
             await program.stop()
-            self._say(f"{self.name}: Deactivated successfully.")
+            self._log(f"{self.name}: Deactivated successfully.")
         if self.state.active in ("active", "activating", "deactivating", "reloading"):
-            self._say(f"Stopped {self._title}.")
+            self._log(f"Stopped {self._title}.")
             self.state.result, self.state.pid = "success", 0
             self._enter("inactive", "dead")
 
@@ -149,7 +151,7 @@ class Service:
         self._enter("active", "running")
         return ""
 
-    def forget_failure(self) -> None:
+    def reset_failed(self) -> None:
         """reset-failed: make a failed unit inactive and reset its start counter."""
         self._starts.clear()
         if self.state.active == "failed":
@@ -163,28 +165,28 @@ class Service:
 
     async def _start(self) -> bool:
         await self._cancel(self._background)
-        known = self.definition
+        definition = self.definition
         self.restarting = False
         try:
-            self._check(known)
-            self._count_start(known)
-            if known.type not in _ACTIVE_AT_ONCE:
-                self._say(f"Starting {self._title}...")
+            self._check(definition)
+            self._count_start(definition)
+            if definition.type not in _ACTIVE_AT_ONCE:
+                self._log(f"Starting {self._title}...")
             self._enter("activating", "start-pre")
-            async with asyncio.timeout(known.start_seconds):
-                await self._run(known)
+            async with asyncio.timeout(definition.start_seconds):
+                await self._run(definition)
         except TimeoutError:
-            await self._give_up(StartFailed("timeout", f"{self.name}: start operation timed out. Terminating."))
+            await self._fail_start(StartFailed("timeout", f"{self.name}: start operation timed out. Terminating."))
         except StartFailed as failure:
-            await self._give_up(failure)
-        return self.active or (known.type == "oneshot" and self.state.result == "success")
+            await self._fail_start(failure)
+        return self.active or (definition.type == "oneshot" and self.state.result == "success")
 
-    def _check(self, known: Definition) -> None:
-        if known.load != "loaded":
-            raise StartFailed("resources", f"{self.name}: unit is {known.load}")
+    def _check(self, definition: Definition) -> None:
+        if definition.load != "loaded":
+            raise StartFailed("resources", f"{self.name}: unit is {definition.load}")
 
-    def _count_start(self, known: Definition) -> None:
-        burst, interval = known.start_limit
+    def _count_start(self, definition: Definition) -> None:
+        burst, interval = definition.start_limit
         now = self._machine.clock()
         while self._starts and self._starts[0] < now - interval:
             self._starts.popleft()
@@ -192,22 +194,22 @@ class Service:
             raise StartFailed("start-limit-hit", f"{self.name}: Start request repeated too quickly.")
         self._starts.append(now)
 
-    async def _run(self, known: Definition) -> None:
-        environ = self._environment(known)
-        self._make_directories(known)
-        for command in known.commands("ExecStartPre"):
-            await self._run_before(command, environ)
+    async def _run(self, definition: Definition) -> None:
+        environ = self._environment(definition)
+        self._create_directories(definition)
+        for command in definition.commands("ExecStartPre"):
+            await self._run_start_pre(command, environ)
         self._enter("activating", "start")
         # A oneshot may have several commands; the last one becomes the unit's program.
-        for command in known.commands("ExecStart"):
-            await self._run_main(known, command, environ)
-        if known.type == "oneshot":
-            self._settle_oneshot(known)
+        for command in definition.commands("ExecStart"):
+            await self._run_main(definition, command, environ)
+        if definition.type == "oneshot":
+            self._finish_oneshot(definition)
 
-    async def _run_main(self, known: Definition, command: Command, environ: dict[str, str]) -> None:
+    async def _run_main(self, definition: Definition, command: Command, environ: dict[str, str]) -> None:
         self._program = program = self._create_program(_expand(command.argv, environ), environ)
         self.state.started = self._machine.clock()
-        if known.type in _ACTIVE_AT_ONCE:
+        if definition.type in _ACTIVE_AT_ONCE:
             self._activate("running")
             self._background = self._machine.spawn(self._start_simple(program), f"{self.name} starts")
             return
@@ -215,20 +217,20 @@ class Service:
             await program.start()
         except ProgramFailed as failed:
             self._program = None
-            if not command.tolerant:
+            if not command.ignore_failure:
                 raise StartFailed("exit-code", *failed.text.splitlines(), status=failed.status) from None
-        if known.type != "oneshot":
+        if definition.type != "oneshot":
             self._activate("running")
 
     def _create_program(self, argv: tuple[str, ...], environ: dict[str, str]) -> Program:
         self._check_executable(argv[0])
         load_programs()
-        maker = PROGRAMS.get(program_name(argv))
-        if maker is None:
+        factory = PROGRAMS.get(program_name(argv))
+        if factory is None:
             text = f"gondolier simulator: unknown program: {' '.join(argv)}"
             raise StartFailed("exit-code", text, status=127)
         self.state.pid = self._machine.new_pid()
-        return maker(Context(self._machine, self._machine.world, self.name, argv, environ, self._ended))
+        return factory(Context(self._machine, self._machine.world, self.name, argv, environ, self._ended))
 
     async def _start_simple(self, program: Program) -> None:
         try:
@@ -237,47 +239,47 @@ class Service:
             if self._program is program:
                 self._ended(failed.status, failed.text)
 
-    def _settle_oneshot(self, known: Definition) -> None:
+    def _finish_oneshot(self, definition: Definition) -> None:
         self.state.exited, self.state.pid = self._machine.clock(), 0
         self.state.result = "success"
-        if known.remains:
+        if definition.remains:
             self._activate("exited")
         else:
             self._program = None
-            self._say(f"{self.name}: Deactivated successfully.")
+            self._log(f"{self.name}: Deactivated successfully.")
             self._enter("inactive", "dead")
-            self._say(f"Finished {self._title}.")
+            self._log(f"Finished {self._title}.")
 
     def _activate(self, sub: str) -> None:
         self.state.result, self.state.status = "success", 0
         self._enter("active", sub)
-        self._say(f"{'Finished' if sub == 'exited' else 'Started'} {self._title}.")
+        self._log(f"{'Finished' if sub == 'exited' else 'Started'} {self._title}.")
 
-    async def _run_before(self, command: Command, environ: dict[str, str]) -> None:
+    async def _run_start_pre(self, command: Command, environ: dict[str, str]) -> None:
         argv = _expand(command.argv, environ)
         status, output = await self._machine.execute(argv, environ)
         if output.strip():
             self._machine.journal.append(self.name, output.rstrip(), source=program_name(argv))
-        if status and not command.tolerant:
+        if status and not command.ignore_failure:
             raise StartFailed("exit-code", f"{self.name}: Control process exited, code=exited, status={status}")
 
-    def _make_directories(self, known: Definition) -> None:
+    def _create_directories(self, definition: Definition) -> None:
         for key, folder in _DIRECTORIES.items():
-            for name in known.words("Service", key):
-                mode = int(known.last(f"{key}Mode", "0755"), 8)
-                self._machine.files.mkdir(f"{folder}/{name}", mode, known.last("User", "root"))
+            for name in definition.words("Service", key):
+                mode = int(definition.last(f"{key}Mode", "0755"), 8)
+                self._machine.files.mkdir(f"{folder}/{name}", mode, definition.last("User", "root"))
 
-    def _environment(self, known: Definition) -> dict[str, str]:
-        found = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"}
-        for line in known.all("Service", "Environment"):
-            found.update(_assignments(line))
-        for path in known.all("Service", "EnvironmentFile"):
+    def _environment(self, definition: Definition) -> dict[str, str]:
+        variables = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"}
+        for line in definition.all("Service", "Environment"):
+            variables.update(_assignments(line))
+        for path in definition.all("Service", "EnvironmentFile"):
             content = self._machine.files.read(path.lstrip("-"))
             if content is None and not path.startswith("-"):
                 text = "Failed to load environment files: No such file or directory"
                 raise StartFailed("resources", f"{self.name}: {text}")
-            found.update(_assignments((content or b"").decode()))
-        return found
+            variables.update(_assignments((content or b"").decode()))
+        return variables
 
     def _check_executable(self, path: str) -> None:
         entry = self._machine.files.entry(path)
@@ -293,7 +295,7 @@ class Service:
         )
         raise StartFailed("exit-code", *lines, status=203)
 
-    async def _give_up(self, failure: StartFailed) -> None:
+    async def _fail_start(self, failure: StartFailed) -> None:
         program, self._program = self._program, None
         if program is not None and failure.result == "timeout":
             await program.stop()
@@ -302,9 +304,9 @@ class Service:
             self._machine.journal.append(self.name, line, source=SYSTEMD if by_systemd else "")
         if failure.result == "exit-code":
             code = "203/EXEC" if failure.status == 203 else f"{failure.status}/FAILURE"
-            self._say(f"{self.name}: Main process exited, code=exited, status={code}")
+            self._log(f"{self.name}: Main process exited, code=exited, status={code}")
         self._fail(failure.result, failure.status)
-        self._say(f"Failed to start {self._title}.")
+        self._log(f"Failed to start {self._title}.")
 
     def _ended(self, status: int, text: str) -> None:
         """Handle the exit of the program."""
@@ -313,22 +315,22 @@ class Service:
         self._program = None
         if text:
             self._machine.journal.append(self.name, text)
-        word = "SUCCESS" if status == 0 else "FAILURE"
+        outcome = "SUCCESS" if status == 0 else "FAILURE"
         if status or text:
-            self._say(f"{self.name}: Main process exited, code=exited, status={status}/{word}")
+            self._log(f"{self.name}: Main process exited, code=exited, status={status}/{outcome}")
         if status:
             self._fail("exit-code", status)
             return
-        self._say(f"{self.name}: Deactivated successfully.")
+        self._log(f"{self.name}: Deactivated successfully.")
         self._finish("inactive", "dead", "success", 0)
 
     def _fail(self, result: str, status: int) -> None:
         if result == "start-limit-hit" and self.state.result != "success":
             # systemd continues to show the result of the last program.
-            self._say(f"{self.name}: Failed with result '{self.state.result}'.")
+            self._log(f"{self.name}: Failed with result '{self.state.result}'.")
             self._enter("failed", "failed")
             return
-        self._say(f"{self.name}: Failed with result '{result}'.")
+        self._log(f"{self.name}: Failed with result '{result}'.")
         self._finish("failed", "failed", result, status)
 
     def _finish(self, active: str, sub: str, result: str, status: int) -> None:
@@ -345,7 +347,7 @@ class Service:
     async def _restart_later(self) -> None:
         await asyncio.sleep(self._definition.restart_seconds)
         self.state.restarts += 1
-        self._say(f"{self.name}: Scheduled restart job, restart counter is at {self.state.restarts}.")
+        self._log(f"{self.name}: Scheduled restart job, restart counter is at {self.state.restarts}.")
         self._background = None
         await self.start()
 
@@ -356,7 +358,7 @@ class Service:
     def _changed(self) -> None:
         self._machine.units.changed()
 
-    def _say(self, text: str) -> None:
+    def _log(self, text: str) -> None:
         self._machine.journal.append(self.name, text, source=SYSTEMD, pid=1)
 
     @staticmethod
@@ -369,13 +371,13 @@ class Service:
 
 def _assignments(text: str) -> dict[str, str]:
     """Parse NAME=VALUE assignments: one per line, or several quoted ones on a line."""
-    found: dict[str, str] = {}
+    variables: dict[str, str] = {}
     for line in map(str.strip, text.splitlines()):
         if not line or line[0] in "#;":
             continue
         words = re.findall(r'"([^"]*)"', line) if line.startswith('"') else [line]
-        found.update((name, value.strip("\"'")) for name, _, value in (word.partition("=") for word in words))
-    return found
+        variables.update((name, value.strip("\"'")) for name, _, value in (word.partition("=") for word in words))
+    return variables
 
 
 def _expand(argv: tuple[str, ...], environ: dict[str, str]) -> tuple[str, ...]:
@@ -385,5 +387,5 @@ def _expand(argv: tuple[str, ...], environ: dict[str, str]) -> tuple[str, ...]:
         if re.fullmatch(r"\$\w+", word):
             words += environ.get(word[1:], "").split()
         else:
-            words.append(_VARIABLE.sub(lambda found: environ.get(found[1] or found[2], ""), word))
+            words.append(_VARIABLE.sub(lambda variable: environ.get(variable[1] or variable[2], ""), word))
     return tuple(words)

@@ -25,10 +25,10 @@ _SPAN = re.compile(r"(\d+(?:\.\d+)?)\s*([a-z]*)")
 
 @dataclass(frozen=True, slots=True)
 class Command:
-    """A command line of a unit. Its failure is ignored if it is `tolerant` (prefix "-")."""
+    """A command line of a unit. The prefix "-" sets `ignore_failure`."""
 
     argv: tuple[str, ...]
-    tolerant: bool
+    ignore_failure: bool
 
 
 @dataclass(frozen=True)
@@ -121,7 +121,7 @@ def read_definition(files: Files, name: str) -> Definition:
     entry = files.entry(path, follow=False)
     if entry is not None and (entry.target == "/dev/null" or (entry.kind == "f" and entry.size == 0)):
         return Definition(name, "masked", path, stamps=stamps)
-    settings = _settings("\n".join(files.text(each) for each, _ in stamps))
+    settings = _settings("\n".join(files.text(file) for file, _ in stamps))
     if name.endswith(".service") and not any(settings.get(("Service", key)) for key in ("ExecStart", "ExecStop")):
         return Definition(name, "bad-setting", path, settings, stamps)
     return Definition(name, "loaded", path, settings, stamps)
@@ -133,23 +133,27 @@ def current_stamps(files: Files, definition: Definition) -> tuple[tuple[str, str
 
 
 def _stamps(files: Files, path: str, name: str) -> Iterator[tuple[str, str]]:
-    drop_ins = (f"{folder}/{name}.d/{each}" for folder in FOLDERS for each in files.listing(f"{folder}/{name}.d"))
-    for each in (path, *(drop_in for drop_in in drop_ins if drop_in.endswith(".conf"))):
-        entry = files.entry(each)
-        yield each, f"{entry.sha256}@{entry.modified}" if entry else "gone"
+    drop_ins = (
+        f"{folder}/{name}.d/{drop_in_name}"
+        for folder in FOLDERS
+        for drop_in_name in files.listing(f"{folder}/{name}.d")
+    )
+    for file in (path, *(drop_in for drop_in in drop_ins if drop_in.endswith(".conf"))):
+        entry = files.entry(file)
+        yield file, f"{entry.sha256}@{entry.modified}" if entry else "gone"
 
 
 def _settings(text: str) -> dict[tuple[str, str], tuple[str, ...]]:
-    found: dict[tuple[str, str], tuple[str, ...]] = {}
+    settings: dict[tuple[str, str], tuple[str, ...]] = {}
     section = ""
     for line in _join_lines(text):
         if line.startswith("["):
             section = line.strip("[]")
             continue
         key, _, value = line.partition("=")
-        place = section, key.strip()
-        found[place] = (*found.get(place, ()), value.strip()) if value.strip() else ()
-    return found
+        setting = section, key.strip()
+        settings[setting] = (*settings.get(setting, ()), value.strip()) if value.strip() else ()
+    return settings
 
 
 def _join_lines(text: str) -> Iterator[str]:

@@ -26,9 +26,9 @@ class Units:
     Operations return systemctl's error messages, none on success.
     """
 
-    def __init__(self, machine: Machine, keep: Callable[[], None]) -> None:
+    def __init__(self, machine: Machine, save: Callable[[], None]) -> None:
         self._machine = machine
-        self._keep = keep
+        self._save = save
         self._services: dict[str, Service] = {}
 
     def service(self, name: str) -> Service:
@@ -43,14 +43,14 @@ class Units:
         service = self.service(name)
         return service.status(self.enabled(service.name))
 
-    def active(self, name: str) -> bool:
+    def is_active(self, name: str) -> bool:
         """Whether a unit is active."""
         return self.service(name).active
 
-    def known(self) -> list[str]:
+    def names(self) -> list[str]:
         """The names of all units that have a file or a state."""
-        files = {each for folder in FOLDERS for each in self._machine.files.listing(folder) if "." in each}
-        return sorted({each for each in (*files, *self._services) if each.endswith(".service")})
+        files = {name for folder in FOLDERS for name in self._machine.files.listing(folder) if "." in name}
+        return sorted({name for name in (*files, *self._services) if name.endswith(".service")})
 
     def enabled(self, name: str) -> str:
         """systemd's UnitFileState, from the links in the targets' directories; "static" if WantedBy= is missing."""
@@ -65,10 +65,12 @@ class Units:
 
     async def start(self, *names: str) -> list[str]:
         """Start units and those that they require or want, in order."""
-        missing = [f"Failed to start {each}: Unit {each} {_reason(self, each)}." for each in self._missing(names)]
-        found = [name for name in map(full_name, names) if name not in self._missing(names)]
-        done = await self._run(self._closure(found))
-        return missing + [_job_failed(self.service(name), done[name]) for name in found if done[name] != "done"]
+        missing = [f"Failed to start {name}: Unit {name} {_reason(self, name)}." for name in self._missing(names)]
+        existing = [name for name in map(full_name, names) if name not in self._missing(names)]
+        outcomes = await self._run(self._closure(existing))
+        return missing + [
+            _job_failed(self.service(name), outcomes[name]) for name in existing if outcomes[name] != "done"
+        ]
 
     async def stop(self, *names: str) -> list[str]:
         """Stop units, after those that require them."""
@@ -83,14 +85,14 @@ class Units:
     async def restart(self, *names: str) -> list[str]:
         """Restart units and the running ones that require them."""
         affected = [*self._with_dependents(names)]
-        again = [name for name in affected if self.service(name).active or name in map(full_name, names)]
+        to_restart = [name for name in affected if self.service(name).active or name in map(full_name, names)]
         missing = self._missing(names)
         for name in affected:
             if name not in missing:
                 self.service(name).restarting = True
                 await self.service(name).stop()
         messages = await self.start(*names)
-        await self.start(*(name for name in again if name not in map(full_name, names)))
+        await self.start(*(name for name in to_restart if name not in map(full_name, names)))
         return [message.replace("Failed to start", "Failed to restart") for message in messages]
 
     async def reload(self, *names: str) -> list[str]:
@@ -103,8 +105,8 @@ class Units:
         messages: list[str] = []
         for name in names:
             service = self.service(name)
-            able = service.active and service.definition.all("Service", "ExecReload")
-            messages += await (self.reload if able else self.restart)(name)
+            can_reload = service.active and service.definition.all("Service", "ExecReload")
+            messages += await (self.reload if can_reload else self.restart)(name)
         return messages
 
     def enable(self, *names: str) -> list[str]:
@@ -138,12 +140,12 @@ class Units:
     def daemon_reload(self) -> None:
         """Read all unit files again."""
         for service in self._services.values():
-            service.read_again()
+            service.reload_definition()
 
     def reset_failed(self, *names: str) -> None:
         """Make failed units inactive and reset their start counters."""
         for name in names or tuple(self._services):
-            self.service(name).forget_failure()
+            self.service(name).reset_failed()
 
     async def boot(self) -> None:
         """Start the enabled units."""
@@ -166,15 +168,15 @@ class Units:
 
     def changed(self) -> None:
         """Store the state of the units, because one of them changed."""
-        self._keep()
+        self._save()
 
     def dump(self) -> bytes:
         """The states of all units."""
         return msgspec.json.encode({name: service.state for name, service in self._services.items()})
 
-    def load(self, kept: bytes) -> None:
+    def load(self, stored: bytes) -> None:
         """Restore the stored states."""
-        for name, state in msgspec.json.decode(kept, type=dict[str, UnitState]).items():
+        for name, state in msgspec.json.decode(stored, type=dict[str, UnitState]).items():
             self._services[name] = Service(self._machine, name, state)
 
     async def _resume_one(self, name: str) -> str:
@@ -194,23 +196,27 @@ class Units:
         return [name for name in map(full_name, names) if self.service(name).definition.load in ("not-found", "masked")]
 
     def _links(self, name: str) -> list[str]:
-        folders = [each for each in self._machine.files.listing(_ETC) if each.endswith((".wants", ".requires"))]
+        folders = [folder for folder in self._machine.files.listing(_ETC) if folder.endswith((".wants", ".requires"))]
         links = [f"{_ETC}/{folder}/{name}" for folder in folders]
         return [link for link in links if self._machine.files.entry(link, follow=False)]
 
     def _closure(self, names: Sequence[str]) -> list[str]:
         """The units and, recursively, those with a file that they require or want, in start order."""
-        found: dict[str, None] = {}
-        waiting = list(names)
-        while waiting:
-            name = waiting.pop()
-            if name in found:
+        closure: dict[str, None] = {}
+        pending = list(names)
+        while pending:
+            name = pending.pop()
+            if name in closure:
                 continue
-            found[name] = None
+            closure[name] = None
             definition = self.service(name).definition
-            needed = [each for each in (*definition.requires, *definition.wants) if each.endswith(".service")]
-            waiting += [each for each in needed if not self._missing([each])]
-        return self._ordered(list(found))
+            needed = [
+                dependency
+                for dependency in (*definition.requires, *definition.wants)
+                if dependency.endswith(".service")
+            ]
+            pending += [dependency for dependency in needed if not self._missing([dependency])]
+        return self._ordered(list(closure))
 
     def _ordered(self, names: Sequence[str]) -> list[str]:
         """Sort units by their After= and Before=. A cycle is broken where it is found."""
@@ -229,13 +235,15 @@ class Units:
         return list(order)
 
     def _predecessors(self, names: Sequence[str]) -> dict[str, list[str]]:
-        wanted = set(names)
-        found = {name: [each for each in self.service(name).definition.after if each in wanted] for name in names}
+        selected = set(names)
+        predecessors = {
+            name: [earlier for earlier in self.service(name).definition.after if earlier in selected] for name in names
+        }
         for name in names:
             for later in self.service(name).definition.before:
-                if later in wanted:
-                    found[later].append(name)
-        return found
+                if later in selected:
+                    predecessors[later].append(name)
+        return predecessors
 
     async def _run(self, order: Sequence[str]) -> dict[str, str]:
         """Start units; returns the result of each one: "done", "failed" or "dependency"."""
@@ -244,25 +252,25 @@ class Units:
     async def _run_each(self, order: Sequence[str], act: Callable[[str], Awaitable[str]]) -> dict[str, str]:
         """Call `act` for all units concurrently, but for each unit only after its predecessors."""
         predecessors = self._predecessors(order)
-        done: dict[str, asyncio.Event] = {name: asyncio.Event() for name in order}
-        place = {name: number for number, name in enumerate(order)}
+        finished: dict[str, asyncio.Event] = {name: asyncio.Event() for name in order}
+        position = {name: number for number, name in enumerate(order)}
 
-        async def one(name: str) -> str:
+        async def run_unit(name: str) -> str:
             try:
                 for before in predecessors[name]:
                     # In a broken cycle, a predecessor may come later.
-                    if place[before] < place[name]:
-                        await done[before].wait()
+                    if position[before] < position[name]:
+                        await finished[before].wait()
                 return await act(name)
             finally:
-                done[name].set()
+                finished[name].set()
 
-        return dict(zip(order, await asyncio.gather(*(one(name) for name in order)), strict=True))
+        return dict(zip(order, await asyncio.gather(*(run_unit(name) for name in order)), strict=True))
 
     async def _start_one(self, name: str) -> str:
         service = self.service(name)
-        required = (each for each in service.definition.requires if each.endswith(".service"))
-        if not service.active and not all(self._reached(each) for each in required):
+        required = (dependency for dependency in service.definition.requires if dependency.endswith(".service"))
+        if not service.active and not all(self._reached(dependency) for dependency in required):
             text = f"Dependency failed for {name}.\n{name}: Job {name}/start failed with result 'dependency'."
             self._machine.journal.append(name, text, source="systemd", pid=1)
             return "dependency"
@@ -270,13 +278,13 @@ class Units:
 
     def _with_dependents(self, names: Iterable[str]) -> list[str]:
         """Units and the running ones that require them, the dependents first."""
-        found: dict[str, None] = {}
+        ordered: dict[str, None] = {}
         for name in map(full_name, names):
-            for other, service in list(self._services.items()):
+            for dependent, service in list(self._services.items()):
                 if name in service.definition.requires and service.state.active in ("active", "activating"):
-                    found.update(dict.fromkeys(self._with_dependents([other])))
-            found[name] = None
-        return list(found)
+                    ordered.update(dict.fromkeys(self._with_dependents([dependent])))
+            ordered[name] = None
+        return list(ordered)
 
 
 def full_name(name: str) -> str:

@@ -10,11 +10,11 @@ from dataclasses import dataclass
 
 from core.simulator.machine.ports import Handler, Reader, Writer
 
-_FIRST_WORD = 3.0
+_BANNER_DELAY = 3.0
 """Seconds until an application sends its banner to a silent client; a web client on a busy machine must not get it."""
 
 _METHODS = (b"GET ", b"HEAD ", b"POST ", b"PUT ", b"DELETE ", b"OPTIONS ", b"PATCH ")
-_LOST = (OSError, asyncio.IncompleteReadError, EOFError)
+_CONNECTION_LOST = (OSError, asyncio.IncompleteReadError, EOFError)
 
 _PAGE = """\
 <!doctype html>
@@ -46,61 +46,66 @@ class Application:
         return f"{self.application} {self.instance} {self.image} (simulated)\r\n".encode()
 
 
-def handler(served: Application) -> Handler:
+def handler(application: Application) -> Handler:
     """The connection handler of an application. HTTP is answered on every port, because many images speak it."""
-    speak = next((speak for word, speak in _SPEAKERS.items() if word in served.image), _echo)
+    protocol = next((protocol for name, protocol in _PROTOCOLS.items() if name in application.image), _echo)
 
     async def serve(reader: Reader, writer: Writer) -> None:
-        with contextlib.suppress(*_LOST):
-            first = await _first_line(reader)
-            if first.startswith(_METHODS):
-                await _page(served, first, reader, writer)
+        with contextlib.suppress(*_CONNECTION_LOST):
+            first_line = await _first_line(reader)
+            if first_line.startswith(_METHODS):
+                await _page(application, first_line, reader, writer)
             else:
-                await speak(served, first, reader, writer)
+                await protocol(application, first_line, reader, writer)
             await writer.drain()
 
     return serve
 
 
-def datagram(served: Application, question: bytes) -> bytes:
+def datagram(application: Application, request: bytes) -> bytes:
     """An application's answer to a datagram."""
-    return served.banner() + question
+    return application.banner() + request
 
 
 async def _first_line(reader: Reader) -> bytes:
     try:
-        async with asyncio.timeout(_FIRST_WORD):
+        async with asyncio.timeout(_BANNER_DELAY):
             return await reader.readline()
     except TimeoutError:
         return b""
 
 
-async def _page(served: Application, first: bytes, reader: Reader, writer: Writer) -> None:
+async def _page(application: Application, first_line: bytes, reader: Reader, writer: Writer) -> None:
     while (await reader.readline()).strip():
         pass
-    method, path = [*first.decode(errors="replace").split(), "/"][:2]
-    fields = {"application": served.application, "instance": served.instance, "image": served.image, "path": path}
+    method, path = [*first_line.decode(errors="replace").split(), "/"][:2]
+    fields = {
+        "application": application.application,
+        "instance": application.instance,
+        "image": application.image,
+        "path": path,
+    }
     body = _PAGE.format(**{name: html.escape(value) for name, value in fields.items()}).encode()
-    head = (
+    headers = (
         "HTTP/1.1 200 OK\r\nServer: gondolier-simulator\r\nContent-Type: text/html; charset=utf-8\r\n"
         f"Content-Length: {len(body)}\r\nX-Simulated: true\r\nConnection: close\r\n\r\n"
     )
-    writer.write(head.encode() + (b"" if method == "HEAD" else body))
+    writer.write(headers.encode() + (b"" if method == "HEAD" else body))
 
 
-async def _echo(served: Application, first: bytes, reader: Reader, writer: Writer) -> None:
-    writer.write(served.banner() + first)
+async def _echo(application: Application, first_line: bytes, reader: Reader, writer: Writer) -> None:
+    writer.write(application.banner() + first_line)
     await writer.drain()
     while line := await reader.readline():
         writer.write(line)
         await writer.drain()
 
 
-async def _redis(served: Application, first: bytes, reader: Reader, writer: Writer) -> None:
-    line = first or await reader.readline()
+async def _redis(application: Application, first_line: bytes, reader: Reader, writer: Writer) -> None:
+    line = first_line or await reader.readline()
     while line:
         words = await _redis_words(line, reader)
-        writer.write(_redis_answer(served, words))
+        writer.write(_redis_reply(application, words))
         await writer.drain()
         line = await reader.readline()
 
@@ -116,7 +121,7 @@ async def _redis_words(line: bytes, reader: Reader) -> list[bytes]:
     return words
 
 
-def _redis_answer(served: Application, words: list[bytes]) -> bytes:
+def _redis_reply(application: Application, words: list[bytes]) -> bytes:
     command = words[0].upper() if words else b""
     match command:
         case b"PING":
@@ -124,12 +129,12 @@ def _redis_answer(served: Application, words: list[bytes]) -> bytes:
         case b"ECHO" if len(words) == 2:
             return b"$%d\r\n%s\r\n" % (len(words[1]), words[1])
         case b"INFO":
-            text = b"# Server\r\nredis_mode:standalone\r\nsimulated:" + served.instance.encode() + b"\r\n"
+            text = b"# Server\r\nredis_mode:standalone\r\nsimulated:" + application.instance.encode() + b"\r\n"
             return b"$%d\r\n%s\r\n" % (len(text), text)
     return b"-ERR unknown command '%s' (simulated)\r\n" % command.lower()
 
 
-Speaker = Callable[[Application, bytes, Reader, Writer], Awaitable[None]]
+ProtocolHandler = Callable[[Application, bytes, Reader, Writer], Awaitable[None]]
 
-_SPEAKERS: dict[str, Speaker] = {"redis": _redis, "valkey": _redis}
+_PROTOCOLS: dict[str, ProtocolHandler] = {"redis": _redis, "valkey": _redis}
 """Handlers for protocols other than HTTP and echo, by a word in the image's name."""

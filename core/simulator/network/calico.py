@@ -50,8 +50,8 @@ def register(store: Store, node: str, address: str, pool: str) -> str:
 
 def block_of(store: KeyStore, node: str) -> str | None:
     """The node's address block, None if it has none."""
-    found = store.list_pairs(f"{_AFFINITIES}/{node}/ipv4/block/")
-    return found[0].key.rpartition("/")[2].replace("-", "/") if found else None
+    affinities = store.list_pairs(f"{_AFFINITIES}/{node}/ipv4/block/")
+    return affinities[0].key.rpartition("/")[2].replace("-", "/") if affinities else None
 
 
 def delete_node(store: KeyStore, node: str) -> bool:
@@ -65,15 +65,15 @@ def delete_node(store: KeyStore, node: str) -> bool:
 def tunnels_of_others(store: KeyStore, node: str) -> list[str]:
     """The tunnel addresses of the other nodes, which Felix enters into the node's ARP table (felix/vxlanfdb)."""
     nodes = [json.loads(pair.value) for pair in store.list_pairs(resource_key("nodes", ""))]
-    others = [each["spec"] for each in nodes if each["metadata"]["name"] != node]
+    others = [record["spec"] for record in nodes if record["metadata"]["name"] != node]
     return [spec["ipv4VXLANTunnelAddr"] for spec in others if spec.get("ipv4VXLANTunnelAddr")]
 
 
 def _free_block(store: Store, pool: str) -> str:
-    taken = {json.loads(pair.value)["cidr"] for pair in store.list_pairs(f"{_BLOCKS}/")}
+    allocated = {json.loads(pair.value)["cidr"] for pair in store.list_pairs(f"{_BLOCKS}/")}
     network = ipaddress.ip_network(pool)
     blocks = network.subnets(new_prefix=max(_BLOCK_BITS, network.prefixlen))
-    free = next((str(block) for block in blocks if str(block) not in taken), None)
+    free = next((str(block) for block in blocks if str(block) not in allocated), None)
     if free is None:
         raise AddressesExhausted(f"no free address block in {pool}")
     return free

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from core.simulator.etcd.control.client import Machine, World
-from core.simulator.etcd.control.printing import Answer
+from core.simulator.etcd.control.printing import Output
 from core.simulator.network.calico import access, delete_node, resource, resource_key
 from core.simulator.network.store import Store, StoreErrors
 
@@ -22,7 +22,7 @@ KINDS = {
 
 async def calicoctl(
     world: World, machine: Machine, arguments: Sequence[str], environ: Mapping[str, str], document: str
-) -> Answer:
+) -> Output:
     """Run calicoctl on a machine; `document` is its standard input."""
     store = Store.open(world, machine, access(environ))
     try:
@@ -34,8 +34,8 @@ async def calicoctl(
             case ["delete", kind, name, *flags] if _is_known(kind):
                 return _delete(store, kind, name, "--skip-not-exists" in flags)
     except StoreErrors as error:
-        return Answer(stderr=f"Failed to execute command: {error}\n", status=1)
-    return Answer(stderr=f"gondolier simulator: unknown command: calicoctl {' '.join(arguments)}\n", status=127)
+        return Output(stderr=f"Failed to execute command: {error}\n", status=1)
+    return Output(stderr=f"gondolier simulator: unknown command: calicoctl {' '.join(arguments)}\n", status=127)
 
 
 def _is_known(kind: str) -> bool:
@@ -46,29 +46,29 @@ def _singular(kind: str) -> str:
     return kind.lower().removesuffix("s") if kind.lower().removesuffix("s") in KINDS else kind.lower()
 
 
-def _get(store: Store, kind: str, name: str) -> Answer:
+def _get(store: Store, kind: str, name: str) -> Output:
     plural, title = KINDS[_singular(kind)]
     value = store.get(resource_key(plural, name))
     if value is None:
-        return Answer(stderr=f"resource does not exist: {title}({name}) with error: <nil>\n", status=1)
-    return Answer(json.dumps(json.loads(value), indent=2) + "\n")
+        return Output(stderr=f"resource does not exist: {title}({name}) with error: <nil>\n", status=1)
+    return Output(json.dumps(json.loads(value), indent=2) + "\n")
 
 
-def _apply(store: Store, document: dict[str, Any]) -> Answer:
+def _apply(store: Store, document: dict[str, Any]) -> Output:
     plural, title = KINDS[document["kind"].lower()]
     name = document["metadata"]["name"]
-    known = store.get(resource_key(plural, name))
-    wanted = resource(title, name, document["spec"])
-    if known is not None:
-        wanted["metadata"] = json.loads(known)["metadata"]
-    store.put(resource_key(plural, name), wanted)
-    return Answer(f"Successfully applied 1 '{title}' resource(s)\n")
+    existing = store.get(resource_key(plural, name))
+    desired = resource(title, name, document["spec"])
+    if existing is not None:
+        desired["metadata"] = json.loads(existing)["metadata"]
+    store.put(resource_key(plural, name), desired)
+    return Output(f"Successfully applied 1 '{title}' resource(s)\n")
 
 
-def _delete(store: Store, kind: str, name: str, tolerant: bool) -> Answer:
+def _delete(store: Store, kind: str, name: str, skip_missing: bool) -> Output:
     plural, title = KINDS[_singular(kind)]
-    gone = delete_node(store, name) if plural == "nodes" else bool(store.delete(resource_key(plural, name)))
-    if gone or tolerant:
-        return Answer(f"Successfully deleted {int(gone)} '{title}' resource(s)\n")
+    deleted = delete_node(store, name) if plural == "nodes" else bool(store.delete(resource_key(plural, name)))
+    if deleted or skip_missing:
+        return Output(f"Successfully deleted {int(deleted)} '{title}' resource(s)\n")
     text = f"resource does not exist: {title}({name}) with error: <nil>"
-    return Answer(stderr=f"Failed to delete '{title}' resource: {text}\n", status=1)
+    return Output(stderr=f"Failed to delete '{title}' resource: {text}\n", status=1)

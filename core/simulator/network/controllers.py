@@ -10,8 +10,8 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from core.simulator.etcd.ensemble import Ensemble
-from core.simulator.etcd.keys import Pair, Range
+from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.keys import KeyValue, Range
 from core.simulator.kubernetes.objects import ApiError
 from core.simulator.network.calico import RESOURCES, delete_node
 
@@ -23,7 +23,7 @@ _DEPLOYMENT = ("kube-system", "calico-kube-controllers")
 class CalicoControllers:
     """Checks nodes between `start` and `stop`, while the Deployment has a ready pod."""
 
-    ensemble: Ensemble
+    etcd_cluster: EtcdCluster
     log: Callable[[str], None]
     _was_ready: bool = False
     _task: asyncio.Task[None] | None = None
@@ -40,43 +40,47 @@ class CalicoControllers:
 
     async def _run(self) -> None:
         while True:
-            subscription = self.ensemble.objects.subscribe("nodes", "deployments.apps")
+            subscription = self.etcd_cluster.objects.subscribe("nodes", "deployments.apps")
             try:
-                self._check(gone=True)
+                self._check(node_deleted=True)
                 while True:
-                    gone = [e for e in await subscription.batch() if e.type == "DELETED" and e.resource == "nodes"]
-                    self._check(gone=bool(gone))
+                    deletions = [
+                        event
+                        for event in await subscription.batch()
+                        if event.type == "DELETED" and event.resource == "nodes"
+                    ]
+                    self._check(node_deleted=bool(deletions))
             except ApiError as error:
                 if error.status != 410:
                     raise
             finally:
                 subscription.close()
 
-    def _check(self, *, gone: bool) -> None:
-        was_ready, self._was_ready = self._was_ready, self._ready()
-        if self._was_ready and (gone or not was_ready):
+    def _check(self, *, node_deleted: bool) -> None:
+        was_ready, self._was_ready = self._was_ready, self._is_ready()
+        if self._was_ready and (node_deleted or not was_ready):
             self._delete_stale_nodes()
 
-    def _ready(self) -> bool:
-        found = self.ensemble.objects.get("deployments.apps", *_DEPLOYMENT) or {}
-        return bool(found.get("status", {}).get("readyReplicas"))
+    def _is_ready(self) -> bool:
+        deployment = self.etcd_cluster.objects.get("deployments.apps", *_DEPLOYMENT) or {}
+        return bool(deployment.get("status", {}).get("readyReplicas"))
 
     def _delete_stale_nodes(self) -> None:
-        known = {name for (_, name), _ in self.ensemble.objects.items("nodes")}
+        node_names = {name for (_, name), _ in self.etcd_cluster.objects.items("nodes")}
         for pair in self.list_pairs(_NODES):
             name = pair.key.removeprefix(_NODES)
-            if name not in known:
+            if name not in node_names:
                 delete_node(self, name)
                 self.log(f"calico-kube-controllers: deleted Calico node {name}, which is not a node of Kubernetes")
 
     # ── The methods of `KeyStore`, for `delete_node` ──
 
-    def list_pairs(self, key: str, *, prefix: bool = True) -> list[Pair]:
+    def list_pairs(self, key: str, *, prefix: bool = True) -> list[KeyValue]:
         """The pair with this key, or all pairs with this prefix."""
-        return self.ensemble.keys.get(Range.of(key, prefix=prefix))
+        return self.etcd_cluster.keys.get(Range.of(key, prefix=prefix))
 
     def delete(self, key: str, *, prefix: bool = False) -> int:
         """Delete a key, or all keys with this prefix; returns the number of deleted keys."""
-        deleted = self.ensemble.keys.delete(Range.of(key, prefix=prefix))
-        self.ensemble.notify()
+        deleted = self.etcd_cluster.keys.delete(Range.of(key, prefix=prefix))
+        self.etcd_cluster.notify()
         return deleted

@@ -43,8 +43,8 @@ def lease(store: Store, address: str, prefix: str = PREFIX) -> Lease | None:
         return None
     network = str(json.loads(configuration)["Network"])
     leases = {pair.key.rpartition("/")[2]: json.loads(pair.value) for pair in store.list_pairs(f"{prefix}/subnets/")}
-    mine = next((slug for slug, value in leases.items() if value["PublicIP"] == address), None)
-    slug = mine or _free_subnet(network, set(leases))
+    previous = next((slug for slug, value in leases.items() if value["PublicIP"] == address), None)
+    slug = previous or _free_subnet(network, set(leases))
     octets = ":".join(f"{int(part):02x}" for part in address.split("."))
     backend = {"VNI": 1, "VtepMAC": f"02:00:{octets}"}
     store.put(f"{prefix}/subnets/{slug}", {"PublicIP": address, "BackendType": "vxlan", "BackendData": backend})
@@ -52,9 +52,9 @@ def lease(store: Store, address: str, prefix: str = PREFIX) -> Lease | None:
 
 
 def _free_subnet(network: str, leased: set[str]) -> str:
-    whole = ipaddress.IPv4Network(network)
+    pod_network = ipaddress.IPv4Network(network)
     # flanneld does not use the network's first subnet.
-    subnets = islice(whole.subnets(new_prefix=max(_SUBNET_BITS, whole.prefixlen)), 1, None)
+    subnets = islice(pod_network.subnets(new_prefix=max(_SUBNET_BITS, pod_network.prefixlen)), 1, None)
     free = next((_slug(subnet) for subnet in subnets if _slug(subnet) not in leased), None)
     if free is None:
         raise AddressesExhausted(f"failed to register network: out of subnets in {network}")

@@ -25,7 +25,7 @@ _DOMAIN = re.compile(r"^\s*kubernetes (\S+)", re.MULTILINE)
 
 
 @dataclass(frozen=True, slots=True)
-class Names:
+class ClusterDns:
     """The DNS records of one cluster."""
 
     objects: Objects
@@ -33,17 +33,17 @@ class Names:
     def answer(self, question: bytes) -> bytes | None:
         """The answer to a DNS message, None if the message is invalid."""
         try:
-            asked = dns.message.from_wire(question)
+            query = dns.message.from_wire(question)
         except dns.exception.DNSException:
             return None
-        reply = dns.message.make_response(asked)
+        reply = dns.message.make_response(query)
         reply.flags |= dns.flags.AA
-        for each in asked.question:
-            addresses = self.addresses(each.name.to_text().rstrip(".").lower())
+        for entry in query.question:
+            addresses = self.addresses(entry.name.to_text().rstrip(".").lower())
             if addresses is None:
                 reply.set_rcode(dns.rcode.NXDOMAIN)
-            elif addresses and each.rdtype == dns.rdatatype.A:
-                reply.answer.append(dns.rrset.from_text(each.name, _TTL, "IN", "A", *addresses))
+            elif addresses and entry.rdtype == dns.rdatatype.A:
+                reply.answer.append(dns.rrset.from_text(entry.name, _TTL, "IN", "A", *addresses))
         return reply.to_wire()
 
     def addresses(self, name: str) -> list[str] | None:
@@ -59,24 +59,31 @@ class Names:
 
     def _endpoints(self, namespace: str, service: str) -> list[str]:
         slices: list[dict[str, Any]] = self.objects.list("endpointslices.discovery.k8s.io", namespace)
-        mine = (each for each in slices if _service_of(each) == service)
-        return sorted({address for each in mine for end in each.get("endpoints") or () for address in end["addresses"]})
+        service_slices = (endpoint_slice for endpoint_slice in slices if _service_of(endpoint_slice) == service)
+        return sorted(
+            {
+                address
+                for endpoint_slice in service_slices
+                for endpoint in endpoint_slice.get("endpoints") or ()
+                for address in endpoint["addresses"]
+            }
+        )
 
     def _domain(self) -> str:
         """The cluster domain in CoreDNS's configuration."""
-        known = self.objects.get("configmaps", "kube-system", "coredns") or {}
-        found = _DOMAIN.search((known.get("data") or {}).get("Corefile", ""))
-        return found[1] if found else "cluster.local"
+        config_map = self.objects.get("configmaps", "kube-system", "coredns") or {}
+        domain = _DOMAIN.search((config_map.get("data") or {}).get("Corefile", ""))
+        return domain[1] if domain else "cluster.local"
 
 
-def dns_handler(names: Names) -> Handler:
+def dns_handler(cluster_dns: ClusterDns) -> Handler:
     """Serve DNS over TCP: each message is preceded by its length."""
 
     async def serve(reader: Reader, writer: Writer) -> None:
         with contextlib.suppress(asyncio.IncompleteReadError, OSError):
             while True:
                 size = int.from_bytes(await reader.readexactly(2), "big")
-                answer = names.answer(await reader.readexactly(size))
+                answer = cluster_dns.answer(await reader.readexactly(size))
                 if answer is None:
                     return
                 writer.write(len(answer).to_bytes(2, "big") + answer)
@@ -85,6 +92,6 @@ def dns_handler(names: Names) -> Handler:
     return serve
 
 
-def _service_of(piece: dict[str, Any]) -> str:
-    labels: dict[str, str] = piece["metadata"].get("labels") or {}
+def _service_of(endpoint_slice: dict[str, Any]) -> str:
+    labels: dict[str, str] = endpoint_slice["metadata"].get("labels") or {}
     return labels.get("kubernetes.io/service-name", "")

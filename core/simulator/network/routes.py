@@ -11,7 +11,7 @@ from core.simulator.kubernetes.kubelet.images import short_name
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.machine.ports import Handler
 from core.simulator.network.answers import Application, datagram, handler
-from core.simulator.network.names import Names, dns_handler
+from core.simulator.network.names import ClusterDns, dns_handler
 from core.simulator.network.rows import Node, Pod, Service, Slice
 
 if TYPE_CHECKING:
@@ -29,12 +29,12 @@ def open_pod_network(machine: Machine) -> None:
 
 def objects_of_cluster(machine: Machine) -> Objects | None:
     """The objects of the cluster that has the machine as a node, None if it is not a node."""
-    # A restore leaves the former etcd behind, with the same nodes but without a running member.
-    for ensemble in sorted(machine.world.ensembles.values(), key=lambda each: not each.is_running()):
-        raw = ensemble.objects.raw("nodes", "", machine.name)
+    # A restore leaves the previous etcd behind, with the same nodes but without a running member.
+    for etcd_cluster in sorted(machine.world.etcd_clusters.values(), key=lambda candidate: not candidate.is_running()):
+        raw = etcd_cluster.objects.raw("nodes", "", machine.name)
         node = msgspec.json.decode(raw, type=Node) if raw else Node()
-        if any(each.address == machine.address for each in node.status.addresses):
-            return ensemble.objects
+        if any(address.address == machine.address for address in node.status.addresses):
+            return etcd_cluster.objects
     return None
 
 
@@ -57,7 +57,7 @@ class PodRoute:
         if objects is None or served is None:
             return None
         if short_name(served.image) == _DNS and port == 53:
-            return dns_handler(Names(objects))
+            return dns_handler(ClusterDns(objects))
         return handler(served)
 
     def answer(self, host: str, port: int, question: bytes) -> bytes | None:
@@ -65,7 +65,7 @@ class PodRoute:
         objects, served = self._listener(host, port, "UDP")
         if objects is None or served is None:
             return None
-        return Names(objects).answer(question) if short_name(served.image) == _DNS else datagram(served, question)
+        return ClusterDns(objects).answer(question) if short_name(served.image) == _DNS else datagram(served, question)
 
     def _listener(self, host: str, port: int, protocol: str) -> tuple[Objects | None, Application | None]:
         objects = objects_of_cluster(self.machine)
@@ -84,24 +84,34 @@ class ServiceRoute:
         service = _service_at(objects, host) if objects else None
         if objects is None or service is None:
             return None
-        found = targets(objects, service, port)
-        turns: dict[tuple[str, str, int], int] = self.machine.world.shared.setdefault("turns", {})
+        endpoints = targets(objects, service, port)
+        counters: dict[tuple[str, str, int], int] = self.machine.world.shared.setdefault("round robin", {})
         key = (self.machine.id, host, port)
-        turns[key] = turns.get(key, -1) + 1
-        return self.machine.world.reach(self.machine, *found[turns[key] % len(found)]) if found else None
+        counters[key] = counters.get(key, -1) + 1
+        return self.machine.world.route(self.machine, *endpoints[counters[key] % len(endpoints)]) if endpoints else None
 
 
 def targets(objects: Objects, service: Service, port: int, protocol: str = "TCP") -> list[tuple[str, int]]:
     """The ready endpoints behind a Service's port."""
-    names = {each.name for each in service.spec.ports if (each.port, each.protocol) == (port, protocol)}
-    found: list[tuple[str, int]] = []
-    for piece in objects.rows("endpointslices.discovery.k8s.io", Slice, service.metadata.namespace):
-        if piece.metadata.labels.get("kubernetes.io/service-name") != service.metadata.name:
+    names = {
+        service_port.name
+        for service_port in service.spec.ports
+        if (service_port.port, service_port.protocol) == (port, protocol)
+    }
+    endpoints: list[tuple[str, int]] = []
+    for endpoint_slice in objects.rows("endpointslices.discovery.k8s.io", Slice, service.metadata.namespace):
+        if endpoint_slice.metadata.labels.get("kubernetes.io/service-name") != service.metadata.name:
             continue
-        numbers = [each.port for each in piece.ports or () if each.port and (each.name or "") in names]
-        ready = (end for end in piece.endpoints or () if end.conditions.get("ready") is not False)
-        found += [(end.addresses[0], number) for end in ready for number in numbers]
-    return sorted(found)
+        numbers = [
+            slice_port.port
+            for slice_port in endpoint_slice.ports or ()
+            if slice_port.port and (slice_port.name or "") in names
+        ]
+        ready = (
+            endpoint for endpoint in endpoint_slice.endpoints or () if endpoint.conditions.get("ready") is not False
+        )
+        endpoints += [(endpoint.addresses[0], number) for endpoint in ready for number in numbers]
+    return sorted(endpoints)
 
 
 def _service_at(objects: Objects, address: str) -> Service | None:

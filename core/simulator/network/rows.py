@@ -31,10 +31,10 @@ class Container(msgspec.Struct):
 
     def listens(self, port: int, protocol: str) -> bool:
         """Whether it listens on a port; the ports known for images are TCP only."""
-        if (port, protocol) in {(each.container_port, each.protocol) for each in self.ports}:
+        if (port, protocol) in {(declared.container_port, declared.protocol) for declared in self.ports}:
             return True
-        known = behaviour(self.image).ports
-        return protocol == "TCP" and (port in known or not (known or self.ports))
+        image_ports = behaviour(self.image).ports
+        return protocol == "TCP" and (port in image_ports or not (image_ports or self.ports))
 
 
 class PodSpec(msgspec.Struct):

@@ -9,7 +9,7 @@ from typing import Any, Protocol
 from core.simulator.etcd.control.client import Client, Machine, World
 from core.simulator.etcd.control.options import Options, UsageError
 from core.simulator.etcd.errors import EtcdError
-from core.simulator.etcd.keys import Pair, Range
+from core.simulator.etcd.keys import KeyValue, Range
 
 
 class AddressesExhausted(Exception):
@@ -26,7 +26,7 @@ Every method of `Store` raises the first two.
 class KeyStore(Protocol):
     """A store whose keys can be listed and deleted."""
 
-    def list_pairs(self, key: str, *, prefix: bool = True) -> list[Pair]: ...
+    def list_pairs(self, key: str, *, prefix: bool = True) -> list[KeyValue]: ...
 
     def delete(self, key: str, *, prefix: bool = False) -> int: ...
 
@@ -55,25 +55,25 @@ class Store:
 
     def get(self, key: str) -> str | None:
         """A key's value, None if it does not exist."""
-        found = self.list_pairs(key, prefix=False)
-        return found[0].value if found else None
+        pairs = self.list_pairs(key, prefix=False)
+        return pairs[0].value if pairs else None
 
-    def list_pairs(self, key: str, *, prefix: bool = True) -> list[Pair]:
+    def list_pairs(self, key: str, *, prefix: bool = True) -> list[KeyValue]:
         """The pair with this key, or all pairs with this prefix."""
-        wanted = Range.of(key, prefix=prefix)
-        ensemble, _ = self.client.authorize(wanted, write=False)
-        return ensemble.keys.get(wanted)
+        key_range = Range.of(key, prefix=prefix)
+        etcd_cluster, _ = self.client.authorize(key_range, write=False)
+        return etcd_cluster.keys.get(key_range)
 
     def put(self, key: str, value: Any) -> None:
         """Set a key to a string, or to any other value as JSON."""
-        ensemble, _ = self.client.authorize(Range(key), write=True)
-        ensemble.keys.put(key, value if isinstance(value, str) else json.dumps(value, separators=(",", ":")))
-        ensemble.notify()
+        etcd_cluster, _ = self.client.authorize(Range(key), write=True)
+        etcd_cluster.keys.put(key, value if isinstance(value, str) else json.dumps(value, separators=(",", ":")))
+        etcd_cluster.notify()
 
     def delete(self, key: str, *, prefix: bool = False) -> int:
         """Delete a key, or all keys with this prefix; returns the number of deleted keys."""
-        wanted = Range.of(key, prefix=prefix)
-        ensemble, _ = self.client.authorize(wanted, write=True)
-        deleted = ensemble.keys.delete(wanted)
-        ensemble.notify()
+        key_range = Range.of(key, prefix=prefix)
+        etcd_cluster, _ = self.client.authorize(key_range, write=True)
+        deleted = etcd_cluster.keys.delete(key_range)
+        etcd_cluster.notify()
         return deleted

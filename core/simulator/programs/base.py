@@ -76,26 +76,26 @@ class Context:
                 return self.argv[position + 1]
         return default
 
-    def needed(self, *paths: str) -> None:
+    def require_files(self, *paths: str) -> None:
         """Raise `ProgramFailed` if a file is missing, with the message that most programs have."""
         for path in paths:
             if not self.machine.files.exists(path):
                 raise ProgramFailed(f"open {path}: no such file or directory")
 
 
-Maker = Callable[[Context], Program]
-Made = TypeVar("Made", bound=Maker)
+ProgramFactory = Callable[[Context], Program]
+Factory = TypeVar("Factory", bound=ProgramFactory)
 
-PROGRAMS: dict[str, Maker] = {}
+PROGRAMS: dict[str, ProgramFactory] = {}
 """Programs by name."""
 
 
-def program(*names: str) -> Callable[[Made], Made]:
+def program(*names: str) -> Callable[[Factory], Factory]:
     """Register the class of the programs with these names."""
 
-    def register(maker: Made) -> Made:
-        PROGRAMS.update(dict.fromkeys(names, maker))
-        return maker
+    def register(factory: Factory) -> Factory:
+        PROGRAMS.update(dict.fromkeys(names, factory))
+        return factory
 
     return register
 

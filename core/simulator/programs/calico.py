@@ -28,7 +28,7 @@ class CalicoNode:
         self._context = context
         self._environ = _environment(context)
         self._ready = False
-        self._known: Sequence[str] = ()
+        self._last_tunnels: Sequence[str] = ()
         self._monitor: asyncio.Task[None] | None = None
 
     async def start(self) -> None:
@@ -59,8 +59,8 @@ class CalicoNode:
     def _tunnels(self) -> Sequence[str]:
         """The tunnels in the machine's ARP table; without etcd, Felix leaves it unchanged."""
         with contextlib.suppress(*StoreErrors):
-            self._known = tunnels_of_others(self._store, self._node)
-        return self._known
+            self._last_tunnels = tunnels_of_others(self._store, self._node)
+        return self._last_tunnels
 
     @property
     def _node(self) -> str:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.kubernetes.connection import ApiConnection
 from core.simulator.programs.base import Context
 
@@ -21,32 +21,32 @@ class Component:
 
     def __init__(self, context: Context) -> None:
         self.context = context
-        self.reach: ApiConnection
-        self._joined: Ensemble | None = None
-        self._keeper: asyncio.Task[None] | None = None
+        self.api: ApiConnection
+        self._joined: EtcdCluster | None = None
+        self._api_watcher: asyncio.Task[None] | None = None
 
     async def start(self) -> None:
         """Read the kubeconfig and start to wait for the API."""
         context = self.context
-        context.needed(*(path for name in self.files if (path := context.option(name))))
-        self.reach = ApiConnection(context.world, context.machine, context.option("kubeconfig"))
-        self._keeper = context.machine.spawn(self._follow_api(), context.unit)
+        context.require_files(*(path for name in self.files if (path := context.option(name))))
+        self.api = ApiConnection(context.world, context.machine, context.option("kubeconfig"))
+        self._api_watcher = context.machine.spawn(self._follow_api(), context.unit)
 
     async def stop(self) -> None:
         """Stop working on the cluster, whose objects remain."""
-        if self._keeper is not None:
-            self._keeper.cancel()
-            await asyncio.gather(self._keeper, return_exceptions=True)
+        if self._api_watcher is not None:
+            self._api_watcher.cancel()
+            await asyncio.gather(self._api_watcher, return_exceptions=True)
         await self.disconnect()
         self._resign()
 
-    async def elected(self, ensemble: Ensemble) -> bool:
-        """Whether this program works on the cluster now, or one of its kind on another machine does."""
+    async def acquire_leadership(self, etcd_cluster: EtcdCluster) -> bool:
+        """Take part in leader election; returns whether this instance is the leader."""
         if self.context.option("leader-elect") != "true":
             return True
-        shared, key = self.context.world.shared, f"leader:{self.context.unit}:{ensemble.id:x}"
+        shared, key = self.context.world.shared, f"leader:{self.context.unit}:{etcd_cluster.id:x}"
         leader: Component | None = shared.get(key)
-        if leader is not None and leader is not self and leader.reach.ensemble() is ensemble:
+        if leader is not None and leader is not self and leader.api.etcd_cluster() is etcd_cluster:
             return False
         if leader is not None and leader is not self:
             await leader.disconnect()
@@ -55,12 +55,12 @@ class Component:
         return True
 
     def _resign(self) -> None:
-        """Leave the work to another one."""
+        """Give up the leadership."""
         shared = self.context.world.shared
         for key in [key for key, leader in shared.items() if leader is self]:
             del shared[key]
 
-    async def join(self, ensemble: Ensemble) -> None:
+    async def join(self, etcd_cluster: EtcdCluster) -> None:
         """Start to work on the objects of a cluster."""
         raise NotImplementedError
 
@@ -70,11 +70,15 @@ class Component:
 
     async def _follow_api(self) -> None:
         while True:
-            ensemble = self.reach.ensemble()
-            if ensemble is not None and ensemble is not self._joined and await self.elected(ensemble):
+            etcd_cluster = self.api.etcd_cluster()
+            if (
+                etcd_cluster is not None
+                and etcd_cluster is not self._joined
+                and await self.acquire_leadership(etcd_cluster)
+            ):
                 await self.disconnect()
-                self._joined = ensemble
-                await self.join(ensemble)
+                self._joined = etcd_cluster
+                await self.join(etcd_cluster)
             await asyncio.sleep(_CHECK_INTERVAL if self._joined else _WAIT_INTERVAL)
 
     async def disconnect(self) -> None:

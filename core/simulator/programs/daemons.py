@@ -18,7 +18,7 @@ class Daemon:
         self.context = context
 
     async def start(self) -> None:
-        self.context.needed(*self.files())
+        self.context.require_files(*self.files())
         await asyncio.sleep(READY_SECONDS * self.context.world.pace)
         self.context.log(self.ready)
 

@@ -9,7 +9,7 @@ import tempfile
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from core.simulator.docker.settings import refusal
+from core.simulator.docker.settings import settings_error
 from core.simulator.programs.base import Context, ProgramFailed, program
 
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ class Dockerd:
 
         self._started_with = self._settings()
         engine = engine_of(self._machine)
-        await engine.begin(self._started_with.get("bip", ""))
+        await engine.start_daemon(self._started_with.get("bip", ""))
         # Paths of sockets are limited in length, and the home's path may be too long.
         self._folder = Path(tempfile.mkdtemp(prefix="gondolier-docker-"))
         self._server = Server(engine, self._folder / "docker.sock")
@@ -57,18 +57,18 @@ class Dockerd:
         if self._machine.powered:
             self._machine.files.remove(SOCKET)
             if not self._started_with.get("live-restore"):
-                await engine_of(self._machine).end()
+                await engine_of(self._machine).stop_daemon()
 
     def _settings(self) -> dict[str, Any]:
         text = self._machine.files.text(_SETTINGS) or "{}"
         try:
-            found: dict[str, Any] = json.loads(text)
+            settings: dict[str, Any] = json.loads(text)
         except ValueError as error:
-            said = f"unable to configure the Docker daemon with file {_SETTINGS}: {error}"
-            raise ProgramFailed(said) from error
-        if reason := refusal(found):
+            message = f"unable to configure the Docker daemon with file {_SETTINGS}: {error}"
+            raise ProgramFailed(message) from error
+        if reason := settings_error(settings):
             raise ProgramFailed(f"failed to start daemon: {reason}")
-        return found
+        return settings
 
 
 def engine_of(machine: Machine) -> Engine:

@@ -8,8 +8,14 @@ from collections.abc import Callable
 from core.simulator.certificates import is_trusted
 from core.simulator.errors import MachineError
 from core.simulator.etcd.bootstrap import Configuration, Identity, StartFailed, find_member
-from core.simulator.etcd.clusters import has_data, make_cluster, read_identity, revive, write_identity
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.clusters import (
+    create_cluster,
+    has_data,
+    read_identity,
+    register_restored_cluster,
+    write_identity,
+)
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.etcd.member import Member, Process
 from core.simulator.programs.base import Context, ProgramFailed, program
 
@@ -29,7 +35,7 @@ class Etcd:
         self._context = context
         self._machine = context.machine
         self._configuration = Configuration.read(context.environ)
-        self._joined: tuple[Ensemble, Member] | None = None
+        self._joined: tuple[EtcdCluster, Member] | None = None
         self._unwatch: Callable[[], None] = lambda: None
         self._changed = asyncio.Event()
         self._ready = False
@@ -38,44 +44,44 @@ class Etcd:
         """Find the cluster and wait for its quorum."""
         environ = self._context.environ
         needed = ("ETCD_CERT_FILE", "ETCD_KEY_FILE", "ETCD_TRUSTED_CA_FILE")
-        self._context.needed(*(environ[name] for name in needed if name in environ))
+        self._context.require_files(*(environ[name] for name in needed if name in environ))
         try:
-            ensemble, member = self._enter()
+            etcd_cluster, member = self._enter()
         except (StartFailed, MachineError) as failure:
             raise ProgramFailed(f"discovery failed: {failure}") from failure
         if member is None:
             self._exit_soon()
             return
-        self._joined = ensemble, member
-        self._unwatch = ensemble.watch(self._handle_change)
-        ensemble.start_process(member, self._process(ensemble))
-        await self._wait_for_quorum(ensemble, member)
+        self._joined = etcd_cluster, member
+        self._unwatch = etcd_cluster.watch(self._handle_change)
+        etcd_cluster.start_process(member, self._process(etcd_cluster))
+        await self._wait_for_quorum(etcd_cluster, member)
         self._ready = True
-        self._context.log(f"ready to serve client requests: member {member.id:x} of cluster {ensemble.id:x}")
+        self._context.log(f"ready to serve client requests: member {member.id:x} of cluster {etcd_cluster.id:x}")
 
     async def stop(self) -> None:
         """Leave the quorum; the data remains."""
         self._unwatch()
         joined, self._joined = self._joined, None
         if joined is not None:
-            ensemble, member = joined
-            ensemble.stop_process(member)
+            etcd_cluster, member = joined
+            etcd_cluster.stop_process(member)
 
-    def _enter(self) -> tuple[Ensemble, Member | None]:
+    def _enter(self) -> tuple[EtcdCluster, Member | None]:
         world, configuration = self._context.world, self._configuration
-        revive(world, self._machine, configuration.data)
-        ensemble, member = find_member(
+        register_restored_cluster(world, self._machine, configuration.data)
+        etcd_cluster, member = find_member(
             configuration,
             read_identity(self._machine, configuration.data),
-            world.ensembles,
-            lambda token, members: make_cluster(world, token, members),
+            world.etcd_clusters,
+            lambda token, members: create_cluster(world, token, members),
             lambda cluster: has_data(world, cluster),
         )
         if member is not None:
-            write_identity(self._machine, configuration.data, Identity(ensemble.id, member.id))
-        return ensemble, member
+            write_identity(self._machine, configuration.data, Identity(etcd_cluster.id, member.id))
+        return etcd_cluster, member
 
-    def _process(self, ensemble: Ensemble) -> Process:
+    def _process(self, etcd_cluster: EtcdCluster) -> Process:
         machine, environ, faults = self._machine, self._context.environ, self._context.world.faults
         authority = machine.files.read(environ.get("ETCD_TRUSTED_CA_FILE", "")) or b""
 
@@ -91,14 +97,14 @@ class Etcd:
             name=self._configuration.name,
             address=machine.address,
             clients=self._configuration.clients,
-            since=ensemble.clock(),
+            since=etcd_cluster.clock(),
             reachable=reachable,
             certificate=certificate,
             authority=authority,
         )
 
-    async def _wait_for_quorum(self, ensemble: Ensemble, member: Member) -> None:
-        while ensemble.leader is None or not member.started:
+    async def _wait_for_quorum(self, etcd_cluster: EtcdCluster, member: Member) -> None:
+        while etcd_cluster.leader is None or not member.started:
             self._changed.clear()
             try:
                 await asyncio.wait_for(self._changed.wait(), _CHECK_INTERVAL)
@@ -109,8 +115,8 @@ class Etcd:
         self._changed.set()
         if self._joined is None or not self._ready:
             return
-        ensemble, member = self._joined
-        if member.id in ensemble.removed:
+        etcd_cluster, member = self._joined
+        if member.id in etcd_cluster.removed:
             self._unwatch()
             member.process, self._joined = None, None
             self._context.exited(0, _REMOVED)

@@ -27,11 +27,11 @@ class Flanneld:
     async def start(self) -> None:
         """Wait until a subnet can be leased; fails without the module br_netfilter."""
         context = self._context
-        while (found := self._lease()) is None:
+        while (acquired := self._lease()) is None:
             await asyncio.sleep(_PAUSE * context.world.pace)
-        context.machine.files.write(context.option("subnet-file", SUBNET_FILE), found.environment())
+        context.machine.files.write(context.option("subnet-file", SUBNET_FILE), acquired.environment())
         open_pod_network(context.machine)
-        context.log(f"Wrote subnet file; running backend. Subnet: {found.subnet}")
+        context.log(f"Wrote subnet file; running backend. Subnet: {acquired.subnet}")
 
     async def stop(self) -> None:
         """The lease and the file remain, as with the real flanneld."""
@@ -43,10 +43,10 @@ class Flanneld:
             # Machines from an older simulator may have a subnet without the module, and keep working.
             if context.machine.kernel.sysctl(_BRIDGED) is None and not is_leased(self._store, address, prefix):
                 raise ProgramFailed(_NO_MODULE)
-            found = lease(self._store, address, prefix)
+            acquired = lease(self._store, address, prefix)
         except StoreErrors as error:
             context.log(f"Couldn't fetch network config: {error}")
             return None
-        if found is None:
+        if acquired is None:
             context.log(f"Couldn't fetch network config: Key not found ({prefix}/config)")
-        return found
+        return acquired

@@ -8,21 +8,19 @@ import ipaddress
 import re
 import ssl
 from collections.abc import AsyncIterator
-from typing import Any
 
 from core.simulator.addresses import API_PORT, host_of, port_of
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.etcd.keys import Range
 from core.simulator.kubernetes.errors import ApiError
 from core.simulator.kubernetes.hooks import Hooks, LogOptions, Streams
 from core.simulator.kubernetes.sealing import configured_keys
 from core.simulator.kubernetes.server import ApiServer
 from core.simulator.kubernetes.settings import ServerSettings
+from core.simulator.kubernetes.shape import Object
 from core.simulator.machine.ports import Reader, Writer
 from core.simulator.network.store import Access, Store, StoreErrors
 from core.simulator.programs.base import Context, ProgramFailed, program
-
-Object = dict[str, Any]
 
 _ETCD_TIMEOUT = 4.0
 _CHECK_INTERVAL = 0.1
@@ -52,9 +50,9 @@ _VERSION = re.compile(rb"kube-apiserver (\d+\.\d+\.\d+) ")
 _CHUNK = 64 * 1024
 
 
-def kubelets_key(ensemble: Ensemble) -> str:
+def kubelets_key(etcd_cluster: EtcdCluster) -> str:
     """The key in a world's `shared` for the `Hooks` of a cluster's kubelets."""
-    return f"kubelets:{ensemble.id:x}"
+    return f"kubelets:{etcd_cluster.id:x}"
 
 
 @program("kube-apiserver")
@@ -65,27 +63,27 @@ class KubeApiServer:
         self._context = context
         self._server: ApiServer | None = None
         self._settings: ServerSettings | None = None
-        self._ensemble: Ensemble | None = None
-        self._keeper: asyncio.Task[None] | None = None
+        self._etcd_cluster: EtcdCluster | None = None
+        self._fault_watcher: asyncio.Task[None] | None = None
         self._open = False
 
     async def start(self) -> None:
         """Wait for etcd, then listen."""
         context = self._context
-        context.needed(*(path for name in _FILES if (path := context.option(name))))
+        context.require_files(*(path for name in _FILES if (path := context.option(name))))
         self._settings = self._read_settings()
-        self._ensemble = await self._wait_for_etcd()
-        self._server = ApiServer(self._ensemble.objects, self._settings, _Kubelets(context, self._ensemble))
+        self._etcd_cluster = await self._wait_for_etcd()
+        self._server = ApiServer(self._etcd_cluster.objects, self._settings, _Kubelets(context, self._etcd_cluster))
         if not self._is_api_away():
             await self._listen()
-        self._keeper = context.machine.spawn(self._keep(), "kube-apiserver")
+        self._fault_watcher = context.machine.spawn(self._watch_faults(), "kube-apiserver")
         context.machine.ports.listen(self._settings.port, self._relay)
         context.log(f"Serving securely on [::]:{self._settings.port}")
 
     async def stop(self) -> None:
         """Stop listening."""
-        if self._keeper is not None:
-            self._keeper.cancel()
+        if self._fault_watcher is not None:
+            self._fault_watcher.cancel()
         if self._settings is not None:
             self._context.machine.ports.close(self._settings.port)
         if self._server is not None and self._open:
@@ -93,13 +91,13 @@ class KubeApiServer:
             await self._server.stop()
 
     @property
-    def serving(self) -> Ensemble | None:
+    def serving(self) -> EtcdCluster | None:
         """The etcd cluster whose objects it serves, None while it cannot respond."""
-        return self._ensemble if self._open and self._obstacle() is None else None
+        return self._etcd_cluster if self._open and self._outage() is None else None
 
     @property
     def settings(self) -> ServerSettings | None:
-        """What it was started with, None before."""
+        """The settings that it was started with, None before the start."""
         return self._settings
 
     # ── Setting up ────────────────────────────────────────────────────────────────────────────────────────────────
@@ -127,8 +125,8 @@ class KubeApiServer:
             advertised=option("advertise-address", machine.address),
             signing_key=self._file("service-account-signing-key-file"),
             issuer=option("service-account-issuer", "https://kubernetes.default.svc"),
-            obstacle=self._obstacle,
-            using=self._count_use,
+            outage=self._outage,
+            track_request=self._count_use,
             keys=configured_keys(self._file("encryption-provider-config")),
         )
 
@@ -138,17 +136,17 @@ class KubeApiServer:
     def _version(self) -> str:
         """The version in the program's file on the machine."""
         content = self._context.machine.files.read(self._context.argv[0]) or b""
-        found = _VERSION.search(content)
-        return found[1].decode() if found else ServerSettings.version
+        version = _VERSION.search(content)
+        return version[1].decode() if version else ServerSettings.version
 
-    async def _wait_for_etcd(self) -> Ensemble:
+    async def _wait_for_etcd(self) -> EtcdCluster:
         """Wait for the etcd cluster with the objects. Raises `ProgramFailed` if it does not respond in time."""
         clock = asyncio.get_running_loop().time
         end = clock() + _ETCD_TIMEOUT * self._context.world.pace
         reason = ""
         while True:
             try:
-                return self._ask_etcd()
+                return self._connect_to_etcd()
             except StoreErrors as error:
                 if str(error) != reason:
                     self._context.log(f"etcd is not reached yet: {error}")
@@ -157,7 +155,7 @@ class KubeApiServer:
                 raise ProgramFailed(f"unable to create storage backend: {reason}")
             await asyncio.sleep(_CHECK_INTERVAL)
 
-    def _ask_etcd(self) -> Ensemble:
+    def _connect_to_etcd(self) -> EtcdCluster:
         option = self._context.option
         access = Access(option("etcd-servers"), option("etcd-cafile"), option("etcd-certfile"), option("etcd-keyfile"))
         client = Store.open(self._context.world, self._context.machine, access).client
@@ -175,25 +173,25 @@ class KubeApiServer:
 
     # ── While it runs ─────────────────────────────────────────────────────────────────────────────────────────────
 
-    def _obstacle(self) -> ApiError | None:
+    def _outage(self) -> ApiError | None:
         """The error for all requests while etcd is not available, None otherwise."""
         try:
-            ensemble = self._ask_etcd()
+            etcd_cluster = self._connect_to_etcd()
         except StoreErrors as error:
             return ApiError(500, "InternalError", f"etcdserver: request timed out ({error})")
-        if ensemble is not self._ensemble:
+        if etcd_cluster is not self._etcd_cluster:
             return ApiError(500, "InternalError", "etcdserver: it is another cluster than before")
         return None
 
     def _count_use(self, address: str) -> contextlib.AbstractContextManager[None]:
         """Count a connection as use of the world, unless it comes from a machine such as a gateway."""
         world = self._context.world
-        return contextlib.nullcontext() if world.holds(address) else world.usage.connection()
+        return contextlib.nullcontext() if world.owns_address(address) else world.usage.connection()
 
     def _is_api_away(self) -> bool:
         return self._context.world.faults.active("api-away", self._context.machine) is not None
 
-    async def _keep(self) -> None:
+    async def _watch_faults(self) -> None:
         """Stop listening while the fault api-away is active; the process keeps running."""
         assert self._server is not None
         while True:
@@ -212,12 +210,12 @@ class KubeApiServer:
         """Forward a connection from or through the machine to the server's real socket."""
         assert self._settings is not None
         try:
-            there, back = await asyncio.open_connection(*self._settings.socket)
+            upstream_reader, upstream_writer = await asyncio.open_connection(*self._settings.socket)
         except OSError:
             return
         async with asyncio.TaskGroup() as tasks:
-            tasks.create_task(_copy(reader, back))
-            tasks.create_task(_copy(there, writer))
+            tasks.create_task(_copy(reader, upstream_writer))
+            tasks.create_task(_copy(upstream_reader, writer))
 
 
 async def _copy(reader: Reader, writer: Writer) -> None:
@@ -232,18 +230,18 @@ async def _copy(reader: Reader, writer: Writer) -> None:
 class _Kubelets:
     """Forwards requests to the cluster's current kubelets; fails if there are none."""
 
-    def __init__(self, context: Context, ensemble: Ensemble) -> None:
+    def __init__(self, context: Context, etcd_cluster: EtcdCluster) -> None:
         self._shared = context.world.shared
-        self._key = kubelets_key(ensemble)
+        self._key = kubelets_key(etcd_cluster)
 
     def _of(self, pod: Object) -> Hooks:
-        found: Hooks | None = self._shared.get(self._key)
-        if found is None:
+        hooks: Hooks | None = self._shared.get(self._key)
+        if hooks is None:
             node = pod["spec"].get("nodeName", "")
             raise ApiError(
                 500, "InternalError", f"error dialing backend: dial tcp: the kubelet of {node} does not answer"
             )
-        return found
+        return hooks
 
     async def logs(self, pod: Object, container: str, options: LogOptions) -> AsyncIterator[bytes]:
         async for piece in self._of(pod).logs(pod, container, options):

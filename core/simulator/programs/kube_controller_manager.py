@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.kubernetes.controllers.lifecycle import Settings
 from core.simulator.kubernetes.controllers.manager import Controllers
 from core.simulator.kubernetes.kubelet.hooks import KubeletHooks
@@ -31,15 +31,15 @@ class KubeControllerManager(Component):
     _controllers: Controllers
     _calico: CalicoControllers
 
-    async def join(self, ensemble: Ensemble) -> None:
+    async def join(self, etcd_cluster: EtcdCluster) -> None:
         context = self.context
         self._controllers = Controllers(
-            ensemble.objects,
-            self._settings(ensemble),
-            usable=lambda: self.reach.ensemble() is ensemble,
+            etcd_cluster.objects,
+            self._settings(etcd_cluster),
+            usable=lambda: self.api.etcd_cluster() is etcd_cluster,
             failed=context.log,
         )
-        self._calico = CalicoControllers(ensemble, context.log)
+        self._calico = CalicoControllers(etcd_cluster, context.log)
         await self._controllers.start()
         await self._calico.start()
         context.log(f"Serving securely on {context.option('bind-address')}:10257")
@@ -48,17 +48,17 @@ class KubeControllerManager(Component):
         await self._calico.stop()
         await self._controllers.stop()
 
-    def _settings(self, ensemble: Ensemble) -> Settings:
+    def _settings(self, etcd_cluster: EtcdCluster) -> Settings:
         context = self.context
         grace = context.option("node-monitor-grace-period")
         seconds = float(grace[:-1]) * _SECONDS[grace[-1]] if grace[-1:] in _SECONDS else _GRACE
         return Settings(
             grace=seconds * _SHORTENED * context.world.pace,
             authority=context.machine.files.text(context.option("root-ca-file")),
-            disk=partial(self._disk, ensemble),
+            disk=partial(self._disk, etcd_cluster),
         )
 
-    def _disk(self, ensemble: Ensemble, node: str) -> Files | None:
-        hooks: KubeletHooks | None = self.context.world.shared.get(kubelets_key(ensemble))
+    def _disk(self, etcd_cluster: EtcdCluster, node: str) -> Files | None:
+        hooks: KubeletHooks | None = self.context.world.shared.get(kubelets_key(etcd_cluster))
         kubelet = hooks.fleet.kubelets.get(node) if hooks else None
         return kubelet.disk if kubelet else None

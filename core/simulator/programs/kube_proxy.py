@@ -20,7 +20,7 @@ class KubeProxy:
     async def start(self) -> None:
         """Put the rules in place."""
         context = self._context
-        context.needed(context.option("config", "/var/lib/kube-proxy/config.conf"))
+        context.require_files(context.option("config", "/var/lib/kube-proxy/config.conf"))
         await asyncio.sleep(_READY * context.world.pace)
         route = ServiceRoute(context.machine)
         context.machine.ports.remove_route(route)

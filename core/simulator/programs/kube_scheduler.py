@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.kubernetes.scheduler.scheduler import Scheduler
 from core.simulator.programs.base import program
 from core.simulator.programs.component import Component
@@ -17,8 +17,8 @@ class KubeScheduler(Component):
     files = ("kubeconfig", "client-ca-file")
     _scheduler: Scheduler
 
-    async def join(self, ensemble: Ensemble) -> None:
-        self._scheduler = Scheduler(ensemble.objects, time.time, lambda: self.reach.ensemble() is ensemble)
+    async def join(self, etcd_cluster: EtcdCluster) -> None:
+        self._scheduler = Scheduler(etcd_cluster.objects, time.time, lambda: self.api.etcd_cluster() is etcd_cluster)
         await self._scheduler.start()
         self.context.log(f"Serving securely on {self.context.option('bind-address')}:10259")
 

@@ -9,7 +9,7 @@ from typing import Any
 
 import yaml
 
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.kubernetes.kubelet.addresses import PodNetwork
 from core.simulator.kubernetes.kubelet.fleet import Fleet
 from core.simulator.kubernetes.kubelet.hooks import KubeletHooks
@@ -51,13 +51,15 @@ class KubeletProgram(Component):
 
     async def start(self) -> None:
         """Read the configuration and start to wait for the API."""
-        self.context.needed(self.context.option("config"))
+        self.context.require_files(self.context.option("config"))
         self._configuration = _document(self.context, self.context.option("config"))
         await super().start()
 
-    async def join(self, ensemble: Ensemble) -> None:
-        context, fleet = self.context, self._fleet(ensemble)
-        faults = NodeFaults(self._crash, self._slowness, self._obstacle, lambda: self.reach.ensemble() is ensemble)
+    async def join(self, etcd_cluster: EtcdCluster) -> None:
+        context, fleet = self.context, self._fleet(etcd_cluster)
+        faults = NodeFaults(
+            self._crash, self._slowness, self._not_ready_reason, lambda: self.api.etcd_cluster() is etcd_cluster
+        )
         self._kubelet = Kubelet(fleet, self._facts(), faults, context.log, context.machine.files)
         await self._kubelet.start()
         context.machine.runtime = _Runtime(self._kubelet)
@@ -82,16 +84,16 @@ class KubeletProgram(Component):
     def _name(self) -> str:
         return self.context.option("hostname-override", self.context.machine.name)
 
-    def _fleet(self, ensemble: Ensemble) -> Fleet:
+    def _fleet(self, etcd_cluster: EtcdCluster) -> Fleet:
         """The fleet of the cluster. The first kubelet creates it; the API server finds it through its hooks."""
-        shared, key = self.context.world.shared, kubelets_key(ensemble)
+        shared, key = self.context.world.shared, kubelets_key(etcd_cluster)
         hooks: KubeletHooks | None = shared.get(key)
-        if hooks is None or hooks.fleet.objects is not ensemble.objects:
+        if hooks is None or hooks.fleet.objects is not etcd_cluster.objects:
             network = PodNetwork(_pod_cidr(self.context))
             if block := _block(self.context):
                 network.assign_block(self._name, block)
             pace = _scaled_pace(self.context.world.pace)
-            fleet = Fleet(ensemble.objects, network, pace=pace)
+            fleet = Fleet(etcd_cluster.objects, network, pace=pace)
             hooks = shared[key] = KubeletHooks(fleet)
         return hooks.fleet
 
@@ -113,31 +115,31 @@ class KubeletProgram(Component):
 
     def _taints(self) -> Sequence[dict[str, str]]:
         """The taints for the registration; an argument takes precedence over the configuration, even if it is empty."""
-        given = self.context.option("register-with-taints", "-")
-        if given == "-":
+        argument = self.context.option("register-with-taints", "-")
+        if argument == "-":
             return self._configuration.get("registerWithTaints") or ()
-        words = [text.rpartition(":") for text in given.split(",") if text]
-        pairs = [(text.partition("="), effect) for text, _, effect in words]
+        entries = [text.rpartition(":") for text in argument.split(",") if text]
+        pairs = [(text.partition("="), effect) for text, _, effect in entries]
         return [{"key": key, "value": value, "effect": effect} for (key, _, value), effect in pairs]
 
     # ── Problems of the node ──
 
     def _crash(self, pod: str) -> int | None:
-        fault = self.context.world.faults.take("pod-crash-loop", self.context.machine, pod)
+        fault = self.context.world.faults.consume("pod-crash-loop", self.context.machine, pod)
         return int(fault.number("status")) if fault is not None else None
 
     def _slowness(self) -> float:
         fault = self.context.world.faults.active("slow-machine", self.context.machine)
         return fault.number("factor") if fault is not None else 1.0
 
-    def _obstacle(self) -> str:
+    def _not_ready_reason(self) -> str:
         machine = self.context.machine
-        if not machine.units.active("containerd"):
+        if not machine.units.is_active("containerd"):
             return _NO_RUNTIME
         configured = any(name.endswith((".conflist", ".conf")) for name in machine.files.listing(_CONFIGURATIONS))
-        return "" if configured and (self._block or self._found_block()) else _NO_NETWORK
+        return "" if configured and (self._block or self._discover_block()) else _NO_NETWORK
 
-    def _found_block(self) -> str:
+    def _discover_block(self) -> str:
         """The node's block of addresses, from the network's daemon; once found, it is kept."""
         self._block = _block(self.context)
         if self._block and self._joined is not None:
@@ -152,30 +154,30 @@ class _Runtime:
         self._kubelet = kubelet
 
     def containers(self) -> Sequence[Container]:
-        return [Container(one.id, _labels(one)) for one in self._kubelet.containers()]
+        return [Container(container.id, _labels(container)) for container in self._kubelet.containers()]
 
     def stop(self, identity: str) -> bool:
         return self._kubelet.restart_container(identity)
 
 
-def _labels(one: RunningContainer) -> dict[str, str]:
-    namespace, pod = one.pod
-    found = {"container.name": one.name, "pod.name": pod, "pod.namespace": namespace, "pod.uid": one.uid}
-    return {f"io.kubernetes.{name}": value for name, value in found.items()}
+def _labels(container: RunningContainer) -> dict[str, str]:
+    namespace, pod = container.pod
+    labels = {"container.name": container.name, "pod.name": pod, "pod.namespace": namespace, "pod.uid": container.uid}
+    return {f"io.kubernetes.{name}": value for name, value in labels.items()}
 
 
 def _document(context: Context, path: str) -> dict[str, Any]:
     try:
-        found = yaml.safe_load(context.machine.files.read(path) or b"")
+        document = yaml.safe_load(context.machine.files.read(path) or b"")
     except yaml.YAMLError as error:
         raise ProgramFailed(f"failed to load kubelet config file, path: {path}, error: {error}") from error
-    return found if isinstance(found, dict) else {}
+    return document if isinstance(document, dict) else {}
 
 
 def _version(context: Context) -> str:
     """The version in the program's file on the machine."""
-    found = _VERSION.search(context.machine.files.read(context.argv[0]) or b"")
-    return found[1].decode() if found else KUBERNETES
+    version = _VERSION.search(context.machine.files.read(context.argv[0]) or b"")
+    return version[1].decode() if version else KUBERNETES
 
 
 def _pod_cidr(context: Context) -> str:
@@ -199,4 +201,4 @@ def _block(context: Context) -> str:
 
 def _scaled_pace(factor: float) -> Pace:
     """The kubelet's durations, multiplied by the world's pace."""
-    return Pace(**{each.name: getattr(Pace(), each.name) * factor for each in dataclasses.fields(Pace)})
+    return Pace(**{duration.name: getattr(Pace(), duration.name) * factor for duration in dataclasses.fields(Pace)})

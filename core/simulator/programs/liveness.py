@@ -36,15 +36,15 @@ class Liveness:
 
     async def _connect(self, address: str, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
         machine = self._context.machine
-        handler = machine.world.reach(machine, address, port)
+        handler = machine.world.route(machine, address, port)
         if handler is None:
             raise ConnectionRefusedError(f"{address}:{port} refuses connections")
-        ours, theirs = socket.socketpair()
-        inside = await asyncio.open_connection(sock=theirs)
-        machine.spawn(_served(handler, *inside), f"a probe of {address}:{port}")
-        return await asyncio.open_connection(sock=ours)
+        client_end, server_end = socket.socketpair()
+        server_streams = await asyncio.open_connection(sock=server_end)
+        machine.spawn(_serve(handler, *server_streams), f"a probe of {address}:{port}")
+        return await asyncio.open_connection(sock=client_end)
 
 
-async def _served(handler: Handler, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def _serve(handler: Handler, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     await handler(reader, writer)
     writer.close()

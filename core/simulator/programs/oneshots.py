@@ -33,7 +33,7 @@ class CalicoCniInstall(Oneshot):
 
     async def start(self) -> None:
         machine = self.context.machine
-        if not machine.units.active("containerd"):
+        if not machine.units.is_active("containerd"):
             raise ProgramFailed("ctr: cannot access socket /run/containerd/containerd.sock: no such file or directory")
         await asyncio.sleep(COPY_SECONDS * self.context.world.pace)
         image = self.context.argv[-1]

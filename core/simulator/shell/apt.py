@@ -6,7 +6,7 @@ import asyncio
 import time
 
 from core.simulator.errors import MachineError
-from core.simulator.machine.packages import LISTS
+from core.simulator.machine.packages import AVAILABLE_PACKAGES
 from core.simulator.shell.calls import Call
 from core.simulator.shell.scripts import script
 
@@ -29,7 +29,7 @@ async def install(call: Call, text: str) -> int:
     """Installs packages; $1 is the number of seconds to wait for apt's locks."""
     names = (await call.stdin.read()).decode().split()
     machine = call.machine
-    unknown = [name for name in names if name not in LISTS]
+    unknown = [name for name in names if name not in AVAILABLE_PACKAGES]
     if not await _wait_for_locks(call, float(call.environ.get("1", "0"))):
         call.err(_LOCK_ERROR.format(holder=machine.packages.held_by))
         return 1
@@ -43,12 +43,12 @@ async def install(call: Call, text: str) -> int:
         except MachineError:
             call.err(_DISK_FULL.format(name=name))
             return 1
-    machine.keep()
+    machine.save()
     return 0
 
 
-async def _wait_for_locks(call: Call, patience: float) -> bool:
-    deadline = time.monotonic() + patience
+async def _wait_for_locks(call: Call, timeout: float) -> bool:
+    deadline = time.monotonic() + timeout
     while call.machine.packages.held_by:
         if time.monotonic() >= deadline:
             return False

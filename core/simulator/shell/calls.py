@@ -113,18 +113,18 @@ class Exited(Exception):
 Command = Callable[[Call], Awaitable[int]]
 """Runs a command and returns its exit status."""
 
-Made = TypeVar("Made", bound=Command)
+CommandFunction = TypeVar("CommandFunction", bound=Command)
 
 COMMANDS: dict[str, Command] = {}
 """Commands by their base name."""
 
 
-def command(*names: str) -> Callable[[Made], Made]:
+def command(*names: str) -> Callable[[CommandFunction], CommandFunction]:
     """Register a function for commands with these names. Only modules of this package are imported automatically, so a
     command that is implemented elsewhere needs a module here that registers it.
     """
 
-    def register(run: Made) -> Made:
+    def register(run: CommandFunction) -> CommandFunction:
         COMMANDS.update(dict.fromkeys(names, run))
         return run
 

@@ -13,7 +13,7 @@ _NO_SOCKET = "dial unix /run/containerd/containerd.sock: connect: no such file o
 @command("ctr")
 async def ctr(call: Call) -> int:
     """Lists and pulls images. Tasks and containers are never found, because units run them directly."""
-    if not call.machine.units.active("containerd"):
+    if not call.machine.units.is_active("containerd"):
         call.err(f"ctr: cannot access socket /run/containerd/containerd.sock: {_NO_SOCKET}\n")
         return 1
     words = [word for word in call.arguments if not word.startswith("-")]
@@ -22,7 +22,7 @@ async def ctr(call: Call) -> int:
             call.out("".join(f"{image}\n" for image in call.machine.record.images))
         case ["images", "pull"]:
             call.machine.record.images.append(words[-1])
-            call.machine.keep()
+            call.machine.save()
         case ["tasks" | "containers", _]:
             call.err("ctr: container not found\n")
             return 1
@@ -35,15 +35,22 @@ async def ctr(call: Call) -> int:
 @command("crictl")
 async def crictl(call: Call) -> int:
     """Lists and stops the containers of the machine's kubelet."""
-    if not call.machine.units.active("containerd"):
+    if not call.machine.units.is_active("containerd"):
         call.err(f"FATA[0000] validate service connection: {_NO_SOCKET}\n")
         return 1
     runtime = call.machine.runtime
     words = call.arguments
     if words[:1] == ("ps",):
-        wanted = dict(_requested_labels(words))
-        found = [each for each in (runtime.containers() if runtime else []) if _has_labels(each.labels, wanted)]
-        listed = [{"id": each.id, "state": "CONTAINER_RUNNING", "labels": dict(each.labels)} for each in found]
+        selector = dict(_requested_labels(words))
+        selected = [
+            container
+            for container in (runtime.containers() if runtime else [])
+            if _has_labels(container.labels, selector)
+        ]
+        listed = [
+            {"id": container.id, "state": "CONTAINER_RUNNING", "labels": dict(container.labels)}
+            for container in selected
+        ]
         call.out(json.dumps({"containers": listed}, indent=2) + "\n")
         return 0
     if words[:1] == ("stop",):
@@ -58,21 +65,21 @@ async def crictl(call: Call) -> int:
 
 
 def _requested_labels(words: tuple[str, ...]) -> list[tuple[str, str]]:
-    at = [number + 1 for number, word in enumerate(words) if word == "--label"]
-    parted = (words[number].partition("=") for number in at)
-    return [(key, value) for key, _, value in parted]
+    positions = [number + 1 for number, word in enumerate(words) if word == "--label"]
+    pairs = (words[number].partition("=") for number in positions)
+    return [(key, value) for key, _, value in pairs]
 
 
-def _has_labels(labels: Mapping[str, str], wanted: Mapping[str, str]) -> bool:
-    return all(labels.get(key) == value for key, value in wanted.items())
+def _has_labels(labels: Mapping[str, str], selector: Mapping[str, str]) -> bool:
+    return all(labels.get(key) == value for key, value in selector.items())
 
 
 def _ids(words: tuple[str, ...]) -> list[str]:
     rest = iter(words)
-    found = []
+    ids = []
     for word in rest:
         if word in ("--timeout", "-t"):
             next(rest, "")
         else:
-            found.append(word)
-    return found
+            ids.append(word)
+    return ids

@@ -15,10 +15,10 @@ from core.simulator.shell.calls import Call, read_lines
 from core.simulator.shell.retire import HOST_LABEL
 from core.simulator.shell.scripts import script
 
-_SMALL = 1024 * 1024
+_MAX_SHA256SUM_BYTES = 1024 * 1024
 """The largest file in bytes that the script gives to sha256sum. For others it uses openssl, whose format differs."""
 
-_SHOWN = 64 * 1024
+_MAX_SHOWN_BYTES = 64 * 1024
 
 _PROPERTIES = (
     "Id", "LoadState", "ActiveState", "SubState", "UnitFileState", "NeedDaemonReload",
@@ -44,11 +44,11 @@ async def facts(call: Call, text: str) -> int:
     requests = _requests(await read_lines(call.stdin))
     units = ["units\n" + "\n".join(show(machine, requests["unit"], _PROPERTIES))] if requests["unit"] else []
     # In one piece, because each write would be sent as a packet.
-    call.out("".join([*(f"{line}\n" for line in answer(machine, requests)), *units]))
+    call.out("".join([*(f"{line}\n" for line in fact_lines(machine, requests)), *units]))
     return 0
 
 
-def answer(machine: Machine, requests: Mapping[str, Sequence[str]]) -> Iterator[str]:
+def fact_lines(machine: Machine, requests: Mapping[str, Sequence[str]]) -> Iterator[str]:
     """All lines except those of systemd."""
     yield f"clock\t{machine.clock():.9f}"
     yield f"arch\t{ARCHITECTURE}"
@@ -73,8 +73,8 @@ def show(machine: Machine, units: Iterable[str], properties: Sequence[str] = ())
     """`systemctl show` for units: a block for each, with the requested properties in systemctl's order."""
     blocks = []
     for name in units:
-        known = machine.units.status(name).properties()
-        lines = [f"{key}={value}\n" for key, value in known.items() if not properties or key in properties]
+        available = machine.units.status(name).properties()
+        lines = [f"{key}={value}\n" for key, value in available.items() if not properties or key in properties]
         blocks.append("".join(lines))
     return blocks
 
@@ -94,22 +94,22 @@ def _sysctls(machine: Machine, paths: Iterable[str]) -> Iterator[str]:
             yield f"sysctl\t{path}\tyes\t{value.replace(chr(9), ' ')}"
 
 
-def _metadata(found: Iterable[tuple[str, Entry | None]]) -> Iterator[str]:
-    there = [(path, entry) for path, entry in found if entry is not None]
-    for path, entry in there:
+def _metadata(entries: Iterable[tuple[str, Entry | None]]) -> Iterator[str]:
+    existing = [(path, entry) for path, entry in entries if entry is not None]
+    for path, entry in existing:
         changed = f"{int(entry.changed)}.{int(entry.changed % 1 * 1e9):09}0"
         fields = (entry.kind, f"{entry.mode:o}", entry.owner, entry.group, str(entry.size), changed, path)
         yield "\t".join(("path", *fields))
-    for path, entry in there:
+    for path, entry in existing:
         if entry.kind == "f":
-            yield f"{entry.sha256} {' ' if entry.size <= _SMALL else '*'}{path}"
+            yield f"{entry.sha256} {' ' if entry.size <= _MAX_SHA256SUM_BYTES else '*'}{path}"
 
 
-def _differing(machine: Machine, shown: Iterable[str]) -> Iterator[str]:
-    for request in shown:
+def _differing(machine: Machine, requests: Iterable[str]) -> Iterator[str]:
+    for request in requests:
         digest, _, path = request.partition(" ")
         entry = machine.files.entry(path, follow=False)
-        if entry and entry.kind == "f" and entry.sha256 != digest and entry.size <= _SHOWN:
+        if entry and entry.kind == "f" and entry.sha256 != digest and entry.size <= _MAX_SHOWN_BYTES:
             yield f"content\t{path}\t{base64.b64encode(entry.content or b'').decode()}"
 
 
@@ -142,7 +142,7 @@ def _host(machine: Machine) -> Iterator[str]:
     for name, path in _CONTENTS.items():
         if (content := files.read(path)) is not None:
             yield f"host\t{name}\t{base64.b64encode(content).decode()}"
-    if machine.units.active("docker") and any(
-        HOST_LABEL in one.labels for one in engine_of(machine).containers.values()
+    if machine.units.is_active("docker") and any(
+        HOST_LABEL in container.labels for container in engine_of(machine).containers.values()
     ):
         yield "host\thosts\tyes"

@@ -28,10 +28,10 @@ async def test(call: Call) -> int:
     """Supports -d, -e, -f, -s, -r, -x and -L for paths, -n, -z, = and != for texts, and a leading "!"."""
     words = [word for word in call.arguments if word != "]"]
     negated = words[:1] == ["!"]
-    return 0 if _holds(call.machine, words[negated:]) != negated else 1
+    return 0 if _evaluate(call.machine, words[negated:]) != negated else 1
 
 
-def _holds(machine: Machine, words: list[str]) -> bool:
+def _evaluate(machine: Machine, words: list[str]) -> bool:
     if len(words) == 3:
         return (words[0] == words[2]) == (words[1] in ("=", "=="))
     if len(words) < 2:
@@ -39,11 +39,11 @@ def _holds(machine: Machine, words: list[str]) -> bool:
     flag, value = words
     if flag in ("-n", "-z"):
         return bool(value) == (flag == "-n")
-    found = machine.files.entry(value, follow=flag != "-L")
-    if found is None:
+    entry = machine.files.entry(value, follow=flag != "-L")
+    if entry is None:
         return False
-    kinds = {"-d": found.kind == "d", "-f": found.kind == "f", "-L": found.kind == "l", "-s": found.size > 0}
-    return kinds.get(flag, bool(found.mode & 0o111) if flag == "-x" else True)
+    kinds = {"-d": entry.kind == "d", "-f": entry.kind == "f", "-L": entry.kind == "l", "-s": entry.size > 0}
+    return kinds.get(flag, bool(entry.mode & 0o111) if flag == "-x" else True)
 
 
 @command("cat")
@@ -65,11 +65,11 @@ async def ls(call: Call) -> int:
     """Lists directories; -l adds mode, owner, group and size."""
     flags = "".join(word for word in call.arguments if word.startswith("-"))
     for path in [word for word in call.arguments if not word.startswith("-")] or ["/root"]:
-        found = call.machine.files.entry(path)
-        if found is None:
+        entry = call.machine.files.entry(path)
+        if entry is None:
             call.err(f"ls: cannot access '{path}': No such file or directory\n")
             return 2
-        names = call.machine.files.listing(path) if found.kind == "d" else [path]
+        names = call.machine.files.listing(path) if entry.kind == "d" else [path]
         for name in names:
             call.out(f"{_long(call.machine, path, name) if 'l' in flags else name}\n")
     return 0
@@ -144,16 +144,16 @@ async def grep(call: Call) -> int:
     text = "".join(call.machine.files.text(path) for path in paths) if paths else (await call.stdin.read()).decode()
     pattern = re.escape(pattern) if "F" in flags else pattern
     match = re.compile(pattern).fullmatch if "x" in flags else re.compile(pattern).search
-    found = [line for line in text.splitlines() if bool(match(line)) != ("v" in flags)]
+    matching = [line for line in text.splitlines() if bool(match(line)) != ("v" in flags)]
     if "c" in flags:
-        call.out(f"{len(found)}\n")
+        call.out(f"{len(matching)}\n")
     elif "q" not in flags:
-        call.out("".join(f"{line}\n" for line in found))
-    return 0 if found else 1
+        call.out("".join(f"{line}\n" for line in matching))
+    return 0 if matching else 1
 
 
 @command("head", "tail")
-async def part(call: Call) -> int:
+async def head_or_tail(call: Call) -> int:
     """Prints the first or last lines of standard input or a file; -n is their number."""
     words = list(call.arguments)
     count = 10

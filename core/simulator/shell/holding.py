@@ -1,4 +1,4 @@
-"""The script that holds directories still while they are read. Simulated containers never write by themselves."""
+"""The script that freezes directories while they are read. Simulated containers never write by themselves."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from core.simulator.shell.scripts import script
 
 @script(r"#!/bin/sh\n# Holds directories still while they are read")
 async def hold(call: Call, text: str) -> int:
-    """Copies the directories, as a machine with enough room does, and ends when its lease is removed."""
+    """Copies the directories, as a machine with enough space does, and ends when its lease is removed."""
     lease, _, *directories = (
         call.environ[str(at)] for at in range(1, len(call.environ) + 1) if str(at) in call.environ
     )

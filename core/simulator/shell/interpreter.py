@@ -20,7 +20,7 @@ from core.simulator.shell.calls import (
     load_commands,
 )
 from core.simulator.shell.scripts import find_script
-from core.simulator.shell.words import Simple, Step, UnsupportedSyntax, Word, parse
+from core.simulator.shell.words import SimpleCommand, Step, UnsupportedSyntax, Word, parse
 
 UNKNOWN = 127
 """The status of a command that the simulator does not know."""
@@ -35,19 +35,19 @@ async def run_text(call: Call, text: str) -> int:
     if script is not None:
         return await script(call, text)
     try:
-        found = parse(text)
+        steps = parse(text)
     except UnsupportedSyntax:
         return _refuse_unknown(call, text)
     try:
-        return await _run_steps(call, found)
+        return await _run_steps(call, steps)
     except Exited as exited:
         return exited.status
 
 
-async def _run_steps(call: Call, found: Sequence[Step]) -> int:
+async def _run_steps(call: Call, steps: Sequence[Step]) -> int:
     status = 0
-    for step in found:
-        if (step.joint == "&&" and status) or (step.joint == "||" and not status):
+    for step in steps:
+        if (step.operator == "&&" and status) or (step.operator == "||" and not status):
             continue
         status = await _run_pipeline(call, step.pipeline, status)
     return status
@@ -60,19 +60,19 @@ async def run_words(machine: Machine, argv: Sequence[str], environ: Mapping[str,
     return status, output.data.decode(errors="replace")
 
 
-async def _run_pipeline(call: Call, pipeline: Sequence[Simple], before: int) -> int:
+async def _run_pipeline(call: Call, pipeline: Sequence[SimpleCommand], last_status: int) -> int:
     if len(pipeline) == 1:
-        return await _run_simple(call, pipeline[0], before)
+        return await _run_simple(call, pipeline[0], last_status)
     stdin = call.stdin
     for simple in pipeline[:-1]:
         collected = CollectedOutput()
-        await _run_simple(replace(call, stdin=stdin, stdout=collected), simple, before)
+        await _run_simple(replace(call, stdin=stdin, stdout=collected), simple, last_status)
         stdin = input_from(collected.data)
-    return await _run_simple(replace(call, stdin=stdin), pipeline[-1], before)
+    return await _run_simple(replace(call, stdin=stdin), pipeline[-1], last_status)
 
 
-async def _run_simple(call: Call, simple: Simple, before: int) -> int:
-    words = [text for word in simple.words for text in await _expand(call, word, before)]
+async def _run_simple(call: Call, simple: SimpleCommand, last_status: int) -> int:
+    words = [text for word in simple.words for text in await _expand(call, word, last_status)]
     assigned: dict[str, str] = {}
     while words and _ASSIGNMENT.match(words[0]):
         name, _, value = words.pop(0).partition("=")
@@ -107,7 +107,7 @@ async def run_argv(call: Call) -> int:
         return 1
 
 
-def _redirect(call: Call, simple: Simple) -> tuple[Output, Output, dict[str, CollectedOutput]]:
+def _redirect(call: Call, simple: SimpleCommand) -> tuple[Output, Output, dict[str, CollectedOutput]]:
     outputs: dict[int, Output] = {1: call.stdout, 2: call.stderr}
     files: dict[str, CollectedOutput] = {}
     for number, target in simple.redirections.items():
@@ -122,16 +122,16 @@ def _redirect(call: Call, simple: Simple) -> tuple[Output, Output, dict[str, Col
     return outputs[1], outputs[2], files
 
 
-async def _expand(call: Call, word: Word, before: int) -> list[str]:
+async def _expand(call: Call, word: Word, last_status: int) -> list[str]:
     text = ""
     for piece, expand in word.pieces:
-        text += await _value(call, piece, before) if expand else piece
+        text += await _value(call, piece, last_status) if expand else piece
     return [text] if word.quoted or not any(expand for _, expand in word.pieces) else text.split()
 
 
-async def _value(call: Call, piece: str, before: int) -> str:
+async def _value(call: Call, piece: str, last_status: int) -> str:
     if not piece.startswith("("):
-        return str(before) if piece == "?" else call.environ.get(piece, "")
+        return str(last_status) if piece == "?" else call.environ.get(piece, "")
     collected = CollectedOutput()
     inner = Call(call.machine, call.argv, input_from(b""), collected, call.stderr, call.environ)
     await run_text(inner, piece[1:])

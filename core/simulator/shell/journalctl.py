@@ -49,9 +49,9 @@ async def journalctl(call: Call) -> int:
     unit = full_name(options.unit) if options.unit else ""
     lines = [line for line in call.machine.journal.lines(unit) if _is_selected(options, line, call.machine.clock())]
     last = max((line.number for line in call.machine.journal.lines()), default=0)
-    shown = _limit(options, lines)
+    limited = _limit(options, lines)
     format_line = _FORMATS.get(options.output, _short)
-    for line in reversed(shown) if options.reverse else shown:
+    for line in reversed(limited) if options.reverse else limited:
         call.out(format_line(call.machine.name, line) + "\n")
     if options.follow:
         async for line in call.machine.journal.follow(unit, after=last):
@@ -93,12 +93,12 @@ def _limit(options: Options, lines: list[Line]) -> list[Line]:
 
 
 def _is_selected(options: Options, line: Line, now: float) -> bool:
-    if options.since and line.time < moment(options.since, now):
+    if options.since and line.time < parse_time(options.since, now):
         return False
-    return not options.until or line.time <= moment(options.until, now)
+    return not options.until or line.time <= parse_time(options.until, now)
 
 
-def moment(text: str, now: float) -> float:
+def parse_time(text: str, now: float) -> float:
     """A time in journalctl's formats: "@1700000000", "2026-11-23 11:40:00", "-5min", "5 minutes ago", "today".
 
     Source: systemd.time(7); dates are UTC, as the machine's clock.
@@ -111,12 +111,12 @@ def moment(text: str, now: float) -> float:
     try:
         return datetime.fromisoformat(text.removesuffix(" UTC")).replace(tzinfo=UTC).timestamp()
     except ValueError:
-        found = _AGO.match(text)
-        span = found[1] if found else text
-        return now - seconds(re.sub(r"(sec|min|hour|day)[a-z]*", lambda word: _WORDS[word[1]], span))
+        relative = _AGO.match(text)
+        span = relative[1] if relative else text
+        return now - seconds(re.sub(r"(sec|min|hour|day)[a-z]*", lambda unit: _UNIT_SUFFIXES[unit[1]], span))
 
 
-_WORDS = {"sec": "s", "min": "min", "hour": "h", "day": "d"}
+_UNIT_SUFFIXES = {"sec": "s", "min": "min", "hour": "h", "day": "d"}
 
 
 def _cat(host: str, line: Line) -> str:

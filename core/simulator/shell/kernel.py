@@ -16,7 +16,7 @@ async def set_sysctls(call: Call, text: str) -> int:
             call.err(f"sh: 2: cannot create /proc/sys/{path}: Directory nonexistent\n")
             call.err(f"/proc/sys/{path} cannot be set to {value}\n")
             return 1
-    call.machine.keep()
+    call.machine.save()
     return 0
 
 
@@ -48,7 +48,7 @@ async def ip(call: Call) -> int:
 
 def _load_module(call: Call, name: str) -> bool:
     if call.machine.kernel.load_module(name):
-        call.machine.keep()
+        call.machine.save()
         return True
     call.err(f"modprobe: FATAL: Module {name} not found in directory /lib/modules/{RELEASE}\n")
     return False

@@ -12,10 +12,10 @@ from core.simulator.shell.scripts import script
 @script(r"#!/bin/sh\n# Saves the state of a member whose etcd has lost its quorum")
 async def rescue(call: Call, text: str) -> int:
     """Writes the snapshot to the first argument."""
-    found = read_identity(call.machine)
-    ensemble = call.world.ensembles.get(key_of(found.cluster)) if found else None
-    if ensemble is None:
+    identity = read_identity(call.machine)
+    etcd_cluster = call.world.etcd_clusters.get(key_of(identity.cluster)) if identity else None
+    if etcd_cluster is None:
         call.err("cp: cannot stat '/var/lib/etcd/data/member': No such file or directory\n")
         return 1
-    call.machine.files.write(call.environ["1"], save(ensemble), 0o600)
+    call.machine.files.write(call.environ["1"], save(etcd_cluster), 0o600)
     return 0

@@ -16,7 +16,7 @@ _UNITS = (
     "kube-controller-manager", "kube-apiserver", "calico-node", "calico-cni", "flanneld", "etcd", "gondolier-liveness",
 )  # fmt: skip
 
-_GONE = (
+_REMOVED_PATHS = (
     "/etc/NetworkManager/conf.d/gondolier.conf",
     "/etc/haproxy/haproxy.cfg", "/etc/kubernetes", "/etc/etcd",
     "/etc/cni/net.d/10-gondolier.conflist", "/etc/gondolier/gateway.json", "/etc/gondolier/pki",
@@ -39,21 +39,21 @@ async def retire(call: Call, text: str) -> int:
     daemons = (*_UNITS, "containerd")
     units.disable(*daemons)
     await units.stop(*daemons)
-    if units.active("docker"):
+    if units.is_active("docker"):
         await _remove_containers(call.machine, call.environ.get("1", ""))
     for name in daemons:
         if name != "haproxy":
             files.remove(f"/etc/systemd/system/{name}.service")
         files.remove(f"/etc/systemd/system/{name}.service.d/gondolier.conf")
-    for path in _GONE:
+    for path in _REMOVED_PATHS:
         files.remove(path)
     units.daemon_reload()
-    left = sum(units.active(name) for name in daemons)
-    if left:
-        call.err(f"{left} daemons still run\n")
+    running = sum(units.is_active(name) for name in daemons)
+    if running:
+        call.err(f"{running} daemons still run\n")
     else:
         files.remove("/etc/gondolier/owner.json")
-    return 1 if left else 0
+    return 1 if running else 0
 
 
 async def _remove_containers(machine: Machine, environment: str) -> None:

@@ -13,11 +13,11 @@ Script = Callable[[Call, str], Awaitable[int]]
 _SCRIPTS: list[tuple[re.Pattern[str], Script]] = []
 
 
-def script(beginning: str) -> Callable[[Script], Script]:
+def script(prefix: str) -> Callable[[Script], Script]:
     """Register the implementation of scripts whose text starts with this regular expression."""
 
     def register(run: Script) -> Script:
-        _SCRIPTS.append((re.compile(beginning), run))
+        _SCRIPTS.append((re.compile(prefix), run))
         return run
 
     return register

@@ -13,16 +13,16 @@ _CHUNK = 64 * 1024
 @command("socat")
 async def socat(call: Call) -> int:
     """Sends standard input to the socket and prints its answer."""
-    places = [word for word in call.arguments if word == "-" or word.startswith(_CONNECT)]
-    if len(places) != 2 or places[0] != "-":
+    addresses = [word for word in call.arguments if word == "-" or word.startswith(_CONNECT)]
+    if len(addresses) != 2 or addresses[0] != "-":
         call.err(f"gondolier simulator: unknown command: {' '.join(call.argv)}\n")
         return 127
-    path = places[1].removeprefix(_CONNECT)
-    found = call.machine.ports.sockets.get(path)
-    if found is None:
+    path = addresses[1].removeprefix(_CONNECT)
+    socket_path = call.machine.ports.sockets.get(path)
+    if socket_path is None:
         call.err(f'socat[{call.machine.name}] E connect(, AF=1 "{path}", {len(path) + 2}): No such file or directory\n')
         return 1
-    reader, writer = await asyncio.open_unix_connection(found)
+    reader, writer = await asyncio.open_unix_connection(socket_path)
     writer.write(await call.stdin.read())
     writer.write_eof()
     while data := await reader.read(_CHUNK):

@@ -29,12 +29,12 @@ _WITHOUT_EFFECT = {"-a", "--all", "-l", "--full", "--plain", "--no-legend", "--n
 
 @dataclass(frozen=True, slots=True)
 class Invocation:
-    """A systemctl command. `flags` are options without a value such as --now, `chosen` the values of the others."""
+    """A systemctl command. `flags` are options without a value such as --now, `options` the values of the others."""
 
     verb: str
     units: tuple[str, ...]
     flags: frozenset[str]
-    chosen: Mapping[str, Sequence[str]]
+    options: Mapping[str, Sequence[str]]
 
     @property
     def supported(self) -> bool:
@@ -69,18 +69,18 @@ async def systemctl(call: Call) -> int:
 
 
 def _parse(arguments: Sequence[str]) -> Invocation:
-    words, flags, chosen = [], set(), defaultdict[str, list[str]](list)
+    words, flags, options = [], set(), defaultdict[str, list[str]](list)
     rest = iter(arguments)
     for word in rest:
         name, equals, value = word.partition("=")
         if name in _VALUED:
-            chosen[_VALUED[name]] += (value if equals else next(rest, "")).split(",")
+            options[_VALUED[name]] += (value if equals else next(rest, "")).split(",")
         elif word.startswith("-"):
             flags.add(word)
         else:
             words.append(word)
     verb = words[0] if words else "list-units"
-    return Invocation(verb, tuple(words[1:]), frozenset(flags), chosen)
+    return Invocation(verb, tuple(words[1:]), frozenset(flags), options)
 
 
 def _job(name: str) -> Callable[[Call, Invocation], Awaitable[int]]:
@@ -95,7 +95,7 @@ def _job(name: str) -> Callable[[Call, Invocation], Awaitable[int]]:
 
 
 async def _try_restart(call: Call, invocation: Invocation) -> int:
-    running = tuple(name for name in invocation.units if call.machine.units.active(name))
+    running = tuple(name for name in invocation.units if call.machine.units.is_active(name))
     return await _job("restart")(call, replace(invocation, units=running))
 
 
@@ -147,7 +147,7 @@ async def _reset_failed(call: Call, invocation: Invocation) -> int:
 
 
 async def _show(call: Call, invocation: Invocation) -> int:
-    blocks = show(call.machine, invocation.units, invocation.chosen.get("property", ()))
+    blocks = show(call.machine, invocation.units, invocation.options.get("property", ()))
     text = "\n".join(blocks)
     if "--value" in invocation.flags:
         text = "".join(f"{line.partition('=')[2]}\n" for line in text.splitlines())
@@ -165,17 +165,17 @@ async def _status(call: Call, invocation: Invocation) -> int:
             continue
         call.out(f"● {unit.name} - {unit.description}\n     Loaded: {unit.load} ({unit.path}; {unit.enabled})\n")
         call.out(f"     Active: {unit.state.active} ({unit.state.sub})\n   Main PID: {unit.state.pid}\n\n")
-        most = int(invocation.chosen.get("lines", ["10"])[-1])
-        for line in list(call.machine.journal.lines(unit.name))[-most:] if most else ():
+        max_lines = int(invocation.options.get("lines", ["10"])[-1])
+        for line in list(call.machine.journal.lines(unit.name))[-max_lines:] if max_lines else ():
             call.out(f"{line.source}[{line.pid}]: {line.text}\n")
         worst = max(worst, 0 if unit.state.active == "active" else 3)
     return worst
 
 
 async def _list(call: Call, invocation: Invocation) -> int:
-    types = invocation.chosen.get("type", ())
-    states = {*invocation.chosen.get("state", ()), *(["failed"] if "--failed" in invocation.flags else [])}
-    for name in call.machine.units.known():
+    types = invocation.options.get("type", ())
+    states = {*invocation.options.get("state", ()), *(["failed"] if "--failed" in invocation.flags else [])}
+    for name in call.machine.units.names():
         unit = call.machine.units.status(name)
         if (types and name.rpartition(".")[2] not in types) or (states and states.isdisjoint(_states(unit))):
             continue

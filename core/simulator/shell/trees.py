@@ -14,7 +14,7 @@ from core.simulator.machine.files import Entry, Files, parent
 from core.simulator.shell.calls import Call
 from core.simulator.shell.scripts import script
 
-_PIECE = 1 << 16
+_CHUNK = 1 << 16
 _TYPES = {"f": tarfile.REGTYPE, "d": tarfile.DIRTYPE, "l": tarfile.SYMTYPE}
 
 
@@ -41,14 +41,14 @@ async def trees(call: Call, text: str) -> int:
 
 
 async def _send(call: Call, archive: bytes) -> None:
-    for start in range(0, len(archive), _PIECE):
-        call.stdout.write(archive[start : start + _PIECE])
+    for start in range(0, len(archive), _CHUNK):
+        call.stdout.write(archive[start : start + _CHUNK])
         await call.stdout.drain()
 
 
 async def _receive(call: Call) -> bytes:
     pieces = []
-    while piece := await call.stdin.read(_PIECE):
+    while piece := await call.stdin.read(_CHUNK):
         pieces.append(piece)
     return b"".join(pieces)
 
@@ -59,8 +59,8 @@ def _available(call: Call) -> int:
     return 0 if full else machine.record.spec.disk - sum(entry.size for _, entry in machine.files.tree("/"))
 
 
-def _beside(directory: str, ending: str) -> str:
-    return f"{parent(directory)}/.{directory.rpartition('/')[2]}.{ending}"
+def _sibling(directory: str, suffix: str) -> str:
+    return f"{parent(directory)}/.{directory.rpartition('/')[2]}.{suffix}"
 
 
 def _entries(files: Files, directory: str) -> Iterator[tuple[str, Entry]]:
@@ -88,7 +88,7 @@ def _pack(files: Files, directory: str) -> bytes:
 
 
 def _unpack(files: Files, directory: str, content: bytes) -> None:
-    incoming = _beside(directory, "incoming")
+    incoming = _sibling(directory, "incoming")
     _create_parent(files, directory)
     files.remove(incoming)
     files.mkdir(incoming)
@@ -100,12 +100,12 @@ def _unpack(files: Files, directory: str, content: bytes) -> None:
             elif member.issym():
                 files.link(path, member.linkname, owner)
             elif source := archive.extractfile(member):
-                files.write(path, source.read(), member.mode, owner, whole=True)
+                files.write(path, source.read(), member.mode, owner, keep_content=True)
                 files.touch(path, member.mtime)
 
 
 def _digest(files: Files, directory: str) -> str:
-    entries = sorted(_entries(files, directory), key=lambda each: each[0].encode())
+    entries = sorted(_entries(files, directory), key=lambda named_entry: named_entry[0].encode())
     described = sorted(f"{name} {_describe(entry)}\0".encode() for name, entry in entries)
     contents = [f"{entry.sha256}  {name}\0".encode() for name, entry in entries if entry.kind == "f"]
     return f"{hashlib.sha256(b''.join(described + contents)).hexdigest()}  -\n"
@@ -120,13 +120,13 @@ def _describe(entry: Entry) -> str:
     )
 
 
-def _look(files: Files, *directories: str) -> str:
+def _inspect(files: Files, *directories: str) -> str:
     def describe(directory: str) -> str:
         entry = files.entry(directory)
         if entry is None or entry.kind != "d":
             return "absent\n"
         content = "filled" if files.listing(directory) else "empty"
-        return f"{content} {entry.mode:o} {files.text(_beside(directory, 'stamp')).strip()}\n"
+        return f"{content} {entry.mode:o} {files.text(_sibling(directory, 'stamp')).strip()}\n"
 
     return "".join(map(describe, directories))
 
@@ -136,7 +136,7 @@ def _used(files: Files, directory: str) -> str:
 
 
 def _discard(files: Files, directory: str) -> None:
-    files.remove(_beside(directory, "incoming"))
+    files.remove(_sibling(directory, "incoming"))
 
 
 def _set_aside(files: Files, directory: str) -> str:
@@ -145,24 +145,24 @@ def _set_aside(files: Files, directory: str) -> str:
         aside = f"{directory}.before-{time.strftime('%Y%m%dT%H%M%S', time.gmtime())}.{time.time_ns() % 10**9:09}"
         files.move(directory, aside)
     files.remove(directory)
-    files.remove(_beside(directory, "stamp"))
+    files.remove(_sibling(directory, "stamp"))
     return aside and f"{aside}\n"
 
 
 def _place(files: Files, directory: str, stamp: str = "") -> str:
     aside = _set_aside(files, directory)
     _stamp(files, directory, stamp)
-    files.move(_beside(directory, "incoming"), directory)
+    files.move(_sibling(directory, "incoming"), directory)
     return aside
 
 
 def _remove(files: Files, directory: str) -> None:
-    for path in (directory, _beside(directory, "stamp"), _beside(directory, "incoming")):
+    for path in (directory, _sibling(directory, "stamp"), _sibling(directory, "incoming")):
         files.remove(path)
 
 
 def _stamp(files: Files, directory: str, stamp: str) -> None:
-    files.write(_beside(directory, "stamp"), f"{stamp}\n")
+    files.write(_sibling(directory, "stamp"), f"{stamp}\n")
 
 
 def _create(files: Files, directory: str, stamp: str) -> None:
@@ -177,7 +177,7 @@ def _create_parent(files: Files, directory: str) -> None:
 
 
 _FUNCTIONS: dict[str, Callable[..., str | None]] = {
-    "look": _look,
+    "look": _inspect,
     "used": _used,
     # A simulated container never outlives its pod.
     "mounted": lambda files, directory: "",

@@ -25,7 +25,7 @@ class Word:
 
 
 @dataclass(slots=True)
-class Simple:
+class SimpleCommand:
     """A simple command: its words, and the targets of its redirections by file descriptor ("2>&1")."""
 
     words: list[Word] = field(default_factory=list)
@@ -36,8 +36,8 @@ class Simple:
 class Step:
     """A pipeline and the operator before it: "", ";", "&&" or "||"."""
 
-    joint: str
-    pipeline: list[Simple]
+    operator: str
+    pipeline: list[SimpleCommand]
 
 
 _TOKEN = re.compile(
@@ -50,28 +50,28 @@ _NAME = re.compile(r"\$(?:\{(\w+)\}|(\w+|\?))")
 
 def parse(text: str) -> list[Step]:
     """Parse a command line into pipelines. Raises `UnsupportedSyntax` if it is not supported."""
-    found = [Step("", [Simple()])]
+    steps = [Step("", [SimpleCommand()])]
     position = 0
     while position < len(text):
         token = _TOKEN.match(text, position)
         if token is None:
             word, position = _word(text, position)
-            found[-1].pipeline[-1].words.append(word)
+            steps[-1].pipeline[-1].words.append(word)
             continue
         position = token.end()
         if token["joint"]:
-            found.append(Step(token["joint"].replace("\n", ";"), [Simple()]))
+            steps.append(Step(token["joint"].replace("\n", ";"), [SimpleCommand()]))
         elif token["pipe"]:
-            found[-1].pipeline.append(Simple())
+            steps[-1].pipeline.append(SimpleCommand())
         elif token["redirect"]:
-            _redirect(found[-1].pipeline[-1], token)
-    kept = [step for step in found if any(simple.words for simple in step.pipeline)]
-    for step in kept:
+            _redirect(steps[-1].pipeline[-1], token)
+    non_empty = [step for step in steps if any(simple.words for simple in step.pipeline)]
+    for step in non_empty:
         _check(step)
-    return kept
+    return non_empty
 
 
-def _redirect(simple: Simple, token: re.Match[str]) -> None:
+def _redirect(simple: SimpleCommand, token: re.Match[str]) -> None:
     if token["arrow"] == "<":
         simple.redirections[0] = token["target"]
         return

@@ -19,7 +19,7 @@ TERMINATED = 143
 
 @command("sh", "bash")
 async def shell(call: Call) -> int:
-    """`sh -c TEXT NAME ARGUMENT…`, `sh -s ARGUMENT…` with the text as input, `sh FILE`."""
+    """`sh -c TEXT NAME ARGUMENT…`, and `sh -s ARGUMENT…` with the text as input."""
     words = call.arguments
     if words[:1] == ("-c",) and len(words) > 1:
         numbered = {str(number): value for number, value in enumerate(words[2:])}

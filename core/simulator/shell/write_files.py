@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
 from core.simulator.errors import MachineError, no_space
-from core.simulator.machine.files import KEPT_SIZE, parent
+from core.simulator.machine.files import MAX_STORED_SIZE, parent
 from core.simulator.shell.calls import Call
 from core.simulator.shell.scripts import script
 
@@ -63,18 +63,18 @@ async def _absent(call: Call, operation: Operation) -> None:
 
 async def _file(call: Call, operation: Operation) -> None:
     size, digest = int(operation.size), hashlib.sha256()
-    kept, left = bytearray(), size
+    buffer, remaining = bytearray(), size
     if call.world.faults.active("disk-full", call.machine):
         raise no_space()
-    while left:
-        piece = await call.stdin.readexactly(min(left, _CHUNK))
+    while remaining:
+        piece = await call.stdin.readexactly(min(remaining, _CHUNK))
         digest.update(piece)
-        left -= len(piece)
-        if size <= KEPT_SIZE:
-            kept += piece
+        remaining -= len(piece)
+        if size <= MAX_STORED_SIZE:
+            buffer += piece
     if digest.hexdigest() != operation.digest:
         raise MachineError(0, "checksum differs from what was sent")
-    content = bytes(kept) if size <= KEPT_SIZE else None
+    content = bytes(buffer) if size <= MAX_STORED_SIZE else None
     call.machine.files.write_digest(
         operation.path, size, operation.digest, operation.bits, operation.owner, content=content
     )
@@ -98,7 +98,7 @@ _OPERATIONS: dict[str, Callable[[Call, Operation], Awaitable[None]]] = {
 }
 
 
-def _full(error: Exception) -> bool:
+def _is_disk_full(error: Exception) -> bool:
     return isinstance(error, MachineError) and error.errno == no_space().errno
 
 
@@ -108,7 +108,7 @@ def _error_message(operation: Operation, error: Exception) -> str:
         return "checksum differs from what was sent\n"
     if not isinstance(error, MachineError):
         return f"{error}\n"
-    if _full(error) and operation.kind == "file":
+    if _is_disk_full(error) and operation.kind == "file":
         return f"head: error writing 'standard output': {error.strerror}\n"
     if error.errno == errno.EISDIR:
         return f"mv: cannot overwrite directory '{operation.path}' with non-directory\n"

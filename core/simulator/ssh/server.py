@@ -25,7 +25,7 @@ _ALGORITHMS: dict[str, list[str]] = {
 
 
 class SshServer:
-    """Listens while the machine is on and no fault prevents it. `adjust` applies a change of either."""
+    """Listens while the machine is on and no fault prevents it. `reconcile` applies a change of either."""
 
     def __init__(self, machine: Machine) -> None:
         self.machine = machine
@@ -37,15 +37,15 @@ class SshServer:
         self._timer: asyncio.TimerHandle | None = None
         self._lock = asyncio.Lock()
 
-    async def adjust(self) -> None:
+    async def reconcile(self) -> None:
         """Start or stop listening, or change the host key, according to the machine's power and faults."""
         async with self._lock:
-            wanted = self._wanted_key()
-            if wanted is self._used_key:
+            desired = self._desired_key()
+            if desired is self._used_key:
                 return
             await self._stop_listening()
-            if wanted is not None:
-                await self._listen(wanted)
+            if desired is not None:
+                await self._listen(desired)
 
     async def close(self) -> None:
         """Stop listening and abort every connection."""
@@ -55,17 +55,17 @@ class SshServer:
         async with self._lock:
             await self._stop_listening()
 
-    def admits(self, key: asyncssh.SSHKey) -> bool:
+    def accepts_key(self, key: asyncssh.SSHKey) -> bool:
         """Whether a login key is the one from the machine's specification."""
         return key.public_data == self._login
 
-    def _wanted_key(self) -> asyncssh.SSHKey | None:
+    def _desired_key(self) -> asyncssh.SSHKey | None:
         faults, machine = self.machine.world.faults, self.machine
         refused, wrong = faults.active("connection-refused", machine), faults.active("wrong-host-key", machine)
         ends = [fault.until for fault in (refused, wrong) if fault and fault.until is not None]
         if ends:
             # The end of a fault's duration is not reported.
-            self._schedule_adjustment(min(ends))
+            self._schedule_reconcile(min(ends))
         if not machine.powered or refused:
             return None
         if wrong:
@@ -74,14 +74,14 @@ class SshServer:
             return asyncssh.generate_private_key("ssh-ed25519")
         return self._key
 
-    def _schedule_adjustment(self, moment: float) -> None:
+    def _schedule_reconcile(self, moment: float) -> None:
         if self._timer is not None:
             self._timer.cancel()
         delay = max(0.0, moment - time.time()) + 0.01
-        self._timer = asyncio.get_running_loop().call_later(delay, self._adjust_soon)
+        self._timer = asyncio.get_running_loop().call_later(delay, self._reconcile_soon)
 
-    def _adjust_soon(self) -> None:
-        self.machine.world.spawn(self.adjust(), "a fault ended")
+    def _reconcile_soon(self) -> None:
+        self.machine.world.spawn(self.reconcile(), "a fault ended")
 
     async def _listen(self, key: asyncssh.SSHKey) -> None:
         self._acceptor = await asyncssh.listen(
@@ -134,13 +134,13 @@ class _Session(asyncssh.SSHServer):
         return True
 
     def validate_public_key(self, username: str, key: asyncssh.SSHKey) -> bool:
-        known = username == "root" or self._server.machine.files.exists(f"/home/{username}")
-        return known and self._server.admits(key)
+        user_exists = username == "root" or self._server.machine.files.exists(f"/home/{username}")
+        return user_exists and self._server.accepts_key(key)
 
     def connection_requested(self, dest_host: str, dest_port: int, orig_host: str, orig_port: int) -> Any:
         """Forward a connection to an address that the machine can reach."""
         machine = self._server.machine
-        handler = machine.world.reach(machine, dest_host, dest_port)
+        handler = machine.world.route(machine, dest_host, dest_port)
         if handler is not None:
             return _closing(handler)
         if machine.world.machine_at(dest_host) is not None or dest_host in ("127.0.0.1", "localhost"):

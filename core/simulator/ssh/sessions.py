@@ -15,7 +15,9 @@ from core.simulator.ssh.interactive import run_shell
 if TYPE_CHECKING:
     from core.simulator.machine.machine import Machine
 
-_READING = re.compile(r"""(env LANGUAGE=C sudo -n )?sh -c '(?P<before>[^']*)eval "\$\(head -c (?P<size>[0-9]+)\)"'""")
+_LONG_COMMAND = re.compile(
+    r"""(env LANGUAGE=C sudo -n )?sh -c '(?P<before>[^']*)eval "\$\(head -c (?P<size>[0-9]+)\)"'"""
+)
 
 Process = asyncssh.SSHServerProcess[bytes]
 
@@ -40,22 +42,22 @@ async def _run(machine: Machine, process: Process) -> int:
     if process.command is None:
         return await run_shell(call, process)
     text = await _read_command(call, process.command)
-    drop = machine.world.faults.take("ssh-drop", machine)
+    drop = machine.world.faults.consume("ssh-drop", machine)
     if drop is None:
         return await run_text(call, text)
-    stdout.left = int(drop.number("after_bytes"))
-    if not stdout.left:
-        asyncio.get_running_loop().call_later(drop.number("after_ms") / 1000, _cut, process)
+    stdout.bytes_left = int(drop.number("after_bytes"))
+    if not stdout.bytes_left:
+        asyncio.get_running_loop().call_later(drop.number("after_ms") / 1000, _drop_connection, process)
     return await run_text(call, text)
 
 
 async def _read_command(call: Call, line: str) -> str:
     """The command of a session. A long one arrives as input, read by a short command that may do something before."""
-    found = _READING.fullmatch(line)
-    if found is None:
+    wrapper = _LONG_COMMAND.fullmatch(line)
+    if wrapper is None:
         return line
-    await run_text(call, found["before"])
-    text = (await call.stdin.readexactly(int(found["size"]))).decode()
+    await run_text(call, wrapper["before"])
+    text = (await call.stdin.readexactly(int(wrapper["size"]))).decode()
     if task := asyncio.current_task():
         task.set_name(text)
     return text
@@ -67,7 +69,7 @@ async def _delay(machine: Machine) -> None:
         await asyncio.sleep(slow.number("latency_ms") / 1000 + 0.02 * (slow.number("factor") - 1))
 
 
-def _cut(process: Process) -> None:
+def _drop_connection(process: Process) -> None:
     process.channel.get_connection().abort()
 
 
@@ -100,21 +102,21 @@ class _Input:
 class _Output:
     """An output of a command. Data is discarded after the connection was lost.
 
-    `left` is the number of bytes after which a fault cuts the connection, 0 for no limit.
+    `bytes_left` is the number of bytes after which a fault cuts the connection, 0 for no limit.
     """
 
     def __init__(self, process: Process, writer: asyncssh.SSHWriter[bytes]) -> None:
         self._process = process
         self._writer = writer
-        self.left = 0
+        self.bytes_left = 0
 
     def write(self, data: bytes) -> None:
         if self._process.is_closing():
             return
-        if self.left and len(data) >= self.left:
-            _cut(self._process)
+        if self.bytes_left and len(data) >= self.bytes_left:
+            _drop_connection(self._process)
             return
-        self.left = max(0, self.left - len(data))
+        self.bytes_left = max(0, self.bytes_left - len(data))
         self._writer.write(data)
 
     async def drain(self) -> None:

@@ -110,7 +110,7 @@ class CrashLab(Lab):
 
     async def seen(self) -> list[MachineStatus]:
         """The machines that the world has."""
-        return await self.client.ask("machines", list[MachineStatus], environment=self.environment)
+        return await self.client.request("machines", list[MachineStatus], environment=self.environment)
 
     async def recover(self, action: str, point: Point, workers: int, voters: list[str], may: Restarts) -> None:
         """Be killed at a point of an action, run again, and find everything as after an undisturbed run.
@@ -138,7 +138,7 @@ class CrashLab(Lab):
 
     async def forget(self) -> None:
         """Take the machines away and abandon the environment: the world is as empty as before the first deployment."""
-        await self.client.ask("remove", type(None), environment=self.environment)
+        await self.client.request("remove", type(None), environment=self.environment)
         await self.backend.runs.abandon(self.environment)
 
     async def check(self, outcome: Outcome, voters: list[str]) -> None:

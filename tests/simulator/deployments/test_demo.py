@@ -134,21 +134,21 @@ async def test_the_environment_survives_a_restart_of_the_daemon(demo: Lab) -> No
 
 async def test_load_can_be_added_and_removed(demo: Lab) -> None:
     cluster = {"environment": "demo", "cluster": "alpha"}
-    await demo.client.ask("load", int, nodes=5, pods=20, rate=200, **cluster)
+    await demo.client.request("load", int, nodes=5, pods=20, rate=200, **cluster)
     assert await demo.plan() == []
     assert is_ready(await demo.component("alpha"))
-    assert await demo.client.ask("unload", int, **cluster) == 5
+    assert await demo.client.request("unload", int, **cluster) == 5
     # Calico has enough address blocks for this number of nodes, and gets them back when the nodes are removed.
     for _ in range(3):
-        assert await demo.client.ask("load", int, nodes=400, pods=400, rate=0, **cluster) == 400
-    assert await demo.client.ask("unload", int, **cluster) == 400
-    assert await demo.client.ask("unload", int, **cluster) == 0
+        assert await demo.client.request("load", int, nodes=400, pods=400, rate=0, **cluster) == 400
+    assert await demo.client.request("unload", int, **cluster) == 400
+    assert await demo.client.request("unload", int, **cluster) == 0
     with pytest.raises(Refusal, match="cluster beta of environment demo is not running"):
-        await demo.client.ask("load", int, nodes=1, pods=1, rate=0, environment="demo", cluster="beta")
+        await demo.client.request("load", int, nodes=1, pods=1, rate=0, environment="demo", cluster="beta")
 
 
 async def test_an_unused_daemon_stops_although_gateways_watch_the_api(home: Home, demo: Lab) -> None:
-    await demo.client.ask("adjust", type(None), idle=0.2)
+    await demo.client.request("adjust", type(None), idle=0.2)
     async with asyncio.timeout(PATIENCE):
         while is_held(home.path):
             await asyncio.sleep(0.05)

@@ -97,7 +97,7 @@ async def site(tmp_path_factory: pytest.TempPathFactory, keys: Keys) -> AsyncIte
 
 def is_retired(machine: Machine) -> bool:
     """Whether nothing of the cluster is left on a machine."""
-    return not machine.files.exists("/etc/gondolier/owner.json") and not machine.units.active("kubelet")
+    return not machine.files.exists("/etc/gondolier/owner.json") and not machine.units.is_active("kubelet")
 
 
 async def test_all_machines_are_exchanged_while_they_live_one_after_another(site: Site) -> None:

@@ -58,7 +58,7 @@ async def test_a_connection_that_drops_during_a_command_is_reopened(lab: Lab) ->
     await lab.inject("ssh-drop", count=3)
     outcome = await lab.deploy()
     assert outcome.good, outcome.message
-    assert await lab.client.ask("faults", list) == []
+    assert await lab.client.request("faults", list) == []
 
 
 async def test_a_full_disk_is_refused_before_any_change(lab: Lab) -> None:

@@ -85,5 +85,5 @@ async def test_a_chosen_worker_leaves_and_any_machine_is_replaced(lab: OperatedL
 
 async def _machines(lab: OperatedLab) -> dict[str, str]:
     """The identities of the machines."""
-    found = await lab.client.ask("machines", list[MachineStatus], environment="lab")
+    found = await lab.client.request("machines", list[MachineStatus], environment="lab")
     return {machine.name: machine.id for machine in found}

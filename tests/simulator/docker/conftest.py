@@ -22,7 +22,7 @@ async def host(make: Maker) -> Machine:
     machine = await make("docker")
     await machine.packages.install("docker.io")
     await machine.units.start("docker.service")
-    assert machine.units.active("docker.service")
+    assert machine.units.is_active("docker.service")
     return machine
 
 

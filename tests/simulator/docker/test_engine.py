@@ -257,5 +257,5 @@ async def test_containers_are_restarted_after_a_reboot_by_their_policy(
 
 
 async def _until_served(host: Machine) -> None:
-    while not host.units.active("docker.service"):
+    while not host.units.is_active("docker.service"):
         await asyncio.sleep(0.01)

@@ -28,7 +28,7 @@ async def test_containers_move_to_another_subnet(box: Box) -> None:
     moved = box.site(SITE, container_cidr="10.9.0.0/24")
     assert "box/site/container" in await box.deploy(moved)
     (container,) = box.engine.containers.values()
-    assert container.places["gondolier"].address == "10.9.0.10"
+    assert container.endpoints["gondolier"].address == "10.9.0.10"
     assert await box.deploy(moved) == []
 
 

@@ -9,7 +9,7 @@ import pytest
 from core.cluster.spec.blueprint import Quirks
 from core.environment.docker_hosts.engine import DAEMON, check_mirror, daemon_settings
 from core.model.schema.registry import Registry
-from core.simulator.docker.settings import refusal
+from core.simulator.docker.settings import settings_error
 from core.simulator.machine.machine import Machine
 from core.support.errors import Refusal
 from core.workloads.docker.images import ImageStep
@@ -31,13 +31,13 @@ MIRRORS = [
 def test_the_engine_accepts_every_valid_mirror(mirror: str) -> None:
     said = daemon_settings(Registry(mirror=mirror), Quirks())
     assert said["registry-mirrors"] == [mirror]
-    assert refusal(said) == ""
+    assert settings_error(said) == ""
 
 
 async def test_an_engine_with_invalid_settings_does_not_start(host: Machine) -> None:
     host.files.write(DAEMON, json.dumps({"insecure-registries": ["mirror.example.org/path"]}))
     await host.units.restart("docker.service")
-    assert not host.units.active("docker.service")
+    assert not host.units.is_active("docker.service")
 
 
 @pytest.mark.parametrize(("release", "path", "refused"), [("debian 12", "/a", True), ("debian 12", "/", False)])

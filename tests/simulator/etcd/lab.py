@@ -10,7 +10,7 @@ from tempfile import mkdtemp
 
 from core.cluster.spec.pki import Leaf, Pki
 from core.simulator.etcd.control.command import run_etcdctl
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.etcd.member import Member, Process, member_id
 from core.support.programs import Completed
 
@@ -56,7 +56,7 @@ class World:
     """Machines and etcd clusters."""
 
     machines: dict[str, Machine] = field(default_factory=dict)
-    ensembles: dict[str, Ensemble] = field(default_factory=dict)
+    etcd_clusters: dict[str, EtcdCluster] = field(default_factory=dict)
     clock: Clock = field(default_factory=Clock)
     pace: float = 1.0
 
@@ -68,17 +68,17 @@ class World:
             self.machines[name] = machine
         return self.machines[name]
 
-    def bootstrapped(self, *names: str) -> Ensemble:
+    def bootstrapped(self, *names: str) -> EtcdCluster:
         """A cluster of these machines that has been up for a while."""
         members = [Member(member_id([self.peer(name)], "lab-alpha"), (self.peer(name),)) for name in names]
-        ensemble = Ensemble("lab-alpha", members, clock=self.clock)
-        self.ensembles[f"{ensemble.id:x}"] = ensemble
+        etcd_cluster = EtcdCluster("lab-alpha", members, clock=self.clock)
+        self.etcd_clusters[f"{etcd_cluster.id:x}"] = etcd_cluster
         for name, member in zip(names, members, strict=True):
-            self.start(ensemble, member, name)
+            self.start(etcd_cluster, member, name)
         self.clock.now += 10
-        return ensemble
+        return etcd_cluster
 
-    def start(self, ensemble: Ensemble, member: Member, name: str) -> None:
+    def start(self, etcd_cluster: EtcdCluster, member: Member, name: str) -> None:
         """Run a member on a machine."""
         machine, pki = self.machine(name), certificates()
         urls = (f"https://{machine.address}:2379",)
@@ -86,7 +86,7 @@ class World:
         process = Process(
             name, machine.address, urls, self.clock(), lambda: machine.powered, lambda: pki["server.crt"], authority
         )
-        ensemble.start_process(member, process)
+        etcd_cluster.start_process(member, process)
 
     def peer(self, name: str) -> str:
         """A machine's peer URL."""

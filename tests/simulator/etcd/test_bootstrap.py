@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from core.simulator.etcd.bootstrap import Configuration, Ensembles, Identity, StartFailed, find_member
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.bootstrap import Configuration, EtcdClusters, Identity, StartFailed, find_member
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.etcd.member import Member
 from tests.simulator.etcd.lab import World
 
@@ -26,15 +26,15 @@ def told(world: World, name: str, roster: str = "abc", *, existing: bool = False
 
 def find(
     world: World, configuration: Configuration, data: Identity | None = None, *, kept: bool = False
-) -> tuple[Ensemble, Member | None]:
-    clusters: Ensembles = world.ensembles
-    return find_member(configuration, data, clusters, lambda t, m: Ensemble(t, m, clock=world.clock), lambda _: kept)
+) -> tuple[EtcdCluster, Member | None]:
+    clusters: EtcdClusters = world.etcd_clusters
+    return find_member(configuration, data, clusters, lambda t, m: EtcdCluster(t, m, clock=world.clock), lambda _: kept)
 
 
 def test_members_with_the_same_roster_form_one_cluster() -> None:
     world = World()
     found = [find(world, told(world, name), kept=index > 0) for index, name in enumerate("abc")]
-    assert len({id(ensemble) for ensemble, _ in found}) == 1
+    assert len({id(etcd_cluster) for etcd_cluster, _ in found}) == 1
     assert len({member.id for _, member in found if member}) == 3
 
 
@@ -47,18 +47,18 @@ def test_members_with_another_roster_form_another_cluster() -> None:
 
 def test_existing_data_takes_precedence_over_the_roster() -> None:
     world = World()
-    ensemble = world.bootstrapped("a", "b", "c")
-    member = next(iter(ensemble.members.values()))
-    data = Identity.read(Identity(ensemble.id, member.id).write())
-    assert find(world, told(world, "a", "xyza"), data) == (ensemble, member)
+    etcd_cluster = world.bootstrapped("a", "b", "c")
+    member = next(iter(etcd_cluster.members.values()))
+    data = Identity.read(Identity(etcd_cluster.id, member.id).write())
+    assert find(world, told(world, "a", "xyza"), data) == (etcd_cluster, member)
 
 
 def test_a_removed_members_data_is_rejected() -> None:
     world = World()
-    ensemble = world.bootstrapped("a", "b", "c")
-    a, _, c = ensemble.members.values()
-    ensemble.remove(a, c.id)
-    assert find(world, told(world, "c"), Identity(ensemble.id, c.id)) == (ensemble, None)
+    etcd_cluster = world.bootstrapped("a", "b", "c")
+    a, _, c = etcd_cluster.members.values()
+    etcd_cluster.remove(a, c.id)
+    assert find(world, told(world, "c"), Identity(etcd_cluster.id, c.id)) == (etcd_cluster, None)
 
 
 def test_data_of_a_former_cluster_is_refused() -> None:
@@ -87,14 +87,14 @@ def test_a_completely_lost_cluster_can_be_bootstrapped_again() -> None:
 
 def test_a_joining_member_needs_the_exact_member_list() -> None:
     world = World()
-    ensemble = world.bootstrapped("a", "b", "c")
-    asked = next(iter(ensemble.members.values()))
+    etcd_cluster = world.bootstrapped("a", "b", "c")
+    asked = next(iter(etcd_cluster.members.values()))
     with pytest.raises(StartFailed, match="member count is unequal"):
         find(world, told(world, "d", "abcd", existing=True))
-    learner = ensemble.add(asked, [world.peer("d")], learner=True)
+    learner = etcd_cluster.add(asked, [world.peer("d")], learner=True)
     with pytest.raises(StartFailed, match="no match found for existing member"):
         find(world, told(world, "e", "abce", existing=True))
-    assert find(world, told(world, "d", "abcd", existing=True)) == (ensemble, learner)
+    assert find(world, told(world, "d", "abcd", existing=True)) == (etcd_cluster, learner)
 
 
 def test_a_joining_member_must_reach_another_one() -> None:

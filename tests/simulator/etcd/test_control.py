@@ -60,12 +60,12 @@ async def test_without_etcd_the_command_times_out(world: World) -> None:
 
 async def test_a_learner_joins_and_is_promoted_at_the_leader_only(world: World) -> None:
     await _with_access_control(world)
-    (ensemble,) = world.ensembles.values()
+    (etcd_cluster,) = world.etcd_clusters.values()
     await ctl(world, f"member add d --learner --peer-urls={world.peer('d')}")
     known = await product.list_members(connection(world))
     own = product.find_member(known, world.peer("d"))
     assert own and own.learner and not own.name
-    world.start(ensemble, ensemble.members[int(own.id, 16)], "d")
+    world.start(etcd_cluster, etcd_cluster.members[int(own.id, 16)], "d")
     with pytest.raises(Transient, match="rpc not supported for learner"):
         await product.list_members(connection(world, "d"))
     with pytest.raises(Transient, match="in sync with leader"):

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 
 from core.simulator.etcd import errors
-from core.simulator.etcd.ensemble import Ensemble, quorum
+from core.simulator.etcd.ensemble import EtcdCluster, quorum
 from core.simulator.etcd.errors import EtcdError, TimedOut
 from core.simulator.etcd.member import Member, Process, member_id
 from core.simulator.etcd.storage import dump, load
@@ -28,7 +28,7 @@ class Reconfigurations(RuleBasedStateMachine):
     @initialize(size=st.integers(1, 5))
     def bootstrap(self, size: int) -> None:
         members = [Member(member_id([self._peer()], "t"), (f"https://m{number}:2380",)) for number in range(size)]
-        self.ensemble = Ensemble("t", members, clock=self.clock)
+        self.etcd_cluster = EtcdCluster("t", members, clock=self.clock)
         for member in members:
             self._run(member)
         self.clock.now += 10
@@ -39,7 +39,7 @@ class Reconfigurations(RuleBasedStateMachine):
 
     @rule(choice=CHOICE)
     def a_process_ends(self, choice: int) -> None:
-        self.ensemble.stop_process(self._one(choice))
+        self.etcd_cluster.stop_process(self._one(choice))
 
     @rule(choice=CHOICE)
     def a_process_starts(self, choice: int) -> None:
@@ -49,68 +49,68 @@ class Reconfigurations(RuleBasedStateMachine):
 
     @rule(choice=CHOICE, learner=st.booleans())
     def add(self, choice: int, learner: bool) -> None:
-        single = len(self.ensemble.voters) == 1
-        self._change(choice, lambda asked: self.ensemble.add(asked, [self._peer()], learner=learner), single)
+        single = len(self.etcd_cluster.voters) == 1
+        self._change(choice, lambda asked: self.etcd_cluster.add(asked, [self._peer()], learner=learner), single)
 
     @rule(choice=CHOICE, other=CHOICE)
     def remove(self, choice: int, other: int) -> None:
-        self._change(choice, lambda asked: self.ensemble.remove(asked, self._one(other).id))
+        self._change(choice, lambda asked: self.etcd_cluster.remove(asked, self._one(other).id))
 
     @rule(choice=CHOICE)
     def promote(self, choice: int) -> None:
-        learner = next((m for m in self.ensemble.members.values() if m.learner), None)
+        learner = next((m for m in self.etcd_cluster.members.values() if m.learner), None)
         if learner:
-            self._change(choice, lambda asked: self.ensemble.promote(asked, learner.id))
+            self._change(choice, lambda asked: self.etcd_cluster.promote(asked, learner.id))
 
     @rule(other=CHOICE)
     def move_leader(self, other: int) -> None:
-        self._change(0, lambda _: self.ensemble.move_leader(self._one(other).id))
+        self._change(0, lambda _: self.etcd_cluster.move_leader(self._one(other).id))
 
     @invariant()
     def a_leader_is_a_voter_that_is_up_with_a_majority(self) -> None:
-        leader, voters = self.ensemble.leader, self.ensemble.voters
+        leader, voters = self.etcd_cluster.leader, self.etcd_cluster.voters
         up = sum(voter.up for voter in voters)
         assert (leader is not None) == (up >= quorum(len(voters)))
         assert leader is None or (leader in voters and leader.up)
 
     @invariant()
     def there_is_at_most_one_learner(self) -> None:
-        assert sum(member.learner for member in self.ensemble.members.values()) <= 1
+        assert sum(member.learner for member in self.etcd_cluster.members.values()) <= 1
 
     @invariant()
     def there_is_a_voter(self) -> None:
-        assert self.ensemble.voters
+        assert self.etcd_cluster.voters
 
     @invariant()
     def removed_members_do_not_return(self) -> None:
-        assert not self.ensemble.removed & self.ensemble.members.keys()
+        assert not self.etcd_cluster.removed & self.etcd_cluster.members.keys()
 
     @invariant()
     def a_saved_cluster_is_restored_completely(self) -> None:
-        kept = load(dump(self.ensemble))
-        assert dump(kept) == dump(self.ensemble)
+        kept = load(dump(self.etcd_cluster))
+        assert dump(kept) == dump(self.etcd_cluster)
 
     def _change(self, choice: int, change: object, may_lose_quorum: bool = False) -> None:
         """No accepted change costs the cluster its quorum, except the one that etcd allows deliberately."""
-        before = self.ensemble.has_quorum()
+        before = self.etcd_cluster.has_quorum()
         asked = self._one(choice)
         if not asked.up or asked.learner:
             return
         try:
             change(asked)  # type: ignore[operator]
         except EtcdError:
-            assert self.ensemble.has_quorum() == before
+            assert self.etcd_cluster.has_quorum() == before
         else:
             assert before
-            assert may_lose_quorum or self.ensemble.has_quorum()
+            assert may_lose_quorum or self.etcd_cluster.has_quorum()
 
     def _one(self, choice: int) -> Member:
-        members = list(self.ensemble.members.values())
+        members = list(self.etcd_cluster.members.values())
         return members[choice % len(members)]
 
     def _run(self, member: Member) -> None:
         process = Process(f"n{member.id:x}", "", (f"https://{member.id}:2379",), self.clock(), lambda: True)
-        self.ensemble.start_process(member, process)
+        self.etcd_cluster.start_process(member, process)
 
     def _peer(self) -> str:
         self.made += 1
@@ -125,102 +125,102 @@ def test_a_new_cluster_is_up_when_a_majority_has_started() -> None:
     world = World()
     names = ["a", "b", "c"]
     members = [Member(member_id([world.peer(name)], "t"), (world.peer(name),)) for name in names]
-    ensemble = Ensemble("t", members, clock=world.clock)
-    world.start(ensemble, members[0], "a")
-    assert ensemble.leader is None
+    etcd_cluster = EtcdCluster("t", members, clock=world.clock)
+    world.start(etcd_cluster, members[0], "a")
+    assert etcd_cluster.leader is None
     assert not members[0].started, "nobody agreed on its name yet"
-    world.start(ensemble, members[1], "b")
-    assert ensemble.leader in members[:2]
+    world.start(etcd_cluster, members[1], "b")
+    assert etcd_cluster.leader in members[:2]
     assert [member.name for member in members] == ["a", "b", ""]
 
 
 def test_a_learner_is_promoted_only_when_in_sync() -> None:
     world = World()
-    ensemble = world.bootstrapped("a", "b", "c")
-    leader = ensemble.leader
+    etcd_cluster = world.bootstrapped("a", "b", "c")
+    leader = etcd_cluster.leader
     assert leader
-    learner = ensemble.add(leader, [world.peer("d")], learner=True)
+    learner = etcd_cluster.add(leader, [world.peer("d")], learner=True)
     with pytest.raises(EtcdError, match=errors.NOT_IN_SYNC):
-        ensemble.promote(leader, learner.id)
-    world.start(ensemble, learner, "d")
+        etcd_cluster.promote(leader, learner.id)
+    world.start(etcd_cluster, learner, "d")
     with pytest.raises(EtcdError, match=errors.NOT_IN_SYNC):
-        ensemble.promote(leader, learner.id)
+        etcd_cluster.promote(leader, learner.id)
     world.clock.now += 1
-    ensemble.promote(leader, learner.id)
+    etcd_cluster.promote(leader, learner.id)
     with pytest.raises(EtcdError, match=rf"{errors.NOT_A_LEARNER}$"):
-        ensemble.promote(leader, learner.id)
+        etcd_cluster.promote(leader, learner.id)
 
 
 def test_the_strict_check_waits_for_new_members() -> None:
     world = World()
-    ensemble = world.bootstrapped("a", "b", "c")
-    asked, other = list(ensemble.members.values())[:2]
-    ensemble.stop_process(other)
+    etcd_cluster = world.bootstrapped("a", "b", "c")
+    asked, other = list(etcd_cluster.members.values())[:2]
+    etcd_cluster.stop_process(other)
     with pytest.raises(EtcdError, match=errors.UNHEALTHY):
-        ensemble.add(asked, [world.peer("d")], learner=True)
-    world.start(ensemble, other, "b")
+        etcd_cluster.add(asked, [world.peer("d")], learner=True)
+    world.start(etcd_cluster, other, "b")
     with pytest.raises(EtcdError, match=errors.UNHEALTHY):
-        ensemble.add(asked, [world.peer("d")], learner=True)
+        etcd_cluster.add(asked, [world.peer("d")], learner=True)
     world.clock.now += 1
-    ensemble.add(asked, [world.peer("d")], learner=True)
+    etcd_cluster.add(asked, [world.peer("d")], learner=True)
     with pytest.raises(EtcdError, match=errors.PEER_EXISTS):
-        ensemble.add(asked, [world.peer("d")], learner=True)
+        etcd_cluster.add(asked, [world.peer("d")], learner=True)
     with pytest.raises(EtcdError, match=errors.TOO_MANY_LEARNERS):
-        ensemble.add(asked, [world.peer("e")], learner=True)
+        etcd_cluster.add(asked, [world.peer("e")], learner=True)
 
 
 def test_a_member_can_join_five_with_one_down() -> None:
     world = World()
-    ensemble = world.bootstrapped("a", "b", "c", "d", "e")
-    a, b, c, *_ = ensemble.members.values()
-    ensemble.stop_process(c)
-    ensemble.add(a, [world.peer("f")], learner=True)
-    ensemble.stop_process(b)
+    etcd_cluster = world.bootstrapped("a", "b", "c", "d", "e")
+    a, b, c, *_ = etcd_cluster.members.values()
+    etcd_cluster.stop_process(c)
+    etcd_cluster.add(a, [world.peer("f")], learner=True)
+    etcd_cluster.stop_process(b)
     with pytest.raises(EtcdError, match=errors.UNHEALTHY):
-        ensemble.add(a, [world.peer("g")], learner=False)
+        etcd_cluster.add(a, [world.peer("g")], learner=False)
 
 
 def test_of_three_members_only_the_unhealthy_one_can_be_removed() -> None:
     world = World()
-    ensemble = world.bootstrapped("a", "b", "c")
-    a, b, c = ensemble.members.values()
-    ensemble.stop_process(c)
+    etcd_cluster = world.bootstrapped("a", "b", "c")
+    a, b, c = etcd_cluster.members.values()
+    etcd_cluster.stop_process(c)
     with pytest.raises(EtcdError, match=errors.UNHEALTHY):
-        ensemble.remove(a, b.id)
-    ensemble.remove(a, c.id)
-    assert c.id in ensemble.removed
+        etcd_cluster.remove(a, b.id)
+    etcd_cluster.remove(a, c.id)
+    assert c.id in etcd_cluster.removed
 
 
 def test_the_last_voter_cannot_leave() -> None:
     world = World()
-    ensemble = world.bootstrapped("a")
-    (alone,) = ensemble.members.values()
+    etcd_cluster = world.bootstrapped("a")
+    (alone,) = etcd_cluster.members.values()
     with pytest.raises(EtcdError, match=errors.NOT_ENOUGH_STARTED):
-        ensemble.remove(alone, alone.id)
+        etcd_cluster.remove(alone, alone.id)
 
 
 def test_a_new_leader_needs_a_majority() -> None:
     world = World()
-    ensemble = world.bootstrapped("a", "b", "c")
-    first, term = ensemble.leader, ensemble.term
+    etcd_cluster = world.bootstrapped("a", "b", "c")
+    first, term = etcd_cluster.leader, etcd_cluster.term
     assert first and first.process
     world.machine(first.name).powered = False
-    second = ensemble.leader
+    second = etcd_cluster.leader
     assert second and second is not first
-    assert ensemble.term == term + 1
+    assert etcd_cluster.term == term + 1
     world.machine(second.name).powered = False
-    assert ensemble.leader is None
+    assert etcd_cluster.leader is None
     with pytest.raises(TimedOut):
-        ensemble.add(second, [world.peer("d")], learner=True)
+        etcd_cluster.add(second, [world.peer("d")], learner=True)
 
 
 def test_leadership_moves_to_voters_that_are_up() -> None:
     world = World()
-    ensemble = world.bootstrapped("a", "b", "c")
-    leader = ensemble.leader
-    heir, down = [voter for voter in ensemble.voters if voter is not leader]
-    ensemble.stop_process(down)
+    etcd_cluster = world.bootstrapped("a", "b", "c")
+    leader = etcd_cluster.leader
+    heir, down = [voter for voter in etcd_cluster.voters if voter is not leader]
+    etcd_cluster.stop_process(down)
     with pytest.raises(EtcdError, match=errors.BAD_TRANSFEREE):
-        ensemble.move_leader(down.id)
-    ensemble.move_leader(heir.id)
-    assert ensemble.leader is heir
+        etcd_cluster.move_leader(down.id)
+    etcd_cluster.move_leader(heir.id)
+    assert etcd_cluster.leader is heir

@@ -8,7 +8,7 @@ from pathlib import Path
 from core.cluster.daemons.etcd import DATA, etcdctl, find_member, leader_endpoint, list_members
 from core.machines.ssh.connections import Connections
 from core.simulator.etcd.clusters import cluster_at
-from core.simulator.etcd.ensemble import CONTACT, SYNC
+from core.simulator.etcd.ensemble import CONTACT_SECONDS, SYNC_SECONDS
 from core.simulator.etcd.keys import Range
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
@@ -58,9 +58,9 @@ async def test_a_worker_joins_votes_and_leaves(make: Maker, connections: Connect
     known = await list_members(voter)
     own = find_member(known, peer(d))
     assert own and own.learner
-    await asyncio.sleep(SYNC)
+    await asyncio.sleep(SYNC_SECONDS)
     await etcdctl(voter, f"member promote {own.id}", endpoints=leader_endpoint(known))
-    await asyncio.sleep(CONTACT)
+    await asyncio.sleep(CONTACT_SECONDS)
     await etcdctl(voter, f"member remove {own.id}")
     await _until_at_rest(d)
     assert "permanently removed" in "\n".join(str(line) for line in d.journal.lines(ETCD))
@@ -76,26 +76,26 @@ async def _until_at_rest(machine: Machine) -> None:
 
 async def test_a_stopped_machines_member_is_down_until_it_returns(world: World, make: Maker) -> None:
     machines = await bootstrapped(make, "a", "b", "c")
-    ensemble = cluster_at(world, machines["a"])
-    assert ensemble
+    etcd_cluster = cluster_at(world, machines["a"])
+    assert etcd_cluster
     machines["c"].units.enable(ETCD)
     await world.power_off(machines["c"], orderly=False)
-    assert [member.up for member in ensemble.members.values()].count(True) == 2
-    assert ensemble.has_quorum()
+    assert [member.up for member in etcd_cluster.members.values()].count(True) == 2
+    assert etcd_cluster.has_quorum()
     await world.power_on(machines["c"])
-    while not all(member.up for member in ensemble.members.values()):
+    while not all(member.up for member in etcd_cluster.members.values()):
         await asyncio.sleep(0.01)
 
 
 async def test_a_partitioned_member_does_not_count_for_the_quorum(world: World, make: Maker) -> None:
     machines = await bootstrapped(make, "a", "b", "c")
-    ensemble = cluster_at(world, machines["a"])
-    assert ensemble
+    etcd_cluster = cluster_at(world, machines["a"])
+    assert etcd_cluster
     for name in ("b", "c"):
         world.faults.inject("etcd-member-down", "env", name)
-    assert ensemble.leader is None
+    assert etcd_cluster.leader is None
     world.faults.clear()
-    assert ensemble.leader is not None
+    assert etcd_cluster.leader is not None
 
 
 async def test_a_cluster_survives_a_restart_of_the_simulator(home: Path, keys: Keys) -> None:
@@ -103,16 +103,16 @@ async def test_a_cluster_survives_a_restart_of_the_simulator(home: Path, keys: K
     machine = await world.create(keys.spec("a"))
     prepare(machine, {"a": machine})
     assert await machine.units.start(ETCD) == []
-    ensemble = cluster_at(world, machine)
-    assert ensemble
-    ensemble.keys.put("/word", "kept")
-    ensemble.objects.create("namespaces", {"metadata": {"name": "kept"}})
-    ensemble.notify()
+    etcd_cluster = cluster_at(world, machine)
+    assert etcd_cluster
+    etcd_cluster.keys.put("/word", "kept")
+    etcd_cluster.objects.create("namespaces", {"metadata": {"name": "kept"}})
+    etcd_cluster.notify()
     await world.close()
     again = await World.open(home)
     back = cluster_at(again, again.machines["env", "a"])
-    assert back and back is not ensemble
-    assert back.members.keys() == ensemble.members.keys()
+    assert back and back is not etcd_cluster
+    assert back.members.keys() == etcd_cluster.members.keys()
     assert back.has_quorum()
     assert back.objects.get("namespaces", "", "kept")
     assert [pair.value for pair in back.keys.get(Range("/word"))] == ["kept"]
@@ -122,7 +122,7 @@ async def test_a_cluster_survives_a_restart_of_the_simulator(home: Path, keys: K
 async def test_a_cluster_is_deleted_with_its_last_machine(world: World, make: Maker) -> None:
     await bootstrapped(make, "a")
     await world.remove("env", "a")
-    assert world.ensembles == {}
+    assert world.etcd_clusters == {}
 
 
 async def test_without_its_certificate_etcd_does_not_start(make: Maker) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.support.programs import Completed
 from tests.simulator.etcd.lab import World
 from tests.simulator.etcd.record import RECORDED
@@ -16,22 +16,22 @@ class SimulatedMembers:
 
     def __init__(self) -> None:
         self._world = World()
-        self._ensemble: Ensemble = self._world.bootstrapped(*FOUNDERS)
+        self._etcd_cluster: EtcdCluster = self._world.bootstrapped(*FOUNDERS)
 
     async def run(self, command: str) -> Completed:
         return await self._world.machine("a").run(command)
 
     async def start(self, name: str) -> None:
         peer = self._world.peer(name)
-        member = next(member for member in self._ensemble.members.values() if peer in member.peers)
-        self._world.start(self._ensemble, member, name)
+        member = next(member for member in self._etcd_cluster.members.values() if peer in member.peers)
+        self._world.start(self._etcd_cluster, member, name)
         self._world.clock.now += 6
 
     async def stop(self, name: str) -> None:
         peer = self._world.peer(name)
-        for member in self._ensemble.members.values():
+        for member in self._etcd_cluster.members.values():
             if peer in member.peers:
-                self._ensemble.stop_process(member)
+                self._etcd_cluster.stop_process(member)
 
 
 async def test_every_command_gives_the_recorded_answer() -> None:

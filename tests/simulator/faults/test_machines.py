@@ -24,15 +24,15 @@ async def test_connections_that_drop_all_the_time_only_cost_time(lab: OperatedLa
     await lab.inject("ssh-drop", "kube-4", count=5)
     outcome = await lab.act("alpha", "scale-workers-up")
     assert outcome.good, outcome.message
-    assert await lab.client.ask("faults", list) == [], "a drop did not strike"
+    assert await lab.client.request("faults", list) == [], "a drop did not strike"
     await lab.inject("ssh-drop", count=4)
     outcome = await lab.act("alpha", "scale-workers-down")
     assert outcome.good, outcome.message
-    assert await lab.client.ask("faults", list) == [], "a drop did not strike"
+    assert await lab.client.request("faults", list) == [], "a drop did not strike"
 
 
 async def test_a_lost_answer_to_a_creation_makes_no_twin(lab: OperatedLab, monkeypatch: pytest.MonkeyPatch) -> None:
-    asked = Client._request
+    asked = Client._send
     created = []
 
     async def losing(client: Client, request: str, answer: type[Any], given: dict[str, Any]) -> Any:
@@ -43,7 +43,7 @@ async def test_a_lost_answer_to_a_creation_makes_no_twin(lab: OperatedLab, monke
                 raise ConnectionResetError("the answer is lost")
         return found
 
-    monkeypatch.setattr(Client, "_request", losing)
+    monkeypatch.setattr(Client, "_send", losing)
     assert (await lab.act("alpha", "scale-workers-up")).good
     assert len(created) == 2
     assert len(set(created)) == 1
@@ -151,7 +151,7 @@ def _authorities(home: Path) -> list[bytes]:
 
 async def test_a_quota_that_is_used_up_stops_before_anything_is_made(lab: OperatedLab) -> None:
     await lab.inject("quota-exceeded", parameters={"machines": 4})
-    before = await lab.client.ask("machines", list[MachineStatus], environment="lab")
+    before = await lab.client.request("machines", list[MachineStatus], environment="lab")
     with pytest.raises(Exception, match="the quota allows 4 machines: 4 exist, 1 more needed"):
         await lab.act("alpha", "scale-workers-up")
-    assert await lab.client.ask("machines", list[MachineStatus], environment="lab") == before
+    assert await lab.client.request("machines", list[MachineStatus], environment="lab") == before

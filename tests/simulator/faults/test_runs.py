@@ -102,5 +102,5 @@ async def test_a_lost_database_is_made_anew_from_what_is_there(home: Path) -> No
 
 
 async def _identities(lab: Lab) -> dict[str, str]:
-    seen = await lab.client.ask("machines", list[MachineStatus], environment=lab.environment)
+    seen = await lab.client.request("machines", list[MachineStatus], environment=lab.environment)
     return {each.name: each.id for each in seen}

@@ -15,7 +15,7 @@ import pytest
 from core.cluster.daemons.gateway import STATUS, addresses_object, gateway_rbac, gateway_state
 from core.cluster.spec.certificates import GATEWAYS
 from core.cluster.spec.pki import Leaf
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.etcd.member import Member
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.machine.machine import Machine
@@ -64,9 +64,9 @@ class Site:
 async def site(make: Maker, tmp_path: Path) -> AsyncIterator[Site]:
     machine = await make("gw")
     async with serving(tmp_path) as served:
-        ensemble = Ensemble("t", [Member(1, ("https://x:2380",))])
-        ensemble.objects = served.objects
-        machine.world.ensembles["1"] = ensemble
+        etcd_cluster = EtcdCluster("t", [Member(1, ("https://x:2380",))])
+        etcd_cluster.objects = served.objects
+        machine.world.etcd_clusters["1"] = etcd_cluster
         _join(served.objects, machine)
         _prepare(machine, served)
         await machine.packages.install("haproxy")

@@ -70,7 +70,7 @@ class Premises:
 
     def disks(self) -> list[Disk]:
         """The disks of all machines, in the order of their names."""
-        asyncio.run(self.simulator.ask("save", type(None)))
+        asyncio.run(self.simulator.request("save", type(None)))
         with closing(sqlite3.connect(self.home / "simulator" / "world.db")) as world:
             records = [msgspec.json.decode(value, type=Record) for _, value in _items(world, "machines")]
             return [Disk(record.spec.name, record.spec.role, _files(world, record)) for record in records]
@@ -111,7 +111,7 @@ class Premises:
 
     def lose(self, machine: str) -> None:
         """Take a machine away with its disk."""
-        asyncio.run(self.simulator.ask("delete", bool, environment="lab", name=machine))
+        asyncio.run(self.simulator.request("delete", bool, environment="lab", name=machine))
 
     def stop(self) -> None:
         """Stop the simulator."""

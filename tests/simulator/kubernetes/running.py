@@ -24,9 +24,9 @@ QUICK = Pace(
     pull=0.01,
     pull_per_gigabyte=0.0,
     start=0.005,
-    moment=0.01,
+    short_delay=0.01,
     stop=0.01,
-    waiting=0.005,
+    time_scale=0.005,
     lease=0.05,
     status=30.0,
     sync=0.01,
@@ -96,7 +96,7 @@ def _usable(node: Object) -> bool:
 async def cluster(nodes: Iterable[str] = ("kube-1", "kube-2", "kube-3"), pace: Pace = QUICK) -> AsyncIterator[Running]:
     """A cluster with ready nodes."""
     objects = Objects()
-    settings, troubles = Settings(grace=0.3, waiting=0.001, authority="PEM"), list[str]()
+    settings, troubles = Settings(grace=0.3, time_scale=0.001, authority="PEM"), list[str]()
     driver = Controllers(objects, settings, failed=troubles.append)
     running = Running(objects, Fleet(objects, PodNetwork("10.244.0.0/16"), pace=pace), driver, troubles=troubles)
     scheduler = Scheduler(objects, time.time)

@@ -98,8 +98,8 @@ async def test_the_units_form_a_cluster(node: Machine, pki: Pki, connections: Co
         world.faults.clear()
         await until_ready(cluster, 2)
     assert await node.units.stop(*_UNITS) == []
-    ensemble = cluster_at(world, node)
-    assert ensemble is not None and len(ensemble.objects.list("pods")) == 2
+    etcd_cluster = cluster_at(world, node)
+    assert etcd_cluster is not None and len(etcd_cluster.objects.list("pods")) == 2
 
 
 def looping(pod: PodRow) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from core.simulator.kubernetes.controllers.expiry import HOUR, Expiry
+from core.simulator.kubernetes.controllers.expiry import HOUR, EventExpiry
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.recorder import Recorder
 from core.simulator.kubernetes.shape import Object
@@ -49,7 +49,7 @@ def test_an_objects_events_are_listed_in_order() -> None:
 
 async def test_only_old_events_are_deleted() -> None:
     objects, clock = Objects(), Clock()
-    recorder, expiry = Recorder(objects, clock, "kubelet"), Expiry(objects, clock, kept=3)
+    recorder, expiry = Recorder(objects, clock, "kubelet"), EventExpiry(objects, clock, limit=3)
     await expiry.start()
     await asyncio.sleep(0)
     for number in range(5):

@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 from core.kube.client.http_client import open_client
 from core.simulator.kubernetes.patching.patch import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
 from core.simulator.kubernetes.rules.rules import validate
-from core.simulator.kubernetes.rules.shapes import check_shape
+from core.simulator.kubernetes.rules.shapes import check_schema
 from tests.simulator.kubernetes.kubelets import run_pod
 from tests.simulator.kubernetes.serving import Served, serving
 from tests.simulator.kubernetes.test_product_client import deployment
@@ -134,7 +134,7 @@ async def tried_once(served: Served, http: aiohttp.ClientSession, target: str, m
         assert snapshot(served) == before, (target, media, body)
     for resource, obj in stored(served):
         kind = served.objects.kind(resource)
-        validate(kind, check_shape(kind, obj))
+        validate(kind, check_schema(kind, obj))
     async with http.get(f"{served.url}{target.removesuffix('/status').removesuffix('/scale')}", headers=TABLE) as shown:
         assert shown.status in (200, 404), (target, media, body)
 

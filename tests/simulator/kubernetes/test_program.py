@@ -59,7 +59,7 @@ async def test_a_fault_makes_the_api_unavailable(world: World, control_plane: Ma
             while True:
                 await cluster.fetch("/readyz")
                 await asyncio.sleep(0.02)
-        assert control_plane.units.active(UNIT)
+        assert control_plane.units.is_active(UNIT)
         world.faults.clear()
         while True:
             try:
@@ -78,5 +78,5 @@ async def test_objects_survive_a_restart_of_the_server(world: World, control_pla
     async with client(control_plane, pki) as cluster:
         found = await cluster.get("/api/v1/namespaces/default/configmaps/kept")
         assert found is not None and found["data"] == {"a": "b"}
-    ensemble = cluster_at(world, control_plane)
-    assert ensemble is not None and ensemble.objects.get("configmaps", "default", "kept") is not None
+    etcd_cluster = cluster_at(world, control_plane)
+    assert etcd_cluster is not None and etcd_cluster.objects.get("configmaps", "default", "kept") is not None

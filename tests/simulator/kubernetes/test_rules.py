@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from core.simulator.kubernetes.defaults import complete
+from core.simulator.kubernetes.defaults import with_defaults
 from core.simulator.kubernetes.kinds import BY_RESOURCE, KINDS, Kind
 from core.simulator.kubernetes.objects import ApiError
 from core.simulator.kubernetes.rules.rules import validate
-from core.simulator.kubernetes.rules.shapes import check_shape
+from core.simulator.kubernetes.rules.shapes import check_schema
 
 Object = dict[str, Any]
 
@@ -22,8 +22,8 @@ def complaint(resource: str, obj: Object, before: Object | None = None) -> str:
     kind = BY_RESOURCE[resource]
     metadata = {"name": "x", "namespace": "default"} | obj.get("metadata", {})
     try:
-        fresh = complete(kind, check_shape(kind, obj | {"metadata": metadata}))
-        validate(kind, fresh, complete(kind, before | {"metadata": metadata}) if before else None)
+        fresh = with_defaults(kind, check_schema(kind, obj | {"metadata": metadata}))
+        validate(kind, fresh, with_defaults(kind, before | {"metadata": metadata}) if before else None)
     except ApiError as error:
         return error.message
     return ""
@@ -32,7 +32,7 @@ def complaint(resource: str, obj: Object, before: Object | None = None) -> str:
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.resource)
 def test_every_kind_has_a_valid_shape(kind: Kind) -> None:
     with pytest.raises(ApiError) as caught:
-        check_shape(kind, {"metadata": {"labels": {"a": 1}}})
+        check_schema(kind, {"metadata": {"labels": {"a": 1}}})
     assert caught.value.status == 400
 
 

@@ -204,7 +204,7 @@ async def test_a_fault_ends_containers_until_it_is_cleared() -> None:
 async def test_a_node_is_ready_only_without_obstacles() -> None:
     trouble = ["container runtime network not ready: NetworkReady=false"]
     async with cluster(nodes=()) as running:
-        await running.join("kube-1", NodeFaults(obstacle=lambda: "".join(trouble)))
+        await running.join("kube-1", NodeFaults(not_ready_reason=lambda: "".join(trouble)))
         found = await running.until("nodes", lambda nodes: bool(nodes and nodes[0]["status"].get("conditions")), "")
         ready = next(one for one in found[0]["status"]["conditions"] if one["type"] == "Ready")
         assert (ready["status"], ready["message"]) == ("False", trouble[0])

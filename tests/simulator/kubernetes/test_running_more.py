@@ -92,7 +92,7 @@ async def test_controllers_keep_working_when_a_custom_kind_is_deleted() -> None:
 
 async def test_failing_controllers_log_the_error_and_check_everything_again(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(driver, "RETRY", 0.001)
-    notice, stumbled = View.notice, list[str]()
+    notice, stumbled = View.refresh, list[str]()
 
     def once(view: View, resource: str, key: Key) -> ObjectChange:
         if resource == "deployments.apps" and not stumbled:
@@ -101,7 +101,7 @@ async def test_failing_controllers_log_the_error_and_check_everything_again(monk
         return notice(view, resource, key)
 
     async with cluster() as running:
-        monkeypatch.setattr(View, "notice", once)
+        monkeypatch.setattr(View, "refresh", once)
         running.objects.create("deployments.apps", workload(replicas=1))
         await running.ready(1)
         assert "ValueError: no such luck" in running.troubles.pop()

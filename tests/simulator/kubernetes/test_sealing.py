@@ -10,16 +10,16 @@ import pytest
 
 from core.kube.client.api import Cluster
 from core.simulator.kubernetes.objects import Objects
-from core.simulator.kubernetes.sealing import Seal, configured_keys
+from core.simulator.kubernetes.sealing import EncryptionKey, configured_keys
 from core.support.errors import Trouble
 from tests.simulator.kubernetes.serving import serving
 
 SECRETS = "/api/v1/namespaces/default/secrets"
-FIRST, SECOND, NAMESAKE = Seal("key-1", "a"), Seal("key-2", "b"), Seal("key-1", "c")
+FIRST, SECOND, NAMESAKE = EncryptionKey("key-1", "a"), EncryptionKey("key-2", "b"), EncryptionKey("key-1", "c")
 
 
 @asynccontextmanager
-async def server(directory: Path, objects: Objects, *keys: Seal) -> AsyncIterator[Cluster]:
+async def server(directory: Path, objects: Objects, *keys: EncryptionKey) -> AsyncIterator[Cluster]:
     async with serving(directory, objects, keys=keys) as served, served.cluster() as api:
         yield api
 
@@ -35,7 +35,7 @@ async def objects(tmp_path: Path) -> Objects:
 
 
 @pytest.mark.parametrize(("key", "error"), [(SECOND, "no matching key was found"), (NAMESAKE, "output array")])
-async def test_another_key_does_not_open_it(tmp_path: Path, objects: Objects, key: Seal, error: str) -> None:
+async def test_another_key_does_not_open_it(tmp_path: Path, objects: Objects, key: EncryptionKey, error: str) -> None:
     async with server(tmp_path, objects, key) as api:
         for path in (f"{SECRETS}/token", SECRETS, "/api/v1/secrets"):
             with pytest.raises(Trouble, match=error):
@@ -44,14 +44,14 @@ async def test_another_key_does_not_open_it(tmp_path: Path, objects: Objects, ke
 
 
 @pytest.mark.parametrize("key", [SECOND, NAMESAKE])
-async def test_an_empty_patch_writes_a_stale_secret_once(tmp_path: Path, objects: Objects, key: Seal) -> None:
+async def test_an_empty_patch_writes_a_stale_secret_once(tmp_path: Path, objects: Objects, key: EncryptionKey) -> None:
     async with server(tmp_path, objects, key, FIRST) as api:
         before = objects.version
         for _ in range(2):
             await api.patch(f"{SECRETS}/token", {})
-        assert (objects.version, objects.seals) == (before + 1, {("default", "token"): key})
+        assert (objects.version, objects.encryption_keys) == (before + 1, {("default", "token"): key})
         await api.delete(f"{SECRETS}/token")
-        assert not objects.seals
+        assert not objects.encryption_keys
 
 
 def test_the_keys_of_all_providers_count() -> None:

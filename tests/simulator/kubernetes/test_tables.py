@@ -9,8 +9,8 @@ import pytest
 
 from core.simulator.kubernetes.kinds import BY_RESOURCE, KINDS, Column, Kind
 from core.simulator.kubernetes.tables.column import duration, selector
-from core.simulator.kubernetes.tables.pod import status_word
-from core.simulator.kubernetes.tables.table import cells_of, table
+from core.simulator.kubernetes.tables.pod import status_text
+from core.simulator.kubernetes.tables.table import columns_of, table
 
 Object = dict[str, Any]
 
@@ -42,7 +42,7 @@ def test_ages(seconds: int, text: str) -> None:
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.resource)
 def test_every_kind_has_a_row_for_an_empty_object(kind: Kind) -> None:
     made = table(kind, [{"metadata": {"name": "x"}}], {})
-    assert len(made["rows"][0]["cells"]) == len(cells_of(kind)) == len(made["columnDefinitions"])
+    assert len(made["rows"][0]["cells"]) == len(columns_of(kind)) == len(made["columnDefinitions"])
 
 
 def pod(**status: object) -> Object:
@@ -76,13 +76,13 @@ def container(state: Object, *, ready: bool = False) -> Object:
     ],
 )
 def test_pod_statuses(status: Object, word: str) -> None:
-    assert status_word(pod(**status)) == word
+    assert status_text(pod(**status)) == word
 
 
 def test_a_deleted_pod_is_terminating() -> None:
     going = pod(phase="Running")
     going["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
-    assert status_word(going) == "Terminating"
+    assert status_text(going) == "Terminating"
 
 
 def test_a_pods_restarts_include_the_time_of_the_last_one() -> None:

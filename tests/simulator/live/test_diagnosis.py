@@ -63,7 +63,7 @@ async def test_an_image_that_does_not_exist(alpha: World, why: Diagnoses) -> Non
 
 async def test_a_crash_is_told_with_the_last_words_of_the_container(alpha: World, why: Diagnoses) -> None:
     # The back-off outlasts the test: after each restart the pod is ready for a moment, and its Service with it.
-    alpha.running.fleet.pace = replace(alpha.running.fleet.pace, waiting=60.0)
+    alpha.running.fleet.pace = replace(alpha.running.fleet.pace, time_scale=60.0)
     deploy(alpha, "crash", container={"command": ["sh", "-c", "exit 3"]})
     name = await waiting(alpha, "CrashLoopBackOff")
     await alpha.served.kubelets.log(name).write("connecting", "\x1b[31mFATAL\x1b[0m no database")

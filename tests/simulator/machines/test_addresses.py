@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from core.simulator.addresses import claim, last_used, order_by_last_use
+from core.simulator.addresses import claim_network, last_used, order_by_last_use
 
 
 @pytest.fixture
@@ -21,10 +21,10 @@ def test_a_new_world_takes_an_unused_or_the_least_recently_used_number() -> None
 
 
 def test_used_numbers_are_recorded_and_reused_by_their_world(used: Path) -> None:
-    number, held = claim(None)
+    number, held = claim_network(None)
     held.close()
     assert last_used(used).keys() == {number}
-    again, held = claim(number)
+    again, held = claim_network(number)
     held.close()
     assert again == number
 
@@ -32,5 +32,5 @@ def test_used_numbers_are_recorded_and_reused_by_their_world(used: Path) -> None
 def test_a_world_starts_without_a_writable_cache(used: Path) -> None:
     used.parent.mkdir()
     used.touch()
-    _, held = claim(None)
+    _, held = claim_network(None)
     held.close()

@@ -28,7 +28,7 @@ async def client(home: Path) -> AsyncIterator[Client]:
     """The client of the shared world."""
     client = Client(home)
     yield client
-    await client.ask("remove", type(None), environment="lab")
+    await client.request("remove", type(None), environment="lab")
 
 
 @pytest.fixture
@@ -39,11 +39,11 @@ def cloud(home: Path, client: Client) -> SimulatedCloud:
 
 async def test_invalid_requests_are_refused(client: Client) -> None:
     with pytest.raises(Refusal, match="invalid request"):
-        await client.ask("flood", dict)
+        await client.request("flood", dict)
     with pytest.raises(Refusal, match="invalid request"):
-        await client.ask("clear", int, colour="red")
+        await client.request("clear", int, colour="red")
     with pytest.raises(Refusal, match="unknown fault flood"):
-        await client.ask("inject", dict, kind="flood", environment="lab")
+        await client.request("inject", dict, kind="flood", environment="lab")
 
 
 async def test_a_machine_is_created_once_and_deleted_completely(cloud: SimulatedCloud, home: Path) -> None:
@@ -59,7 +59,7 @@ async def test_a_machine_is_created_once_and_deleted_completely(cloud: Simulated
 
 
 async def test_a_machine_in_error_is_listed_and_recreated(client: Client, cloud: SimulatedCloud, home: Path) -> None:
-    await client.ask("inject", dict, kind="create-error", environment="lab", parameters={"fault": "no valid host"})
+    await client.request("inject", dict, kind="create-error", environment="lab", parameters={"fault": "no valid host"})
     with pytest.raises(Transient, match="no valid host"):
         await cloud.create(spec(home), quiet)
     found = (await cloud.machines())["kube-1"]
@@ -70,7 +70,7 @@ async def test_a_machine_in_error_is_listed_and_recreated(client: Client, cloud:
 async def test_an_exceeded_quota_is_reported_and_refuses_creation(
     client: Client, cloud: SimulatedCloud, home: Path
 ) -> None:
-    await client.ask("inject", dict, kind="quota-exceeded", environment="lab", parameters={"machines": 1})
+    await client.request("inject", dict, kind="quota-exceeded", environment="lab", parameters={"machines": 1})
     specs = [spec(home, "kube-1"), spec(home, "kube-2")]
     assert await cloud.preflight(specs[:1]) == []
     (obstacle,) = await cloud.preflight(specs)
@@ -82,16 +82,16 @@ async def test_an_exceeded_quota_is_reported_and_refuses_creation(
 
 async def test_the_fault_machine_vanished_deletes_a_machine(client: Client, cloud: SimulatedCloud, home: Path) -> None:
     await cloud.create(spec(home), quiet)
-    await client.ask("inject", dict, kind="machine-vanished", environment="lab", machine="kube-1")
+    await client.request("inject", dict, kind="machine-vanished", environment="lab", machine="kube-1")
     assert await cloud.machines() == {}
-    assert await client.ask("faults", list) == []
+    assert await client.request("faults", list) == []
 
 
 async def test_removing_an_environment_deletes_its_machines_and_faults(
     client: Client, cloud: SimulatedCloud, home: Path
 ) -> None:
     await cloud.create(spec(home), quiet)
-    await client.ask("inject", dict, kind="disk-full", environment="lab")
+    await client.request("inject", dict, kind="disk-full", environment="lab")
     await cloud.remove_all(quiet)
     status = await client.start()
     assert (status.machines, status.faults) == ({}, 0)

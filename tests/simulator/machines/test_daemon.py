@@ -41,8 +41,8 @@ async def test_an_unused_daemon_stops(tmp_path: Path) -> None:
 
 async def test_a_restarted_daemon_restores_all_state(client: Client, cloud: SimulatedCloud, tmp_path: Path) -> None:
     await cloud.create(spec(tmp_path), quiet)
-    await client.ask("inject", dict, kind="disk-full", environment="lab", machine="kube-1")
-    await client.ask("adjust", type(None), pace=3)
+    await client.request("inject", dict, kind="disk-full", environment="lab", machine="kube-1")
+    await client.request("adjust", type(None), pace=3)
     before, status = await cloud.machines(), await client.start()
     await client.stop()
 
@@ -71,7 +71,7 @@ def _returning(status: SimulatorStatus) -> Callable[[Client], Awaitable[Simulato
 async def test_creating_a_machine_with_a_full_disk_fails_with_the_kernels_message(
     client: Client, cloud: SimulatedCloud, tmp_path: Path
 ) -> None:
-    await client.ask("inject", dict, kind="disk-full", environment="lab")
+    await client.request("inject", dict, kind="disk-full", environment="lab")
     with pytest.raises(Trouble, match="No space left on device") as found:
         await cloud.create(spec(tmp_path), quiet)
     assert "mistake" not in str(found.value)

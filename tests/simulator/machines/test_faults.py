@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pytest
 
-from core.simulator.faults import KINDS, Faults, Named, UnknownFault
+from core.simulator.faults import KINDS, Faults, MachineRef, UnknownFault
 
-KUBE_1 = Named("lab", "kube-1")
-KUBE_2 = Named("lab", "kube-2")
-OTHER = Named("other", "kube-1")
+KUBE_1 = MachineRef("lab", "kube-1")
+KUBE_2 = MachineRef("lab", "kube-2")
+OTHER = MachineRef("other", "kube-1")
 
 
 class Clock:
@@ -51,7 +51,7 @@ def test_only_take_uses_up_the_count() -> None:
     faults = Faults()
     faults.inject("create-error", "lab", count=2)
     assert faults.active("create-error", KUBE_1)
-    assert [faults.take("create-error", KUBE_1) is not None for _ in range(3)] == [True, True, False]
+    assert [faults.consume("create-error", KUBE_1) is not None for _ in range(3)] == [True, True, False]
     assert list(faults.all()) == []
 
 
@@ -59,9 +59,9 @@ def test_a_duration_replaces_the_default_count() -> None:
     clock = Clock()
     faults = Faults(clock)
     faults.inject("ssh-drop", "lab", "kube-1", duration=5)
-    assert all(faults.take("ssh-drop", KUBE_1) for _ in range(4))
+    assert all(faults.consume("ssh-drop", KUBE_1) for _ in range(4))
     clock.now += 5
-    assert faults.take("ssh-drop", KUBE_1) is None
+    assert faults.consume("ssh-drop", KUBE_1) is None
 
 
 def test_faults_are_cleared_by_id_by_environment_or_all() -> None:

@@ -20,7 +20,7 @@ from core.machines import kernel
 from core.machines.scripts import script
 from core.machines.ssh.connection import _STREAM, Connection
 from core.simulator.machine.machine import Machine
-from core.simulator.machine.packages import LISTS
+from core.simulator.machine.packages import AVAILABLE_PACKAGES
 from core.simulator.programs.docker import engine_of
 from core.simulator.shell.interpreter import UNKNOWN
 from core.workloads.pods.actions import list_command, stop_command
@@ -139,13 +139,13 @@ def test_the_simulator_removes_the_same_paths_as_the_retire_script() -> None:
     units = re.search(r'units="(.*?)"', RETIRE, re.DOTALL)
     assert removed is not None
     assert units is not None
-    assert tuple(removed[1].replace("\\", "").split()) == retire._GONE
+    assert tuple(removed[1].replace("\\", "").split()) == retire._REMOVED_PATHS
     assert tuple(units[1].split()) == retire._UNITS
 
 
 async def test_all_packages_that_the_product_needs_can_be_installed() -> None:
     gateway = gateway_state(node="g", server="", authority=b"", certificate=b"", key=b"").packages
-    assert {*system.PACKAGES, *docker_host.PACKAGES, *gateway} <= LISTS.keys()
+    assert {*system.PACKAGES, *docker_host.PACKAGES, *gateway} <= AVAILABLE_PACKAGES.keys()
 
 
 async def test_the_simulator_never_reads_files_of_the_product() -> None:

@@ -12,7 +12,7 @@ from core.machines.ssh.connection import Connection
 from core.simulator.machine.machine import Machine
 from core.simulator.machine.runtime import Container
 from core.simulator.programs.base import program_name
-from core.simulator.shell.journalctl import moment
+from core.simulator.shell.journalctl import parse_time
 from core.support.errors import Trouble
 from core.workloads.pods.actions import list_command, stop_command
 from tests.simulator import app
@@ -27,7 +27,7 @@ NOW = 1_795_680_000.0
      ("1h 30min ago", 5400), ("today", 8 * 3600), ("now", 0)],
 )  # fmt: skip
 def test_times_are_parsed_as_by_journalctl(text: str, ago: float) -> None:
-    assert NOW - moment(text, NOW) == ago
+    assert NOW - parse_time(text, NOW) == ago
 
 
 async def test_journal_lines_are_selected_limited_and_formatted(link: Connection, machine: Machine) -> None:

@@ -70,7 +70,7 @@ async def test_a_failed_notify_unit_logs_the_reason_and_is_restarted(machine: Ma
     assert (shown.state.active, shown.state.sub, shown.state.result) == ("activating", "auto-restart", "exit-code")
     assert "no certificate" in app.words(machine, "app.service")
     machine.files.write("/opt/app/app", "runs", 0o755)
-    await _until(lambda: machine.units.active("app"))
+    await _until(lambda: machine.units.is_active("app"))
     assert machine.units.status("app").state.restarts >= 1
 
 
@@ -156,7 +156,7 @@ async def test_requirements_start_first_fail_together_and_stop_together(machine:
     await machine.units.restart("base")
     assert machine.units.status("user").state.started > started
     await machine.units.stop("base")
-    assert not machine.units.active("user")
+    assert not machine.units.is_active("user")
     machine.files.write("/opt/base/app", "fails", 0o755)
     assert (await machine.units.start("user"))[0].startswith("A dependency job for user.service failed.")
 
@@ -182,7 +182,7 @@ async def test_a_boot_starts_the_enabled_units_in_order(machine: Machine, world:
     await _until(lambda: app.runs("late.service"))
     order = [line.unit for line in machine.journal.lines() if "runs with" in line.text]
     assert order == ["early.service", "late.service"]
-    assert not machine.units.active("idle")
+    assert not machine.units.is_active("idle")
     assert machine.boot_id != boot_id
     assert machine.files.read("/etc/machine-id") == kept
     assert not machine.files.exists("/run/leftover")
@@ -209,5 +209,5 @@ async def test_an_incomplete_line_of_the_units_script_is_ignored(machine: Machin
     app.install(machine, "one", Type="notify")
     app.install(machine, "two", Type="notify")
     await link.run(script("units.sh"), stdin="start one.service\nstart two.service")
-    assert machine.units.active("one")
-    assert not machine.units.active("two")
+    assert machine.units.is_active("one")
+    assert not machine.units.is_active("two")

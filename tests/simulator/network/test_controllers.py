@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.etcd.member import Member
 from core.simulator.kubernetes.shape import Object
 from core.simulator.network.calico import resource, resource_key
@@ -19,21 +19,21 @@ class Bench:
     """A cluster's etcd with Kubernetes objects and Calico's store."""
 
     def __init__(self) -> None:
-        self.ensemble = Ensemble("t", [Member(1, ("https://x:2380",))])
+        self.etcd_cluster = EtcdCluster("t", [Member(1, ("https://x:2380",))])
         self.said: list[str] = []
-        self.controllers = CalicoControllers(self.ensemble, self.said.append)
+        self.controllers = CalicoControllers(self.etcd_cluster, self.said.append)
 
     def calico_node(self, name: str) -> None:
-        self.ensemble.keys.put(resource_key("nodes", name), json.dumps(resource("Node", name, {})))
+        self.etcd_cluster.keys.put(resource_key("nodes", name), json.dumps(resource("Node", name, {})))
 
     def known(self, name: str) -> bool:
         return bool(self.controllers.list_pairs(resource_key("nodes", name), prefix=False))
 
     def node(self, name: str) -> None:
-        self.ensemble.objects.create("nodes", {"metadata": {"name": name}})
+        self.etcd_cluster.objects.create("nodes", {"metadata": {"name": name}})
 
     def pods_ready(self, count: int) -> None:
-        objects, place = self.ensemble.objects, ("kube-system", "calico-kube-controllers")
+        objects, place = self.etcd_cluster.objects, ("kube-system", "calico-kube-controllers")
         if objects.get("deployments.apps", *place) is None:
             metadata: Object = {"namespace": place[0], "name": place[1]}
             objects.create("deployments.apps", {"metadata": metadata, "spec": {}})
@@ -70,7 +70,7 @@ async def test_a_deleted_node_triggers_another_check(bench: Bench) -> None:
     bench.pods_ready(1)
     await bench.until_forgotten("first")
     bench.calico_node("second")
-    bench.ensemble.objects.delete("nodes", "", "b")
+    bench.etcd_cluster.objects.delete("nodes", "", "b")
     await bench.until_forgotten("second")
 
 
@@ -78,7 +78,7 @@ async def test_without_a_ready_pod_nothing_is_deleted(bench: Bench) -> None:
     bench.node("a")
     bench.calico_node("early")
     bench.pods_ready(0)
-    bench.ensemble.objects.delete("nodes", "", "a")
+    bench.etcd_cluster.objects.delete("nodes", "", "a")
     bench.node("b")
     await asyncio.sleep(0.05)
     assert bench.known("early")

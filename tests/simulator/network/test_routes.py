@@ -9,7 +9,7 @@ import pytest
 
 from core.cluster.daemons.dns import query_dns
 from core.machines.ssh.connection import Connection
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.etcd.member import Member
 from core.simulator.gateway.datagrams import Datagrams
 from core.simulator.kubernetes.objects import Objects
@@ -51,9 +51,9 @@ def endpoints(name: str, port: int, *addresses: str) -> dict[str, Any]:
 @pytest.fixture
 def objects(machine: Machine) -> Objects:
     """The objects of a cluster that has the machine as a node."""
-    ensemble = Ensemble("t", [Member(1, ("https://x:2380",))])
-    machine.world.ensembles["1"] = ensemble
-    found = ensemble.objects
+    etcd_cluster = EtcdCluster("t", [Member(1, ("https://x:2380",))])
+    machine.world.etcd_clusters["1"] = etcd_cluster
+    found = etcd_cluster.objects
     found.create(
         "nodes",
         {

@@ -9,18 +9,22 @@ from aiohttp import web
 from core.simulator.docker.errors import EngineError
 from core.simulator.docker.filters import CONTAINER, matches, read_filters
 from core.simulator.docker.shapes import container_details, row
-from core.simulator.docker.web.requests import body, container, engine, json_response, number, on
+from core.simulator.docker.web.requests import body, container, engine, json_response, query_flag, query_number
 
 
 async def list_all(request: web.Request) -> web.Response:
     """List the running containers, or all, newest first."""
     target = engine(request)
     filters = read_filters(request.query.get("filters"))
-    everything = on(request, "all") or "status" in filters or "exited" in filters
-    newest = sorted(target.containers.values(), key=lambda each: each.created, reverse=True)
-    found = [each for each in newest if (everything or each.running) and matches(each, filters, CONTAINER)]
-    limit = number(request, "limit")
-    return json_response([row(target, each) for each in (found[: int(limit)] if limit else found)])
+    everything = query_flag(request, "all") or "status" in filters or "exited" in filters
+    newest = sorted(target.containers.values(), key=lambda candidate: candidate.created, reverse=True)
+    selected = [
+        candidate
+        for candidate in newest
+        if (everything or candidate.running) and matches(candidate, filters, CONTAINER)
+    ]
+    limit = query_number(request, "limit")
+    return json_response([row(target, candidate) for candidate in (selected[: int(limit)] if limit else selected)])
 
 
 async def create(request: web.Request) -> web.Response:
@@ -70,7 +74,9 @@ async def unpause(request: web.Request) -> web.Response:
 
 async def remove(request: web.Request) -> web.Response:
     """Remove a container."""
-    await engine(request).remove(container(request), force=on(request, "force"), volumes=on(request, "v"))
+    await engine(request).remove(
+        container(request), force=query_flag(request, "force"), volumes=query_flag(request, "v")
+    )
     return web.Response(status=204)
 
 
@@ -108,9 +114,13 @@ async def prune(request: web.Request) -> web.Response:
     """Remove all containers that are not running."""
     target = engine(request)
     filters = read_filters(request.query.get("filters"))
-    gone = [each for each in target.containers.values() if not each.running and matches(each, filters, CONTAINER)]
-    await asyncio.gather(*(target.remove(each, force=True, volumes=False) for each in gone))
-    return json_response({"ContainersDeleted": [each.id for each in gone], "SpaceReclaimed": 0})
+    pruned = [
+        candidate
+        for candidate in target.containers.values()
+        if not candidate.running and matches(candidate, filters, CONTAINER)
+    ]
+    await asyncio.gather(*(target.remove(candidate, force=True, volumes=False) for candidate in pruned))
+    return json_response({"ContainersDeleted": [candidate.id for candidate in pruned], "SpaceReclaimed": 0})
 
 
 def _changed(changed: bool) -> web.Response:

@@ -11,7 +11,7 @@ from typing import Any
 import msgspec
 from aiohttp import web
 
-from core.simulator.docker.archive import content
+from core.simulator.docker.archive import read_text
 from core.simulator.docker.engine import Engine, mounts_of
 from core.simulator.docker.errors import EngineError, no_such
 from core.simulator.docker.output import STDERR, STDOUT, frame, program_of
@@ -20,7 +20,7 @@ from core.simulator.docker.web.requests import body, container, engine, json_res
 from core.simulator.kubernetes.errors import ApiError
 from core.simulator.kubernetes.hooks import Streams
 from core.simulator.kubernetes.kubelet.mounts import Mounts
-from core.simulator.kubernetes.kubelet.shell import Box, serve
+from core.simulator.kubernetes.kubelet.shell import ContainerContext, serve
 from core.simulator.kubernetes.objects import Objects
 
 _NOT_FOUND = 127
@@ -96,68 +96,70 @@ class _Input(asyncio.Queue[bytes]):
 
 
 async def _attached(request: web.Request, execution: Execution) -> web.StreamResponse:
-    answer = web.StreamResponse(status=101, headers={"Connection": "Upgrade", "Upgrade": "tcp"})
-    answer.content_type = "application/vnd.docker.raw-stream"
-    await answer.prepare(request)
-    given, transport = _Input(), request.transport
+    response = web.StreamResponse(status=101, headers={"Connection": "Upgrade", "Upgrade": "tcp"})
+    response.content_type = "application/vnd.docker.raw-stream"
+    await response.prepare(request)
+    stdin, transport = _Input(), request.transport
     assert transport is not None
     if execution.stdin:
-        parser: Any = given
+        parser: Any = stdin
         request.protocol.set_parser(parser)
-    await _run(engine(request), execution, given, transport.write)
+    await _run(engine(request), execution, stdin, transport.write)
     transport.close()
-    return answer
+    return response
 
 
-async def _run(target: Engine, execution: Execution, given: _Input, write: Any) -> None:
+async def _run(target: Engine, execution: Execution, stdin: _Input, write: Any) -> None:
     def writer_for(stream: int) -> Any:
-        async def tell(data: bytes) -> None:
+        async def send(data: bytes) -> None:
             write(data if execution.tty else frame(stream, data))
 
-        return tell
+        return send
 
     if not execution.stdin:
-        given.feed_eof()
-    streams = Streams(given.pieces(), writer_for(STDOUT), writer_for(STDERR), execution.tty)
+        stdin.feed_eof()
+    streams = Streams(stdin.pieces(), writer_for(STDOUT), writer_for(STDERR), execution.tty)
     try:
-        execution.code = await serve(box_of(target, target.find(execution.container)), execution.command, streams)
+        execution.code = await serve(context_of(target, target.find(execution.container)), execution.command, streams)
     except ApiError as error:
         execution.code = _NOT_FOUND
         await streams.stdout(f"OCI runtime exec failed: {error.message}\n".encode())
 
 
 @dataclass(frozen=True, slots=True)
-class DockerBox(Box):
+class DockerContainerContext(ContainerContext):
     """A container with the files that were copied into it."""
 
-    placed: Callable[[str], str | None]
+    read_copied: Callable[[str], str | None]
 
     def file(self, path: str) -> str | None:
         """A file's content, None if it does not exist."""
-        return self.placed(path) or Box.file(self, path)
+        return self.read_copied(path) or ContainerContext.file(self, path)
 
 
-def box_of(target: Engine, inside: Container) -> Box:
+def context_of(target: Engine, record: Container) -> ContainerContext:
     """The environment of commands in a container."""
-    host = str(inside.body.get("Hostname") or inside.id[:12])
+    host = str(record.body.get("Hostname") or record.id[:12])
     pod: Body = {"metadata": {"name": host, "namespace": ""}, "spec": {"hostname": host}}
-    address = next((place.address for place in inside.places.values() if place.address), "")
-    placed = partial(content, target, inside)
-    mounts = Mounts(target.machine.files, mounts_of(inside))
-    return DockerBox(pod, program_of(inside), address, _nothing(), target.machine.clock, placed, mounts=mounts)
+    address = next((endpoint.address for endpoint in record.endpoints.values() if endpoint.address), "")
+    read_copied = partial(read_text, target, record)
+    mounts = Mounts(target.machine.files, mounts_of(record))
+    return DockerContainerContext(
+        pod, program_of(record), address, _no_objects(), target.machine.clock, read_copied, mounts=mounts
+    )
 
 
 @cache
-def _nothing() -> Objects:
+def _no_objects() -> Objects:
     """An empty set of Kubernetes objects, because Docker's containers belong to no cluster."""
     return Objects()
 
 
 def _find(request: web.Request) -> Execution:
-    found = request.app[EXECUTIONS].get(request.match_info["id"])
-    if found is None:
+    execution = request.app[EXECUTIONS].get(request.match_info["id"])
+    if execution is None:
         raise no_such("exec instance", request.match_info["id"])
-    return found
+    return execution
 
 
 ROUTES = [

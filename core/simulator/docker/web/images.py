@@ -9,7 +9,7 @@ from aiohttp import web
 
 from core.simulator.docker.filters import IMAGE, matches, read_filters
 from core.simulator.docker.shapes import image_details, image_row
-from core.simulator.docker.web.requests import engine, json_response, on
+from core.simulator.docker.web.requests import engine, json_response, query_flag
 
 _STEP = 0.005
 """Seconds between two progress messages."""
@@ -19,8 +19,8 @@ async def list_all(request: web.Request) -> web.Response:
     """List the images."""
     target, filters = engine(request), read_filters(request.query.get("filters"))
     containers = list(target.containers.values())
-    found = [each for each in target.images.all.values() if matches(each, filters, IMAGE)]
-    return json_response([image_row(each, containers) for each in found])
+    selected = [image for image in target.images.all.values() if matches(image, filters, IMAGE)]
+    return json_response([image_row(image, containers) for image in selected])
 
 
 async def pull(request: web.Request) -> web.StreamResponse:
@@ -29,13 +29,13 @@ async def pull(request: web.Request) -> web.StreamResponse:
     name, tag = request.query["fromImage"], request.query.get("tag", "")
     reference = f"{name}@{tag}" if tag.startswith("sha256:") else f"{name}:{tag}" if tag else name
     target.images.check(reference)
-    answer = web.StreamResponse(headers={"Content-Type": "application/json"})
-    await answer.prepare(request)
+    response = web.StreamResponse(headers={"Content-Type": "application/json"})
+    await response.prepare(request)
     for progress in target.images.pull(reference):
-        await answer.write(json.dumps(progress).encode() + b"\r\n")
+        await response.write(json.dumps(progress).encode() + b"\r\n")
         await asyncio.sleep(_STEP * target.machine.world.pace)
-    target.events.tell("image", "pull", reference, {"name": name})
-    return answer
+    target.events.publish("image", "pull", reference, {"name": name})
+    return response
 
 
 async def inspect(request: web.Request) -> web.Response:
@@ -60,10 +60,10 @@ async def tag(request: web.Request) -> web.Response:
 async def remove(request: web.Request) -> web.Response:
     """Remove an image or one of its names."""
     target = engine(request)
-    used = {each.image for each in target.containers.values()}
-    gone = target.images.remove(request.match_info["name"], used, force=on(request, "force"))
-    target.events.tell("image", "delete", request.match_info["name"], {"name": request.match_info["name"]})
-    return json_response(gone)
+    used = {container.image for container in target.containers.values()}
+    changes = target.images.remove(request.match_info["name"], used, force=query_flag(request, "force"))
+    target.events.publish("image", "delete", request.match_info["name"], {"name": request.match_info["name"]})
+    return json_response(changes)
 
 
 ROUTES = [

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from aiohttp import web
 
-from core.simulator.docker.engine import place_of
+from core.simulator.docker.engine import endpoint_of
 from core.simulator.docker.filters import NETWORK, matches, read_filters
 from core.simulator.docker.shapes import network
 from core.simulator.docker.web.requests import body, engine, json_response
@@ -13,15 +13,15 @@ from core.simulator.docker.web.requests import body, engine, json_response
 async def list_all(request: web.Request) -> web.Response:
     """List the networks."""
     target, filters = engine(request), read_filters(request.query.get("filters"))
-    found = [each for each in target.networks.all.values() if matches(each, filters, NETWORK)]
-    return json_response([network(target, each) for each in found])
+    selected = [record for record in target.networks.all.values() if matches(record, filters, NETWORK)]
+    return json_response([network(target, record) for record in selected])
 
 
 async def create(request: web.Request) -> web.Response:
     """Create a network."""
     target = engine(request)
     created = target.networks.create(await body(request), target.machine.clock())
-    target.events.tell("network", "create", created.id, {"name": created.name, "type": created.driver})
+    target.events.publish("network", "create", created.id, {"name": created.name, "type": created.driver})
     return json_response({"Id": created.id, "Warning": ""}, status=201)
 
 
@@ -34,23 +34,23 @@ async def inspect(request: web.Request) -> web.Response:
 async def remove(request: web.Request) -> web.Response:
     """Remove a network."""
     target = engine(request)
-    gone = target.networks.remove(request.match_info["name"], target.containers.values())
-    target.events.tell("network", "destroy", gone.id, {"name": gone.name, "type": gone.driver})
+    removed = target.networks.remove(request.match_info["name"], target.containers.values())
+    target.events.publish("network", "destroy", removed.id, {"name": removed.name, "type": removed.driver})
     return web.Response(status=204)
 
 
 async def connect(request: web.Request) -> web.Response:
     """Connect a container to a network."""
-    target, data = engine(request), await body(request)
-    place = place_of(data.get("EndpointConfig") or {})
-    target.connect(target.find(str(data["Container"])), request.match_info["name"], place)
+    target, settings = engine(request), await body(request)
+    endpoint = endpoint_of(settings.get("EndpointConfig") or {})
+    target.connect(target.find(str(settings["Container"])), request.match_info["name"], endpoint)
     return web.Response()
 
 
 async def disconnect(request: web.Request) -> web.Response:
     """Disconnect a container from a network."""
-    target, data = engine(request), await body(request)
-    target.connect(target.find(str(data["Container"])), request.match_info["name"], None)
+    target, settings = engine(request), await body(request)
+    target.connect(target.find(str(settings["Container"])), request.match_info["name"], None)
     return web.Response()
 
 

@@ -24,13 +24,13 @@ def container(request: web.Request) -> Container:
     return engine(request).find(request.match_info["id"])
 
 
-def on(request: web.Request, name: str, default: bool = False) -> bool:
+def query_flag(request: web.Request, name: str, default: bool = False) -> bool:
     """A boolean parameter of the query."""
     value = request.query.get(name)
     return default if value is None else value.lower() in ("1", "true", "yes")
 
 
-def number(request: web.Request, name: str) -> float | None:
+def query_number(request: web.Request, name: str) -> float | None:
     """A numeric parameter of the query, None if it is missing or "all"."""
     value = request.query.get(name, "")
     return float(value) if value.replace(".", "", 1).isdigit() else None
@@ -40,10 +40,10 @@ async def body(request: web.Request) -> Body:
     """The JSON body of the request, empty if there is none."""
     if not request.can_read_body:
         return {}
-    found = await request.json()
-    if not isinstance(found, dict):
+    document = await request.json()
+    if not isinstance(document, dict):
         raise EngineError(400, "invalid request: no JSON object")
-    return found
+    return document
 
 
 def json_response(document: Any, status: int = 200) -> web.Response:

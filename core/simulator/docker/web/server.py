@@ -15,10 +15,10 @@ from core.simulator.docker.web import archives, containers, execution, images, n
 from core.simulator.docker.web.requests import ENGINE, json_response
 from core.simulator.errors import MachineError
 
-_PARTS = (system, containers, archives, streams, execution, images, networks, volumes)
+_MODULES = (system, containers, archives, streams, execution, images, networks, volumes)
 _PREFIX = "/{version:v1\\.[0-9]+}"
 
-Answer = Callable[[web.Request], Awaitable[web.StreamResponse]]
+RequestHandler = Callable[[web.Request], Awaitable[web.StreamResponse]]
 
 
 class Server:
@@ -43,15 +43,15 @@ def application(engine: Engine) -> web.Application:
     app = web.Application(middlewares=[_errors], client_max_size=16 * 1024 * 1024)
     app[ENGINE] = engine
     app[execution.EXECUTIONS] = {}
-    for part in _PARTS:
-        for method, path, answer in part.ROUTES:
-            app.router.add_route(method, path, answer)
-            app.router.add_route(method, _PREFIX + path, answer)
+    for module in _MODULES:
+        for method, path, handler in module.ROUTES:
+            app.router.add_route(method, path, handler)
+            app.router.add_route(method, _PREFIX + path, handler)
     return app
 
 
 @web.middleware
-async def _errors(request: web.Request, handler: Answer) -> web.StreamResponse:
+async def _errors(request: web.Request, handler: RequestHandler) -> web.StreamResponse:
     try:
         return await handler(request)
     except EngineError as error:

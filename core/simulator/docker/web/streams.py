@@ -12,7 +12,7 @@ from aiohttp import web
 from core.simulator.docker.errors import EngineError
 from core.simulator.docker.output import follow_lines, read_lines
 from core.simulator.docker.records import Body, Container
-from core.simulator.docker.web.requests import container, engine, json_response, number, on
+from core.simulator.docker.web.requests import container, engine, json_response, query_flag, query_number
 
 _PERIOD = 1.0
 
@@ -20,46 +20,46 @@ _PERIOD = 1.0
 async def logs(request: web.Request) -> web.StreamResponse:
     """Return the output of a container."""
     target, clock = container(request), engine(request).machine.clock
-    if not on(request, "stdout") and not on(request, "stderr"):
+    if not query_flag(request, "stdout") and not query_flag(request, "stderr"):
         raise EngineError(400, "Bad parameters: you must choose at least one stream")
     # Simulated containers write only to standard output.
-    shown, stamped, now = on(request, "stdout"), on(request, "timestamps"), clock()
+    with_stdout, with_timestamps, now = query_flag(request, "stdout"), query_flag(request, "timestamps"), clock()
     kind = "application/vnd.docker.raw-stream" if target.tty else "application/vnd.docker.multiplexed-stream"
-    answer = web.StreamResponse(headers={"Content-Type": kind})
-    await answer.prepare(request)
-    until, since = number(request, "until") or now, number(request, "since") or 0.0
-    tail = number(request, "tail")
-    lines = read_lines(target, until, since) if shown else iter(())
+    response = web.StreamResponse(headers={"Content-Type": kind})
+    await response.prepare(request)
+    until, since = query_number(request, "until") or now, query_number(request, "since") or 0.0
+    tail = query_number(request, "tail")
+    lines = read_lines(target, until, since) if with_stdout else iter(())
     for line in lines if tail is None else deque(lines, int(tail)):
-        await answer.write(line.framed(tty=target.tty, timestamps=stamped))
+        await response.write(line.encode(tty=target.tty, timestamps=with_timestamps))
     try:
-        if on(request, "follow"):
+        if query_flag(request, "follow"):
             async for line in follow_lines(target, clock, now):
-                if shown:
-                    await answer.write(line.framed(tty=target.tty, timestamps=stamped))
+                if with_stdout:
+                    await response.write(line.encode(tty=target.tty, timestamps=with_timestamps))
     except ConnectionError:
-        return answer  # the client has disconnected
-    return answer
+        return response  # the client has disconnected
+    return response
 
 
 async def stats(request: web.Request) -> web.StreamResponse:
     """Return the resource usage of a container."""
     target, clock = container(request), engine(request).machine.clock
     memory = int(target.host.get("Memory") or engine(request).machine.record.spec.memory)
-    if not on(request, "stream", default=True):
-        return json_response(figures(target, clock(), memory))
-    answer = web.StreamResponse(headers={"Content-Type": "application/json"})
-    await answer.prepare(request)
+    if not query_flag(request, "stream", default=True):
+        return json_response(statistics(target, clock(), memory))
+    response = web.StreamResponse(headers={"Content-Type": "application/json"})
+    await response.prepare(request)
     try:
         while target.running:
-            await answer.write(json.dumps(figures(target, clock(), memory)).encode() + b"\n")
+            await response.write(json.dumps(statistics(target, clock(), memory)).encode() + b"\n")
             await asyncio.sleep(_PERIOD)
     except ConnectionError:
-        return answer
-    return answer
+        return response
+    return response
 
 
-def figures(target: Container, now: float, memory: int) -> Body:
+def statistics(target: Container, now: float, memory: int) -> Body:
     """CPU time, memory and traffic. They grow with a container's run time and are 0 while it is stopped."""
     age = max(0.0, now - target.last.started) if target.running else 0.0
     weight = 1 + int(target.id[:2], 16) % 7

@@ -40,7 +40,7 @@ async def version(request: web.Request) -> web.Response:
 async def info(request: web.Request) -> web.Response:
     """Return information about the engine and its host."""
     target = engine(request)
-    states = [each.state for each in target.containers.values()]
+    states = [container.state for container in target.containers.values()]
     spec = target.machine.record.spec
     return json_response(
         {
@@ -74,18 +74,18 @@ async def events(request: web.Request) -> web.StreamResponse:
     """Stream the engine's events."""
     target = engine(request)
     filters = read_filters(request.query.get("filters"))
-    answer = web.StreamResponse(headers={"Content-Type": "application/json"})
-    queue = target.events.listen()
+    response = web.StreamResponse(headers={"Content-Type": "application/json"})
+    queue = target.events.subscribe()
     try:
-        await answer.prepare(request)
+        await response.prepare(request)
         while True:
             event = await queue.get()
             if matches_filters(event, filters):
-                await answer.write(json.dumps(event).encode() + b"\n")
+                await response.write(json.dumps(event).encode() + b"\n")
     except (ConnectionError, asyncio.CancelledError):
-        return answer
+        return response
     finally:
-        target.events.leave(queue)
+        target.events.unsubscribe(queue)
 
 
 ROUTES = [

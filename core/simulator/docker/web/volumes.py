@@ -6,20 +6,20 @@ from aiohttp import web
 
 from core.simulator.docker.filters import VOLUME, matches, read_filters
 from core.simulator.docker.shapes import volume
-from core.simulator.docker.web.requests import body, engine, json_response, on
+from core.simulator.docker.web.requests import body, engine, json_response, query_flag
 
 
 async def list_all(request: web.Request) -> web.Response:
     """List the volumes."""
     target, filters = engine(request), read_filters(request.query.get("filters"))
-    found = [volume(each) for each in target.volumes.values() if matches(each, filters, VOLUME)]
-    return json_response({"Volumes": found, "Warnings": None})
+    selected = [volume(record) for record in target.volumes.values() if matches(record, filters, VOLUME)]
+    return json_response({"Volumes": selected, "Warnings": None})
 
 
 async def create(request: web.Request) -> web.Response:
     """Create a volume."""
-    data = await body(request)
-    created = engine(request).create_volume(str(data.get("Name") or ""), dict(data.get("Labels") or {}))
+    settings = await body(request)
+    created = engine(request).create_volume(str(settings.get("Name") or ""), dict(settings.get("Labels") or {}))
     return json_response(volume(created), status=201)
 
 
@@ -30,7 +30,7 @@ async def inspect(request: web.Request) -> web.Response:
 
 async def remove(request: web.Request) -> web.Response:
     """Remove a volume."""
-    engine(request).remove_volume(request.match_info["name"], force=on(request, "force"))
+    engine(request).remove_volume(request.match_info["name"], force=query_flag(request, "force"))
     return web.Response(status=204)
 
 

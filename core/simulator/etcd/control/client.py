@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 from core.simulator.certificates import is_trusted
 from core.simulator.etcd import errors
 from core.simulator.etcd.control.options import Options, UsageError
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.etcd.errors import EtcdError, TimedOut
 from core.simulator.etcd.keys import Range
 from core.simulator.etcd.member import Member
@@ -44,7 +44,7 @@ class World(Protocol):
     """The world that contains the clusters."""
 
     @property
-    def ensembles(self) -> MutableMapping[str, Ensemble]:
+    def etcd_clusters(self) -> MutableMapping[str, EtcdCluster]:
         """Every etcd cluster."""
 
     @property
@@ -65,55 +65,57 @@ class Client:
         """The user named in the certificate. Raises `UsageError` if the file is missing."""
         return _common_name(self._file("cert"))
 
-    def reach(self, endpoint: str) -> tuple[Ensemble, Member]:
+    def dial(self, endpoint: str) -> tuple[EtcdCluster, Member]:
         """The member at an endpoint. Raises `TimedOut` if it is unreachable, or if a certificate is not trusted."""
         address = urlsplit(endpoint if "//" in endpoint else f"//{endpoint}").hostname or ""
         address = self.machine.address if address in ("127.0.0.1", "localhost") else address
-        for ensemble in self.world.ensembles.values():
-            member = ensemble.at(address)
-            if member is not None and self._trusted(member):
-                return ensemble, member
+        for etcd_cluster in self.world.etcd_clusters.values():
+            member = etcd_cluster.at(address)
+            if member is not None and self._is_trusted(member):
+                return etcd_cluster, member
         raise TimedOut(errors.DEADLINE)
 
-    def connect(self) -> tuple[Ensemble, Member]:
+    def connect(self) -> tuple[EtcdCluster, Member]:
         """Connect to the first endpoint that answers, for requests that need a quorum.
 
         Raises:
             TimedOut: no endpoint answers, or there is no quorum.
             EtcdError: the member is a learner.
         """
-        ensemble, member = self._first()
+        etcd_cluster, member = self._dial_any()
         if member.learner:
-            raise EtcdError(errors.LEARNER_ASKED)
-        ensemble.require_leader()
-        return ensemble, member
+            raise EtcdError(errors.NOT_FOR_LEARNER)
+        etcd_cluster.require_leader()
+        return etcd_cluster, member
 
-    def administer(self) -> tuple[Ensemble, Member]:
+    def administer(self) -> tuple[EtcdCluster, Member]:
         """Like `connect`, for requests that require an administrator."""
-        ensemble, member = self.connect()
-        ensemble.access.require_administrator(self.user)
-        return ensemble, member
+        etcd_cluster, member = self.connect()
+        etcd_cluster.access.require_administrator(self.user)
+        return etcd_cluster, member
 
-    def authorize(self, keys: Range, *, write: bool) -> tuple[Ensemble, Member]:
+    def authorize(self, keys: Range, *, write: bool) -> tuple[EtcdCluster, Member]:
         """Like `connect`, for reading or writing keys."""
-        ensemble, member = self.connect()
-        ensemble.access.require(self.user, keys, write=write)
-        return ensemble, member
+        etcd_cluster, member = self.connect()
+        etcd_cluster.access.require(self.user, keys, write=write)
+        return etcd_cluster, member
 
-    def _first(self) -> tuple[Ensemble, Member]:
+    def _dial_any(self) -> tuple[EtcdCluster, Member]:
         for endpoint in self.options.endpoints:
             try:
-                return self.reach(endpoint)
+                return self.dial(endpoint)
             except TimedOut:
                 continue
         raise TimedOut(errors.DEADLINE)
 
-    def _trusted(self, member: Member) -> bool:
+    def _is_trusted(self, member: Member) -> bool:
         process = member.process
         assert process is not None
         self._file("key")
-        mine, theirs, now = self._file("cert"), process.certificate(), time.time()
-        return is_trusted(mine, process.authority, now) and is_trusted(theirs, self._file("cacert"), now)
+        client_certificate, server_certificate, now = self._file("cert"), process.certificate(), time.time()
+        return is_trusted(client_certificate, process.authority, now) and is_trusted(
+            server_certificate, self._file("cacert"), now
+        )
 
     def _file(self, flag: str) -> bytes:
         path = self.options.flags.get(flag, "")

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from core.simulator.etcd.control import contents, members, users
 from core.simulator.etcd.control.client import Client, Machine, World
 from core.simulator.etcd.control.options import Options, UsageError
-from core.simulator.etcd.control.printing import Answer, Result
+from core.simulator.etcd.control.printing import Output, Result
 from core.simulator.etcd.errors import EtcdError, TimedOut
 
 WAIT_FACTOR = 0.1
@@ -47,25 +47,25 @@ _COMMANDS: dict[str, Callable[..., Result]] = {
 }
 
 
-async def etcdctl(world: World, machine: Machine, arguments: Sequence[str]) -> Answer:
+async def etcdctl(world: World, machine: Machine, arguments: Sequence[str]) -> Output:
     """Run etcdctl on a machine with these arguments, and wait as long as a timeout would take."""
-    answer = run_etcdctl(world, machine, arguments)
-    await asyncio.sleep(answer.took * WAIT_FACTOR * world.pace)
-    return answer
+    output = run_etcdctl(world, machine, arguments)
+    await asyncio.sleep(output.took * WAIT_FACTOR * world.pace)
+    return output
 
 
-def run_etcdctl(world: World, machine: Machine, arguments: Sequence[str]) -> Answer:
+def run_etcdctl(world: World, machine: Machine, arguments: Sequence[str]) -> Output:
     """Run etcdctl and return its output at once."""
     try:
         options = Options.parse(arguments)
-        command, given = _command(options.words)
-        return _run(command, Client(world, machine, options), given).render(options.format)
+        command, positional = _command(options.words)
+        return _run(command, Client(world, machine, options), positional).render(options.format)
     except UsageError as mistake:
-        return Answer(stderr=f"Error: {mistake}\n", status=mistake.status)
+        return Output(stderr=f"Error: {mistake}\n", status=mistake.status)
     except TimedOut as error:
-        return Answer(stderr=f"{_warning(error)}\nError: {error}\n", status=1, took=options.timeout)
+        return Output(stderr=f"{_warning(error)}\nError: {error}\n", status=1, took=options.timeout)
     except EtcdError as error:
-        return Answer(stderr=f"Error: {error}\n", status=1)
+        return Output(stderr=f"Error: {error}\n", status=1)
 
 
 def _command(words: Sequence[str]) -> tuple[Callable[..., Result], Sequence[str]]:
@@ -76,17 +76,17 @@ def _command(words: Sequence[str]) -> tuple[Callable[..., Result], Sequence[str]
     raise UsageError(f"gondolier simulator: unknown command: etcdctl {' '.join(words)}", 127)
 
 
-def _run(command: Callable[..., Result], client: Client, given: Sequence[str]) -> Result:
+def _run(command: Callable[..., Result], client: Client, positional: Sequence[str]) -> Result:
     try:
-        inspect.signature(command).bind(client, *given)
+        inspect.signature(command).bind(client, *positional)
     except TypeError as error:
         raise UsageError(f"{' '.join(client.options.words)}: {error}", 128) from error
-    return command(client, *given)
+    return command(client, *positional)
 
 
 def _warning(error: TimedOut) -> str:
     """The warning that etcd's client library logs before etcdctl's own message."""
-    told = f"rpc error: code = DeadlineExceeded desc = {error}"
+    message = f"rpc error: code = DeadlineExceeded desc = {error}"
     return json.dumps(
-        {"level": "warn", "logger": "etcd-client", "msg": "retrying of unary invoker failed", "error": told}
+        {"level": "warn", "logger": "etcd-client", "msg": "retrying of unary invoker failed", "error": message}
     )

@@ -8,7 +8,7 @@ from core.simulator.etcd import errors
 from core.simulator.etcd.control.client import Client
 from core.simulator.etcd.control.options import Options
 from core.simulator.etcd.control.printing import Result, header, pair_document, pair_fields
-from core.simulator.etcd.ensemble import Ensemble
+from core.simulator.etcd.ensemble import EtcdCluster
 from core.simulator.etcd.errors import EtcdError
 from core.simulator.etcd.keys import Range
 from core.simulator.etcd.secrets import SECRETS, secret_pairs
@@ -19,58 +19,58 @@ NO_SPACE = 1
 
 def compact(client: Client, revision: str) -> Result:
     """`compact REVISION`."""
-    ensemble, _ = client.administer()
-    if int(revision) <= ensemble.compacted:
+    etcd_cluster, _ = client.administer()
+    if int(revision) <= etcd_cluster.compacted:
         raise EtcdError(errors.COMPACTED)
-    ensemble.compacted = int(revision)
+    etcd_cluster.compacted = int(revision)
     return Result(f"compacted revision {revision}")
 
 
 def get(client: Client, key: str, end: str = "") -> Result:
     """`get KEY [END] [--prefix]`."""
-    wanted = _range(client.options, key, end)
-    ensemble, member = client.authorize(wanted, write=False)
+    key_range = _range(client.options, key, end)
+    etcd_cluster, member = client.authorize(key_range, write=False)
     if since := client.options.flags.get("min-create-rev"):
-        # Kubernetes' objects are kept apart from the other keys; this is all that is asked about them here.
-        return Result("".join(f"{key}\n\n" for key in _objects_since(ensemble, int(since)) if key in wanted))
+        # Kubernetes objects are stored apart from the other keys; this is the only supported query for them.
+        return Result("".join(f"{key}\n\n" for key in _objects_since(etcd_cluster, int(since)) if key in key_range))
     pairs = (
-        [pair for pair in secret_pairs(ensemble) if pair.key in wanted]
+        [pair for pair in secret_pairs(etcd_cluster) if pair.key in key_range]
         if key.startswith(SECRETS)
-        else ensemble.keys.get(wanted)
+        else etcd_cluster.keys.get(key_range)
     )
     lines: list[str] = []
     for pair in pairs:
         lines += [] if client.options.is_set("print-value-only") else [pair.key]
         # With --keys-only an empty line follows each key.
         lines.append("" if client.options.is_set("keys-only") else pair.value)
-    head = header(ensemble, member)
-    document = {"header": head, "kvs": [pair_document(pair) for pair in pairs], "count": len(pairs)}
-    return Result("".join(f"{line}\n" for line in lines), document, pair_fields(head, pairs))
+    response_header = header(etcd_cluster, member)
+    document = {"header": response_header, "kvs": [pair_document(pair) for pair in pairs], "count": len(pairs)}
+    return Result("".join(f"{line}\n" for line in lines), document, pair_fields(response_header, pairs))
 
 
-def _objects_since(ensemble: Ensemble, revision: int) -> Iterator[str]:
+def _objects_since(etcd_cluster: EtcdCluster, revision: int) -> Iterator[str]:
     """The keys of the Kubernetes objects that were created from a revision on, as the API server names them."""
-    for resource, namespace, name in ensemble.objects.created_since(revision):
+    for resource, namespace, name in etcd_cluster.objects.created_since(revision):
         yield "/".join(["/registry", resource.partition(".")[0], *filter(None, (namespace, name))])
 
 
 def put(client: Client, key: str, value: str) -> Result:
     """`put KEY VALUE`."""
-    ensemble, member = client.authorize(Range(key), write=True)
-    if any(kind == NO_SPACE for _, kind in ensemble.alarms):
+    etcd_cluster, member = client.authorize(Range(key), write=True)
+    if any(kind == NO_SPACE for _, kind in etcd_cluster.alarms):
         raise EtcdError(errors.NO_SPACE)
-    ensemble.keys.put(key, value)
-    ensemble.notify()
-    return Result("OK", {"header": header(ensemble, member)})
+    etcd_cluster.keys.put(key, value)
+    etcd_cluster.notify()
+    return Result("OK", {"header": header(etcd_cluster, member)})
 
 
 def delete(client: Client, key: str, end: str = "") -> Result:
     """`del KEY [END] [--prefix]`."""
-    wanted = _range(client.options, key, end)
-    ensemble, member = client.authorize(wanted, write=True)
-    deleted = ensemble.keys.delete(wanted)
-    ensemble.notify()
-    return Result(str(deleted), {"header": header(ensemble, member), "deleted": deleted})
+    key_range = _range(client.options, key, end)
+    etcd_cluster, member = client.authorize(key_range, write=True)
+    deleted = etcd_cluster.keys.delete(key_range)
+    etcd_cluster.notify()
+    return Result(str(deleted), {"header": header(etcd_cluster, member), "deleted": deleted})
 
 
 def _range(options: Options, key: str, end: str) -> Range:

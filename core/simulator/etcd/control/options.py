@@ -45,13 +45,13 @@ class Options:
         """Parse the arguments of `etcdctl`; the last value of a repeated flag counts. Raises `UsageError`."""
         words: list[str] = []
         flags: dict[str, str] = {}
-        left = list(arguments)
-        while left:
-            word = left.pop(0)
+        remaining = list(arguments)
+        while remaining:
+            word = remaining.pop(0)
             if word == "--":
-                return cls((*words, *left), flags)
+                return cls((*words, *remaining), flags)
             if word.startswith("-") and word != "-":
-                name, value = _flag(word, left)
+                name, value = _flag(word, remaining)
                 flags[name] = value
             else:
                 words.append(word)
@@ -77,7 +77,7 @@ class Options:
         return float(self.flags.get("command-timeout", "5s").removesuffix("s"))
 
 
-def _flag(word: str, left: list[str]) -> tuple[str, str]:
+def _flag(word: str, remaining: list[str]) -> tuple[str, str]:
     name, equals, value = word.lstrip("-").partition("=")
     name = _SHORT.get(name, name)
     if name in _SWITCHES:
@@ -86,6 +86,6 @@ def _flag(word: str, left: list[str]) -> tuple[str, str]:
         raise UsageError(f"unknown flag: {word}")
     if equals:
         return name, value
-    if not left:
+    if not remaining:
         raise UsageError(f"flag needs an argument: {word}")
-    return name, left.pop(0)
+    return name, remaining.pop(0)

@@ -8,15 +8,15 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from core.simulator.etcd.ensemble import Ensemble
-from core.simulator.etcd.keys import Pair
+from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.keys import KeyValue
 from core.simulator.etcd.member import Member
 
 JSON = dict[str, Any]
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class Output:
     """A finished command: its output, exit status and duration in seconds."""
 
     stdout: str = ""
@@ -35,34 +35,37 @@ class Result:
     errors: str = ""
     took: float = 0.0
 
-    def render(self, format: str) -> Answer:
+    def render(self, format: str) -> Output:
         """Print the result in one of etcdctl's formats."""
-        shapes = {"simple": self.text, "json": json.dumps(self.document, separators=(",", ":")), "fields": self.fields}
-        if format not in shapes:
-            return Answer(stderr=f"gondolier simulator: etcdctl: unsupported output format {format!r}\n", status=127)
-        text = shapes[format]
-        whole = f"{text}\n" if text and not text.endswith("\n") else text
-        return Answer(whole, self.errors, 1 if self.errors else 0, self.took)
+        outputs = {"simple": self.text, "json": json.dumps(self.document, separators=(",", ":")), "fields": self.fields}
+        if format not in outputs:
+            return Output(stderr=f"gondolier simulator: etcdctl: unsupported output format {format!r}\n", status=127)
+        text = outputs[format]
+        stdout = f"{text}\n" if text and not text.endswith("\n") else text
+        return Output(stdout, self.errors, 1 if self.errors else 0, self.took)
 
 
-def header(ensemble: Ensemble, member: Member) -> JSON:
+def header(etcd_cluster: EtcdCluster, member: Member) -> JSON:
     """The header of every JSON response."""
-    numbers = {"cluster_id": ensemble.id, "member_id": member.id}
+    numbers = {"cluster_id": etcd_cluster.id, "member_id": member.id}
     # Kubernetes' objects are kept apart from the other keys, and count their own versions.
-    return numbers | {"revision": max(ensemble.keys.revision, ensemble.objects.version), "raft_term": ensemble.term}
+    return numbers | {
+        "revision": max(etcd_cluster.keys.revision, etcd_cluster.objects.version),
+        "raft_term": etcd_cluster.term,
+    }
 
 
-def document(ensemble: Ensemble, member: Member, **values: Any) -> JSON:
+def document(etcd_cluster: EtcdCluster, member: Member, **values: Any) -> JSON:
     """A JSON response without empty and false values."""
-    return {"header": header(ensemble, member)} | {key: value for key, value in values.items() if value}
+    return {"header": header(etcd_cluster, member)} | {key: value for key, value in values.items() if value}
 
 
 def member_document(member: Member) -> JSON:
     """A member in JSON, without empty values."""
-    found: JSON = {"ID": member.id, "peerURLs": list(member.peers)}
+    fields: JSON = {"ID": member.id, "peerURLs": list(member.peers)}
     if member.name:
-        found |= {"name": member.name, "clientURLs": list(member.clients)}
-    return found | ({"isLearner": True} if member.learner else {})
+        fields |= {"name": member.name, "clientURLs": list(member.clients)}
+    return fields | ({"isLearner": True} if member.learner else {})
 
 
 def member_line(member: Member) -> str:
@@ -72,7 +75,7 @@ def member_line(member: Member) -> str:
     return f"{member.id:x}, {state}, {member.name}, {urls[0]}, {urls[1]}, {str(member.learner).lower()}"
 
 
-def pair_document(pair: Pair) -> JSON:
+def pair_document(pair: KeyValue) -> JSON:
     """A key-value pair in JSON."""
     return {
         "key": base64.b64encode(pair.key.encode()).decode(),
@@ -83,13 +86,13 @@ def pair_document(pair: Pair) -> JSON:
     }
 
 
-def pair_fields(head: JSON, pairs: Sequence[Pair]) -> str:
+def pair_fields(response_header: JSON, pairs: Sequence[KeyValue]) -> str:
     """Key-value pairs with one field per line, strings quoted as in Go."""
     lines = [
-        f'"ClusterID" : {head["cluster_id"]}',
-        f'"MemberID" : {head["member_id"]}',
-        f'"Revision" : {head["revision"]}',
-        f'"RaftTerm" : {head["raft_term"]}',
+        f'"ClusterID" : {response_header["cluster_id"]}',
+        f'"MemberID" : {response_header["member_id"]}',
+        f'"Revision" : {response_header["revision"]}',
+        f'"RaftTerm" : {response_header["raft_term"]}',
     ]
     for pair in pairs:
         lines += [

@@ -14,16 +14,16 @@ from core.simulator.etcd.keys import Range, after_prefix
 
 def users(client: Client) -> Result:
     """`user list`."""
-    ensemble, member = client.administer()
-    names = sorted(ensemble.access.users)
-    return Result("\n".join(names), document(ensemble, member, users=names))
+    etcd_cluster, member = client.administer()
+    names = sorted(etcd_cluster.access.users)
+    return Result("\n".join(names), document(etcd_cluster, member, users=names))
 
 
 def user(client: Client, name: str) -> Result:
     """`user get NAME`."""
-    ensemble, member = client.administer()
-    roles = sorted(ensemble.access.user(name))
-    return Result(f"User: {name}\nRoles: {' '.join(roles)}", document(ensemble, member, roles=roles))
+    etcd_cluster, member = client.administer()
+    roles = sorted(etcd_cluster.access.user(name))
+    return Result(f"User: {name}\nRoles: {' '.join(roles)}", document(etcd_cluster, member, roles=roles))
 
 
 def add_user(client: Client, name: str) -> Result:
@@ -42,22 +42,22 @@ def grant_role(client: Client, name: str, role: str) -> Result:
 
 def roles(client: Client) -> Result:
     """`role list`."""
-    ensemble, member = client.administer()
-    names = sorted(ensemble.access.roles)
-    return Result("\n".join(names), document(ensemble, member, roles=names))
+    etcd_cluster, member = client.administer()
+    names = sorted(etcd_cluster.access.roles)
+    return Result("\n".join(names), document(etcd_cluster, member, roles=names))
 
 
 def role(client: Client, name: str) -> Result:
     """`role get NAME`."""
-    ensemble, member = client.administer()
-    known = ensemble.access.role(name)
+    etcd_cluster, member = client.administer()
+    granted = etcd_cluster.access.role(name)
     lines = [f"Role {name}"]
     for title, kind in (("KV Read:", "read"), ("KV Write:", "write")):
-        ranges = [each.keys for each in known if each.kind in (kind, "readwrite")]
-        open_ended = ["\t[, <open ended>"] if name == ROOT and not known else []
+        ranges = [permission.keys for permission in granted if permission.kind in (kind, "readwrite")]
+        open_ended = ["\t[, <open ended>"] if name == ROOT and not granted else []
         lines += [title, *open_ended, *map(_range_line, ranges)]
-    permissions = [{"permType": _NUMBERS[each.kind], "key": each.keys.start} for each in known]
-    return Result("\n".join(lines), document(ensemble, member, perm=permissions))
+    permissions = [{"permType": _NUMBERS[permission.kind], "key": permission.keys.start} for permission in granted]
+    return Result("\n".join(lines), document(etcd_cluster, member, perm=permissions))
 
 
 _NUMBERS: dict[Kind, int] = {"read": 0, "write": 1, "readwrite": 2}
@@ -70,11 +70,11 @@ def add_role(client: Client, name: str) -> Result:
 
 def grant_permission(client: Client, name: str, kind: str, key: str, end: str = "") -> Result:
     """`role grant-permission [--prefix] ROLE KIND KEY [END]`."""
-    found: Kind | None = next((each for each in get_args(Kind) if each == kind), None)
-    if found is None:
+    permission_kind: Kind | None = next((candidate for candidate in get_args(Kind) if candidate == kind), None)
+    if permission_kind is None:
         raise UsageError(f"invalid permission type: {kind}", 128)
     keys = Range(key, end) if end else Range.of(key, prefix=client.options.is_set("prefix"))
-    permission = Permission(found, keys)
+    permission = Permission(permission_kind, keys)
     return _change_access(client, f"Role {name} updated", lambda access: access.grant(name, permission))
 
 
@@ -90,17 +90,17 @@ def disable(client: Client) -> Result:
 
 def status(client: Client) -> Result:
     """`auth status`."""
-    ensemble, member = client.administer()
-    access = ensemble.access
+    etcd_cluster, member = client.administer()
+    access = etcd_cluster.access
     text = f"Authentication Status: {str(access.enabled).lower()}\nAuthRevision: {access.revision}"
-    return Result(text, document(ensemble, member, enabled=access.enabled, authRevision=access.revision))
+    return Result(text, document(etcd_cluster, member, enabled=access.enabled, authRevision=access.revision))
 
 
 def _change_access(client: Client, text: str, change: Callable[[Access], None]) -> Result:
-    ensemble, member = client.administer()
-    change(ensemble.access)
-    ensemble.notify()
-    return Result(text, document(ensemble, member))
+    etcd_cluster, member = client.administer()
+    change(etcd_cluster.access)
+    etcd_cluster.notify()
+    return Result(text, document(etcd_cluster, member))
 
 
 def _range_line(keys: Range) -> str:

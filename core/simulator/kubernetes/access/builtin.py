@@ -6,9 +6,8 @@ Source: kubernetes.io, "Using RBAC Authorization", "Default roles and role bindi
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
 
-Object = dict[str, Any]
+from core.simulator.kubernetes.shape import Object
 
 _RBAC = "rbac.authorization.k8s.io"
 _READ = "get list watch"
@@ -20,7 +19,7 @@ _NON_RESOURCE = "/"
 _Rule = tuple[str, str, str]
 
 _APPS = "daemonsets deployments replicasets statefulsets"
-_APPS_PARTS = "deployments/scale replicasets/scale statefulsets/scale"
+_APPS_SUBRESOURCES = "deployments/scale replicasets/scale statefulsets/scale"
 _CORE_READ = (
     "bindings configmaps endpoints events limitranges namespaces namespaces/status persistentvolumeclaims "
     "persistentvolumeclaims/status pods pods/log pods/status replicationcontrollers replicationcontrollers/scale "
@@ -35,7 +34,7 @@ _VIEW: tuple[_Rule, ...] = (
     ("", _CORE_READ, _READ),
     ("events.k8s.io", "events", _READ),
     ("discovery.k8s.io", "endpointslices", _READ),
-    ("apps", f"controllerrevisions {_APPS} {_APPS_PARTS} deployments/status replicasets/status", _READ),
+    ("apps", f"controllerrevisions {_APPS} {_APPS_SUBRESOURCES} deployments/status replicasets/status", _READ),
     ("apps", "statefulsets/status daemonsets/status", _READ),
     ("autoscaling", "horizontalpodautoscalers horizontalpodautoscalers/status", _READ),
     ("batch", "cronjobs cronjobs/status jobs jobs/status", _READ),
@@ -47,7 +46,7 @@ _EDIT: tuple[_Rule, ...] = (
     ("", "serviceaccounts", "impersonate"),
     ("", _CORE_WRITE, _WRITE),
     ("", "pods/eviction serviceaccounts/token", "create"),
-    ("apps", f"{_APPS} {_APPS_PARTS}", _WRITE),
+    ("apps", f"{_APPS} {_APPS_SUBRESOURCES}", _WRITE),
     ("autoscaling", "horizontalpodautoscalers", _WRITE),
     ("batch", "cronjobs jobs", _WRITE),
     ("policy", "poddisruptionbudgets", _WRITE),
@@ -156,11 +155,11 @@ _BINDINGS: dict[str, tuple[str, str]] = {
 def roles() -> list[Object]:
     """The default ClusterRoles."""
     plain = [_object(name, _labels(name), rules=_rules(rules)) for name, rules in _ROLES.items()]
-    made = [
-        _object(name, {f"{_AGGREGATE}{above}": "true"} if above else {}, aggregationRule=_aggregation(name))
-        for name, above in _AGGREGATED.items()
+    aggregated = [
+        _object(name, {f"{_AGGREGATE}{parent_role}": "true"} if parent_role else {}, aggregationRule=_aggregation(name))
+        for name, parent_role in _AGGREGATED.items()
     ]
-    return [*plain, *made]
+    return [*plain, *aggregated]
 
 
 def bindings() -> list[Object]:
@@ -177,14 +176,14 @@ def bindings() -> list[Object]:
 
 
 def _object(name: str, labels: dict[str, str], **body: object) -> Object:
-    marks = {"kubernetes.io/bootstrapping": "rbac-defaults"} | labels
-    notes = {"rbac.authorization.kubernetes.io/autoupdate": "true"}
-    return {"metadata": {"name": name, "labels": marks, "annotations": notes}, **body}
+    all_labels = {"kubernetes.io/bootstrapping": "rbac-defaults"} | labels
+    annotations = {"rbac.authorization.kubernetes.io/autoupdate": "true"}
+    return {"metadata": {"name": name, "labels": all_labels, "annotations": annotations}, **body}
 
 
 def _labels(name: str) -> dict[str, str]:
-    beginning = "system:aggregate-to-"
-    return {f"{_AGGREGATE}{name.removeprefix(beginning)}": "true"} if name.startswith(beginning) else {}
+    prefix = "system:aggregate-to-"
+    return {f"{_AGGREGATE}{name.removeprefix(prefix)}": "true"} if name.startswith(prefix) else {}
 
 
 def _aggregation(name: str) -> Object:

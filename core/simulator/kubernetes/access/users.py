@@ -13,12 +13,13 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from core.simulator.kubernetes.shape import Object
+
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.asymmetric.types import PrivateKeyTypes
 
     from core.simulator.kubernetes.objects import Objects
 
-Object = dict[str, Any]
 
 AUTHENTICATED = "system:authenticated"
 _BACKDATED = 5
@@ -66,7 +67,10 @@ class Tokens:
     def issue(self, account: Object, audiences: Sequence[str], seconds: int) -> str:
         """Issue a token for a ServiceAccount; the default audience is this API."""
         metadata, now = account["metadata"], int(time.time())
-        own = {"namespace": metadata["namespace"], "serviceaccount": {key: metadata[key] for key in ("name", "uid")}}
+        account_claims = {
+            "namespace": metadata["namespace"],
+            "serviceaccount": {key: metadata[key] for key in ("name", "uid")},
+        }
         claims = {
             "iss": self._issuer,
             "sub": f"system:serviceaccount:{metadata['namespace']}:{metadata['name']}",
@@ -74,7 +78,7 @@ class Tokens:
             "iat": now - _BACKDATED,
             "nbf": now - _BACKDATED,
             "exp": now + seconds,
-            "kubernetes.io": own,
+            "kubernetes.io": account_claims,
         }
         signed = f"{_encode_json(_header(self._key))}.{_encode_json(claims)}"
         return f"{signed}.{_encode_base64(_sign(self._key, signed.encode()))}"
@@ -84,21 +88,23 @@ class Tokens:
         claims = self._claims(token)
         if claims is None or claims["exp"] < time.time() or self._issuer not in claims["aud"]:
             return None
-        own = claims["kubernetes.io"]
-        live = self._objects.get("serviceaccounts", own["namespace"], own["serviceaccount"]["name"])
-        if live is None or live["metadata"]["uid"] != own["serviceaccount"]["uid"]:
+        account_claims = claims["kubernetes.io"]
+        live = self._objects.get(
+            "serviceaccounts", account_claims["namespace"], account_claims["serviceaccount"]["name"]
+        )
+        if live is None or live["metadata"]["uid"] != account_claims["serviceaccount"]["uid"]:
             return None
-        return service_account(own["namespace"], own["serviceaccount"]["name"])
+        return service_account(account_claims["namespace"], account_claims["serviceaccount"]["name"])
 
     def _claims(self, token: str) -> Object | None:
         signed, _, signature = token.rpartition(".")
         try:
             if self._key is None or not _verify(self._key, signed.encode(), _decode_base64(signature)):
                 return None
-            found: Object = msgspec.json.decode(_decode_base64(signed.partition(".")[2]))
+            claims: Object = msgspec.json.decode(_decode_base64(signed.partition(".")[2]))
         except (binascii.Error, msgspec.MsgspecError, ValueError):
             return None
-        return found if found.get("iss") == self._issuer else None
+        return claims if claims.get("iss") == self._issuer else None
 
 
 def _load_key(key: bytes) -> PrivateKeyTypes:

@@ -16,45 +16,45 @@ from core.simulator.kubernetes.shape import Object, replicas_of, uid_of
 
 def reconcile_deployment(view: View, ref: ObjectRef) -> Iterator[Change]:
     """Reconcile a Deployment with its ReplicaSets."""
-    if found := view.get(*ref):
-        yield from adopt_and_release(view, ref[0], found, found["spec"]["selector"], deployment.SETS)
-        yield from deployment.reconcile(found, view.owned(uid_of(found), deployment.SETS), view.now)
+    if owner := view.get(*ref):
+        yield from adopt_and_release(view, ref[0], owner, owner["spec"]["selector"], deployment.SETS)
+        yield from deployment.reconcile(owner, view.owned(uid_of(owner), deployment.SETS), view.now)
 
 
 def reconcile_replicas(view: View, ref: ObjectRef) -> Iterator[Change]:
     """Reconcile a ReplicaSet or ReplicationController with its pods."""
-    if found := view.get(*ref):
-        selector = found["spec"].get("selector")
+    if owner := view.get(*ref):
+        selector = owner["spec"].get("selector")
         as_labels = {"matchLabels": selector} if ref[0] == "replicationcontrollers" else selector
-        yield from adopt_and_release(view, ref[0], found, as_labels, "pods")
-        yield from replicas.reconcile(ref[0], found, view.owned_pods(uid_of(found)), view.now)
+        yield from adopt_and_release(view, ref[0], owner, as_labels, "pods")
+        yield from replicas.reconcile(ref[0], owner, view.owned_pods(uid_of(owner)), view.now)
 
 
 def reconcile_stateful_set(view: View, ref: ObjectRef) -> Iterator[Change]:
     """Reconcile a StatefulSet with its pods, claims and revisions."""
-    if found := view.get(*ref):
+    if stateful_set := view.get(*ref):
         names = [name for _, name in view.keys(statefulset.CLAIMS, ref[1][0])]
-        revisions = view.owned(uid_of(found), statefulset.REVISIONS)
-        yield from statefulset.reconcile(found, view.owned_pods(uid_of(found)), names, revisions)
+        revisions = view.owned(uid_of(stateful_set), statefulset.REVISIONS)
+        yield from statefulset.reconcile(stateful_set, view.owned_pods(uid_of(stateful_set)), names, revisions)
 
 
 def reconcile_daemon_set(view: View, ref: ObjectRef) -> Iterator[Change]:
     """Reconcile a DaemonSet with its pods and all nodes."""
-    if found := view.get(*ref):
+    if daemon_set := view.get(*ref):
         nodes = [node_row(raw) for raw in view.raws("nodes")]
-        yield from daemonset.reconcile(found, nodes, view.owned_pods(uid_of(found)), view.now)
+        yield from daemonset.reconcile(daemon_set, nodes, view.owned_pods(uid_of(daemon_set)), view.now)
 
 
 def reconcile_job(view: View, ref: ObjectRef) -> Iterator[Change]:
     """Reconcile a Job with its pods."""
-    if found := view.get(*ref):
-        yield from job.reconcile(found, view.owned_pods(uid_of(found)), view.now)
+    if owner := view.get(*ref):
+        yield from job.reconcile(owner, view.owned_pods(uid_of(owner)), view.now)
 
 
 def reconcile_cron_job(view: View, ref: ObjectRef) -> Iterator[Change]:
     """Reconcile a CronJob with its Jobs."""
-    if found := view.get(*ref):
-        yield from cronjob.reconcile(found, view.owned(uid_of(found), job.RESOURCE), view.now)
+    if cron_job := view.get(*ref):
+        yield from cronjob.reconcile(cron_job, view.owned(uid_of(cron_job), job.RESOURCE), view.now)
 
 
 def reconcile_endpoint_slices(view: View, ref: ObjectRef) -> Iterator[Change]:
@@ -67,8 +67,8 @@ def reconcile_endpoint_slices(view: View, ref: ObjectRef) -> Iterator[Change]:
 def reconcile_endpoints(view: View, ref: ObjectRef) -> Iterator[Change]:
     """Reconcile a Service with its Endpoints and the pods behind it."""
     if service := view.get(*ref):
-        known = view.get("endpoints", ref[1])
-        yield from endpoints.reconcile(service, known, _selected_pods(view, service, ref))
+        existing = view.get("endpoints", ref[1])
+        yield from endpoints.reconcile(service, existing, _selected_pods(view, service, ref))
 
 
 def reconcile_budget(view: View, ref: ObjectRef) -> Iterator[Change]:
@@ -86,10 +86,12 @@ def reconcile_orphans(view: View, ref: ObjectRef) -> Iterable[Change]:
 
 def reconcile_garbage(view: View, ref: ObjectRef) -> Iterator[Change]:
     """Collect garbage: check an object with its owners and its dependents."""
-    if found := view.get(*ref):
-        yield from garbage.collect(ref[0], found, _owners(view, ref))
-        dependents = ((resource, view.get(resource, key)) for resource, key in view.dependents(uid_of(found)))
-        yield from garbage.finalize_owner(ref[0], found, [(kind, one) for kind, one in dependents if one is not None])
+    if obj := view.get(*ref):
+        yield from garbage.collect(ref[0], obj, _owners(view, ref))
+        dependents = ((resource, view.get(resource, key)) for resource, key in view.dependents(uid_of(obj)))
+        yield from garbage.finalize_owner(
+            ref[0], obj, [(kind, dependent) for kind, dependent in dependents if dependent is not None]
+        )
 
 
 def _selected_pods(view: View, service: Object, ref: ObjectRef) -> list[PodRow]:
@@ -101,9 +103,9 @@ def _owners(view: View, ref: ObjectRef) -> list[Object | None]:
     row = view.row(*ref)
     owners: list[Object | None] = []
     for owner in row.metadata.owner_references if row is not None else ():
-        where = view.owner_ref(owner, ref[1][0])
-        found = view.get(*where) if where is not None else {"metadata": {"uid": owner.uid}}
-        owners.append(found if found is not None and uid_of(found) == owner.uid else None)
+        owner_ref = view.owner_ref(owner, ref[1][0])
+        live = view.get(*owner_ref) if owner_ref is not None else {"metadata": {"uid": owner.uid}}
+        owners.append(live if live is not None and uid_of(live) == owner.uid else None)
     return owners
 
 
@@ -111,13 +113,13 @@ def _count_expected(view: View, spec: Object, pods: Sequence[PodRow]) -> int:
     """How many pods their controllers want in total; with a numeric `minAvailable`, the number of existing pods."""
     if "maxUnavailable" not in spec and isinstance(spec.get("minAvailable", 1), int):
         return len(pods)
-    found = {ref for pod in pods if pod.owner and (ref := _scalable_owner(view, pod))}
-    return sum(replicas_of(thing) for ref in found if (thing := view.get(*ref)) is not None)
+    owner_refs = {ref for pod in pods if pod.owner and (ref := _scalable_owner(view, pod))}
+    return sum(replicas_of(owner) for ref in owner_refs if (owner := view.get(*ref)) is not None)
 
 
 def _scalable_owner(view: View, pod: PodRow) -> ObjectRef | None:
     """The object that sets the number of replicas: the pod's controller, or the controller of that one."""
     ref: ObjectRef | None = view.owner_ref(pod.owner, pod.metadata.namespace) if pod.owner else None
     row = view.row(*ref) if ref is not None else None
-    above = next((owner for owner in row.metadata.owner_references if owner.controller), None) if row else None
-    return view.owner_ref(above, pod.metadata.namespace) if above else ref
+    grandparent = next((owner for owner in row.metadata.owner_references if owner.controller), None) if row else None
+    return view.owner_ref(grandparent, pod.metadata.namespace) if grandparent else ref

@@ -22,22 +22,24 @@ def adopt_and_release(
     orphans = [row for row in view.without_controller(children, namespace) if _is_adoptable(row, selector)]
     for child in _read_objects(view, children, orphans):
         yield Update(children, with_owner(child, owner_reference(resource, owner)))
-    owned = [view.row(children, key) for known, key in view.dependents(uid_of(owner)) if known == children]
+    owned = [
+        view.row(children, key) for child_resource, key in view.dependents(uid_of(owner)) if child_resource == children
+    ]
     unmatched = [row for row in owned if row is not None and not selects(selector, row.metadata.labels or {})]
     for child in _read_objects(view, children, unmatched):
         yield Update(children, without_owner(child, uid_of(owner)))
 
 
-def with_owner(thing: Object, reference: Object) -> Object:
+def with_owner(obj: Object, reference: Object) -> Object:
     """A copy of the object with an additional owner reference."""
-    owners = thing["metadata"].get("ownerReferences", [])
-    return with_fields(thing, {"metadata": {"ownerReferences": [*owners, reference]}})
+    owners = obj["metadata"].get("ownerReferences", [])
+    return with_fields(obj, {"metadata": {"ownerReferences": [*owners, reference]}})
 
 
-def without_owner(thing: Object, uid: str) -> Object:
+def without_owner(obj: Object, uid: str) -> Object:
     """A copy of the object without the reference to this owner."""
-    owners = [owner for owner in thing["metadata"].get("ownerReferences", []) if owner["uid"] != uid]
-    return with_fields(thing, {"metadata": {"ownerReferences": owners or None}})
+    owners = [owner for owner in obj["metadata"].get("ownerReferences", []) if owner["uid"] != uid]
+    return with_fields(obj, {"metadata": {"ownerReferences": owners or None}})
 
 
 def _is_adoptable(row: Row, selector: Object | None) -> bool:
@@ -47,4 +49,4 @@ def _is_adoptable(row: Row, selector: Object | None) -> bool:
 
 def _read_objects(view: View, resource: str, rows: Sequence[Row]) -> list[Object]:
     keys: list[Key] = [(row.metadata.namespace, row.metadata.name) for row in rows]
-    return [found for key in keys if (found := view.get(resource, key)) is not None]
+    return [obj for key in keys if (obj := view.get(resource, key)) is not None]

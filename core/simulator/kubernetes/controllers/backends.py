@@ -14,27 +14,27 @@ Ports = tuple[tuple[str, int, str], ...]
 
 @dataclass(frozen=True, slots=True)
 class Backend:
-    """A selected pod with an address. `open` is True if it accepts new connections."""
+    """A selected pod with an address. `ready` is True if it accepts new connections."""
 
     pod: PodRow
     ports: Ports
-    open: bool
+    ready: bool
 
 
 def backends(service: Object, pods: Sequence[PodRow]) -> list[Backend]:
-    """The unfinished pods with an address, sorted by name; terminating pods are not open unless the Service says so."""
+    """The unfinished pods with an address, by name; terminating pods are not ready unless the Service says so."""
     include_unready = bool(service["spec"].get("publishNotReadyAddresses"))
     return [
         Backend(pod, _resolve_ports(service, pod), include_unready or (pod.ready and not pod.terminating))
-        for pod in sorted(pods, key=lambda each: each.name)
+        for pod in sorted(pods, key=lambda pod: pod.name)
         if pod.status.pod_ip and not pod.finished
     ]
 
 
-def by_ports(found: Sequence[Backend]) -> dict[Ports, list[Backend]]:
+def by_ports(pod_backends: Sequence[Backend]) -> dict[Ports, list[Backend]]:
     """Backends grouped by ports: the same port name may have different numbers in different pods."""
     groups: dict[Ports, list[Backend]] = {}
-    for backend in found:
+    for backend in pod_backends:
         groups.setdefault(backend.ports, []).append(backend)
     return groups
 
@@ -59,8 +59,8 @@ def _resolve_ports(service: Object, pod: PodRow) -> Ports:
 def _find_ports(ports: Sequence[Object], pod: PodRow) -> Iterator[tuple[str, int, str]]:
     for port in ports:
         protocol: str = port.get("protocol", "TCP")
-        wanted: int | str = port.get("targetPort") or port["port"]
-        number = wanted if isinstance(wanted, int) else _find_port_number(wanted, protocol, pod)
+        target_port: int | str = port.get("targetPort") or port["port"]
+        number = target_port if isinstance(target_port, int) else _find_port_number(target_port, protocol, pod)
         if number:
             yield port.get("name", ""), number, protocol
 

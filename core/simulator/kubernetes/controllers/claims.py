@@ -16,21 +16,23 @@ _DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
 _PROTECTION = {CLAIMS: "kubernetes.io/pvc-protection", VOLUMES: "kubernetes.io/pv-protection"}
 
 
-def protect(resource: str, thing: Object, *, in_use: bool) -> list[Change]:
+def protect(resource: str, obj: Object, *, in_use: bool) -> list[Change]:
     """Add the finalizer to a claim or volume, or remove it from a deleted one that is no longer in use."""
-    finalizer, present = _PROTECTION[resource], thing["metadata"].get("finalizers") or []
-    if not is_terminating(thing) and finalizer not in present:
-        return [Update(resource, with_fields(thing, {"metadata": {"finalizers": [*present, finalizer]}}))]
-    if is_terminating(thing) and finalizer in present and not in_use:
+    finalizer, present = _PROTECTION[resource], obj["metadata"].get("finalizers") or []
+    if not is_terminating(obj) and finalizer not in present:
+        return [Update(resource, with_fields(obj, {"metadata": {"finalizers": [*present, finalizer]}}))]
+    if is_terminating(obj) and finalizer in present and not in_use:
         others = [name for name in present if name != finalizer]
-        return [Update(resource, with_fields(thing, {"metadata": {"finalizers": others}}))]
+        return [Update(resource, with_fields(obj, {"metadata": {"finalizers": others}}))]
     return []
 
 
 def reconcile_claim(claim: Object, volumes: Sequence[Object], classes: Sequence[Object]) -> Iterator[Change]:
-    """Bind a claim. One whose volume is gone is Lost, until a volume of that name refers to it again."""
+    """Bind a claim. If its volume is gone, it is Lost until a volume of that name refers to it again."""
     spec, volume = claim["spec"], find_volume(claim, volumes)
-    default = next((each for each in classes if annotation(each, _DEFAULT_CLASS) == "true"), None)
+    default = next(
+        (storage_class for storage_class in classes if annotation(storage_class, _DEFAULT_CLASS) == "true"), None
+    )
     if volume is not None:
         yield from _bind(claim, volume)
     elif annotation(claim, _BIND_COMPLETED) and phase(claim) != "Lost":
@@ -46,8 +48,8 @@ def reconcile_volume(volume: Object, claim: Object | None) -> Iterator[Change]:
     bound_uid = (volume["spec"].get("claimRef") or {}).get("uid")
     if bound_uid and claim is not None and uid_of(claim) == bound_uid:
         return
-    if phase(volume) != (wanted := "Released" if bound_uid else "Available"):
-        yield SetStatus(VOLUMES, key_of(volume), {"phase": wanted})
+    if phase(volume) != (desired_phase := "Released" if bound_uid else "Available"):
+        yield SetStatus(VOLUMES, key_of(volume), {"phase": desired_phase})
 
 
 def find_volume(claim: Object, volumes: Sequence[Object]) -> Object | None:
@@ -68,11 +70,11 @@ def _may_serve(volume: Object, claim: Object) -> bool:
 
 
 def _fits(volume: Object, claim: Object) -> bool:
-    offered, wanted = volume["spec"], claim["spec"]
-    size = quantity(str(wanted.get("resources", {}).get("requests", {}).get("storage", 0)))
+    offered, requested = volume["spec"], claim["spec"]
+    size = quantity(str(requested.get("resources", {}).get("requests", {}).get("storage", 0)))
     return (
-        offered.get("storageClassName", "") == wanted.get("storageClassName", "")
-        and set(wanted.get("accessModes") or ()) <= set(offered.get("accessModes") or ())
+        offered.get("storageClassName", "") == requested.get("storageClassName", "")
+        and set(requested.get("accessModes") or ()) <= set(offered.get("accessModes") or ())
         and quantity(str(offered.get("capacity", {}).get("storage", 0))) >= size
     )
 

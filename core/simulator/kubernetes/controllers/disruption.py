@@ -26,16 +26,16 @@ def reconcile(budget: Object, pods: Sequence[PodRow], expected: int, now: float)
         "expectedPods": counts.expected,
         "observedGeneration": budget["metadata"].get("generation", 1),
     }
-    enough = {"status": "True", "reason": "SufficientPods"} if counts.allowed else _SHORT
+    verdict = {"status": "True", "reason": "SufficientPods"} if counts.allowed else _INSUFFICIENT
     condition = {
         "type": "DisruptionAllowed",
         "message": "",
         "observedGeneration": status["observedGeneration"],
-        **enough,
+        **verdict,
     }
     status["conditions"] = with_condition(old.get("conditions") or (), condition, now)
     if status != old:
         yield SetStatus(RESOURCE, key_of(budget), status)
 
 
-_SHORT = {"status": "False", "reason": "InsufficientPods"}
+_INSUFFICIENT = {"status": "False", "reason": "InsufficientPods"}

@@ -20,7 +20,7 @@ Relation = Callable[[View, ObjectChange], Iterable[ObjectRef]]
 """Finds the objects to reconcile after an object has changed."""
 
 ANY = "*"
-"""Stands for every resource in `Controller.watches`."""
+"""Matches every resource in `Controller.watches`."""
 
 _EVENTS = "events"
 _FREQUENT = (_EVENTS, "leases.coordination.k8s.io")
@@ -66,7 +66,7 @@ class Driver:
         """Start the tasks and return at once, before the first reconciliation."""
         self.view = View(self.objects, self.clock)
         work = run_work_loop(self._wake, self.usable, self._take_work)
-        self._tasks = [asyncio.create_task(each) for each in (self._listen(), work)]
+        self._tasks = [asyncio.create_task(coroutine) for coroutine in (self._listen(), work)]
 
     async def stop(self) -> None:
         """Stop the tasks; pending work is dropped."""
@@ -85,8 +85,8 @@ class Driver:
                 self._check_all()
                 while True:
                     events = await subscription.batch()
-                    heard = {(event.resource, (event.namespace, event.name)): event.type for event in events}
-                    for ref, type in heard.items():
+                    latest_types = {(event.resource, (event.namespace, event.name)): event.type for event in events}
+                    for ref, type in latest_types.items():
                         if type != "MODIFIED" or ref[0] not in _FREQUENT:
                             self._check_object(*ref)
             except Exception as error:
@@ -106,7 +106,7 @@ class Driver:
             self._check_object(*ref)
 
     def _check_object(self, resource: str, key: Key) -> None:
-        change = self.view.notice(resource, key)
+        change = self.view.refresh(resource, key)
         if resource == "pods" and change.before == change.after:
             return
         for controller in self.controllers:
@@ -138,10 +138,10 @@ class Driver:
 
     def _apply(self, controller: Controller, ref: ObjectRef, change: Change) -> None:
         match change:
-            case Create(resource, thing):
-                self._check_object(resource, key_of(self.objects.create(resource, thing)))
-            case Update(resource, thing):
-                self._check_object(resource, key_of(self.objects.update(resource, thing)))
+            case Create(resource, obj):
+                self._check_object(resource, key_of(self.objects.create(resource, obj)))
+            case Update(resource, obj):
+                self._check_object(resource, key_of(self.objects.update(resource, obj)))
             case SetStatus(resource, key, status):
                 self.objects.update_status(resource, *key, status)
                 self._check_object(resource, key)
@@ -170,10 +170,10 @@ class Driver:
     def _schedule(self, work: Work, seconds: float) -> None:
         """Reconcile again after this many seconds, or earlier if that is already scheduled."""
         loop = asyncio.get_running_loop()
-        if known := self._timers.get(work):
-            if known.when() <= loop.time() + seconds:
+        if timer := self._timers.get(work):
+            if timer.when() <= loop.time() + seconds:
                 return
-            known.cancel()
+            timer.cancel()
         self._timers[work] = loop.call_later(seconds, self._run_scheduled, work)
 
     def _run_scheduled(self, work: Work) -> None:

@@ -15,25 +15,25 @@ from core.simulator.kubernetes.shape import Object, is_terminating, key_of, labe
 _MANAGED = {"endpoints.kubernetes.io/managed-by": "endpoint-controller"}
 
 
-def reconcile(service: Object, known: Object | None, pods: Sequence[PodRow]) -> Iterator[Change]:
-    """`known` is the Endpoints object of the same name, `pods` are the pods that the Service selects."""
+def reconcile(service: Object, existing: Object | None, pods: Sequence[PodRow]) -> Iterator[Change]:
+    """`existing` is the Endpoints object of the same name, `pods` are the pods that the Service selects."""
     if is_terminating(service) or not service["spec"].get("selector"):
         return
     groups = by_ports([backend for backend in backends(service, pods) if not backend.pod.terminating])
-    subsets = [_build_subset(service, ports, found) for ports, found in groups.items()]
-    if known is None:
+    subsets = [_build_subset(service, ports, group) for ports, group in groups.items()]
+    if existing is None:
         namespace, name = key_of(service)
         metadata = {"name": name, "namespace": namespace, "labels": {**labels_of(service), **_MANAGED}}
         yield Create("endpoints", new_object("endpoints", metadata, subsets=subsets))
-    elif known.get("subsets", []) != subsets:
-        yield Update("endpoints", known | {"subsets": subsets})
+    elif existing.get("subsets", []) != subsets:
+        yield Update("endpoints", existing | {"subsets": subsets})
 
 
-def _build_subset(service: Object, ports: Ports, found: Sequence[Backend]) -> Object:
+def _build_subset(service: Object, ports: Ports, group: Sequence[Backend]) -> Object:
     listed = [{"name": name, "port": number, "protocol": protocol} for name, number, protocol in ports]
     parts = {
-        "addresses": [_build_address(service, backend) for backend in found if backend.open],
-        "notReadyAddresses": [_build_address(service, backend) for backend in found if not backend.open],
+        "addresses": [_build_address(service, backend) for backend in group if backend.ready],
+        "notReadyAddresses": [_build_address(service, backend) for backend in group if not backend.ready],
         "ports": [{key: value for key, value in port.items() if value} for port in listed],
     }
     return {name: part for name, part in parts.items() if part}

@@ -33,39 +33,39 @@ def reconcile(service: Object, slices: Sequence[Object], pods: Sequence[PodRow],
     """`slices` are the slices that the Service owns, `pods` are the pods that it selects."""
     if is_terminating(service) or not service["spec"].get("selector"):
         return
-    wanted = [*_build_contents(service, pods)]
-    free = [found for found in sorted(slices, key=_sort_key) if labels_of(found).get(MANAGED_BY) == MANAGER]
-    for number, content in enumerate(wanted):
-        if number >= len(free):
+    desired = [*_build_contents(service, pods)]
+    managed = [existing for existing in sorted(slices, key=_sort_key) if labels_of(existing).get(MANAGED_BY) == MANAGER]
+    for number, content in enumerate(desired):
+        if number >= len(managed):
             yield Create(RESOURCE, _build_slice(service, content, f"{now}/{number}"))
-        elif any(free[number].get(part) != value for part, value in content.items()):
-            yield Update(RESOURCE, free[number] | content)
-    for surplus in free[len(wanted) :]:
+        elif any(managed[number].get(part) != value for part, value in content.items()):
+            yield Update(RESOURCE, managed[number] | content)
+    for surplus in managed[len(desired) :]:
         yield Delete(RESOURCE, key_of(surplus), uid_of(surplus))
 
 
-def _sort_key(found: Object) -> tuple[str, str]:
-    return str(found["metadata"].get("creationTimestamp")), found["metadata"]["name"]
+def _sort_key(endpoint_slice: Object) -> tuple[str, str]:
+    return str(endpoint_slice["metadata"].get("creationTimestamp")), endpoint_slice["metadata"]["name"]
 
 
 def _build_contents(service: Object, pods: Sequence[PodRow]) -> Iterator[Object]:
     """The content of each slice; a single empty slice if there are no endpoints."""
     groups = by_ports(backends(service, pods))
-    for ports, found in groups.items():
-        for start in range(0, len(found), _MAX_ENDPOINTS):
-            yield _build_content(service, ports, found[start : start + _MAX_ENDPOINTS])
+    for ports, group in groups.items():
+        for start in range(0, len(group), _MAX_ENDPOINTS):
+            yield _build_content(service, ports, group[start : start + _MAX_ENDPOINTS])
     if not groups:
         yield {"endpoints": [], "ports": []}
 
 
-def _build_content(service: Object, ports: Ports, found: Sequence[Backend]) -> Object:
+def _build_content(service: Object, ports: Ports, group: Sequence[Backend]) -> Object:
     listed = [{"name": name, "port": number, "protocol": protocol} for name, number, protocol in ports]
-    return {"endpoints": [_build_endpoint(service, backend) for backend in found], "ports": listed}
+    return {"endpoints": [_build_endpoint(service, backend) for backend in group], "ports": listed}
 
 
 def _build_endpoint(service: Object, backend: Backend) -> Object:
     pod = backend.pod
-    conditions = {"ready": backend.open, "serving": backend.open or pod.ready, "terminating": pod.terminating}
+    conditions = {"ready": backend.ready, "serving": backend.ready or pod.ready, "terminating": pod.terminating}
     return {
         "addresses": [pod.status.pod_ip],
         "conditions": conditions,

@@ -11,18 +11,18 @@ from core.simulator.kubernetes.history import Event
 from core.simulator.kubernetes.objects import ApiError, Objects
 from core.simulator.kubernetes.shape import Key
 
-KEPT = 10_000
+MAX_EVENTS = 10_000
 HOUR = 3600.0
 
 
 @dataclass(slots=True)
-class Expiry:
+class EventExpiry:
     """Removes old events between `start` and `stop`; an event's age counts from its last change that was seen here."""
 
     objects: Objects
     clock: Callable[[], float]
-    kept: int = KEPT
-    _seen: OrderedDict[Key, float] = field(default_factory=OrderedDict)
+    limit: int = MAX_EVENTS
+    _changed_at: OrderedDict[Key, float] = field(default_factory=OrderedDict)
     _task: asyncio.Task[None] | None = None
 
     async def start(self) -> None:
@@ -40,10 +40,12 @@ class Expiry:
             subscription = self.objects.subscribe("events")
             try:
                 now = self.clock()
-                self._seen = OrderedDict((key, self._seen.get(key, now)) for key, _ in self.objects.items("events"))
+                self._changed_at = OrderedDict(
+                    (key, self._changed_at.get(key, now)) for key, _ in self.objects.items("events")
+                )
                 while True:
                     for event in await subscription.batch():
-                        self._note(event)
+                        self._record(event)
                     self._expire()
             except ApiError as error:
                 if error.status != 410:
@@ -51,15 +53,17 @@ class Expiry:
             finally:
                 subscription.close()
 
-    def _note(self, event: Event) -> None:
+    def _record(self, event: Event) -> None:
         key = (event.namespace, event.name)
-        self._seen.pop(key, None)
+        self._changed_at.pop(key, None)
         if event.type != "DELETED":
-            self._seen[key] = self.clock()
+            self._changed_at[key] = self.clock()
 
     def _expire(self) -> None:
         """Remove the oldest events first; checking whenever events arrive is often enough."""
         limit = self.clock() - HOUR
-        while self._seen and (len(self._seen) > self.kept or next(iter(self._seen.values())) < limit):
-            key, _ = self._seen.popitem(last=False)
+        while self._changed_at and (
+            len(self._changed_at) > self.limit or next(iter(self._changed_at.values())) < limit
+        ):
+            key, _ = self._changed_at.popitem(last=False)
             self.objects.remove("events", *key)

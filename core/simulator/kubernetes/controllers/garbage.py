@@ -15,13 +15,13 @@ ORPHAN = "orphan"
 FOREGROUND = "foregroundDeletion"
 
 
-def collect(resource: str, thing: Object, owners: Sequence[Object | None]) -> Iterator[Change]:
+def collect(resource: str, obj: Object, owners: Sequence[Object | None]) -> Iterator[Change]:
     """Delete an object without owners. `owners` matches its owner references, with None for deleted owners.
 
     An owner in foreground deletion, which waits for its dependents, counts as deleted.
     """
-    references = thing["metadata"].get("ownerReferences") or []
-    if not references or is_terminating(thing):
+    references = obj["metadata"].get("ownerReferences") or []
+    if not references or is_terminating(obj):
         return
     dangling = [
         reference["uid"]
@@ -29,15 +29,15 @@ def collect(resource: str, thing: Object, owners: Sequence[Object | None]) -> It
         if owner is None or _awaits_dependents(owner)
     ]
     if len(dangling) == len(references):
-        finalizers = thing["metadata"].get("finalizers") or []
-        # A foreground deletion is handed on (`attemptToDeleteItem`): a Deployment outlasts its ReplicaSets' pods.
+        finalizers = obj["metadata"].get("finalizers") or []
+        # A foreground deletion is propagated (`attemptToDeleteItem`): a Deployment outlasts its ReplicaSets' pods.
         if any(owners) and resource != "pods" and FOREGROUND not in finalizers:
-            yield Update(resource, with_fields(thing, {"metadata": {"finalizers": [*finalizers, FOREGROUND]}}))
-        yield Delete(resource, key_of(thing), uid_of(thing))
+            yield Update(resource, with_fields(obj, {"metadata": {"finalizers": [*finalizers, FOREGROUND]}}))
+        yield Delete(resource, key_of(obj), uid_of(obj))
     elif dangling:
         for uid in dangling:
-            thing = without_owner(thing, uid)
-        yield Update(resource, thing)
+            obj = without_owner(obj, uid)
+        yield Update(resource, obj)
 
 
 def finalize_owner(resource: str, owner: Object, dependents: Sequence[tuple[str, Object]]) -> Iterator[Change]:
@@ -67,5 +67,5 @@ def _blocks_deletion(dependent: Object, uid: str) -> bool:
 
 
 def _without_finalizer(owner: Object, finalizer: str) -> Object:
-    left = [each for each in owner["metadata"]["finalizers"] if each != finalizer]
-    return with_fields(owner, {"metadata": {"finalizers": left}})
+    remaining = [name for name in owner["metadata"]["finalizers"] if name != finalizer]
+    return with_fields(owner, {"metadata": {"finalizers": remaining}})

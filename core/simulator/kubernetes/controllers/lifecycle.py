@@ -17,13 +17,13 @@ from core.simulator.machine.files import Files
 class Settings:
     """The settings of a cluster's controllers.
 
-    `grace` is how many seconds a node may be silent, `waiting` is the simulated length of a second of a toleration,
-    `authority` is the cluster's CA as PEM, which is copied to every namespace. `disk` gives the files of a node
-    whose kubelet runs.
+    `grace` is how many seconds a node may be silent, `time_scale` is the simulated length of a second of a toleration,
+    `authority` is the cluster's CA as PEM, which is copied to every namespace. `disk` returns the files of a node
+    with a running kubelet.
     """
 
     grace: float = 5.0
-    waiting: float = 0.1
+    time_scale: float = 0.1
     authority: str = ""
     disk: Callable[[str], Files | None] = lambda node: None
 
@@ -47,22 +47,22 @@ class LifecycleControllers:
         heartbeat = (condition(node, "Ready") or {}).get("lastHeartbeatTime", "")
         heartbeats = f"{lease.get('spec', {}).get('renewTime', '')} {heartbeat}"
         silent = self._heartbeats.is_silent(name, heartbeats, view.now)
-        grace, waiting = self.settings.grace, self.settings.waiting
+        grace, time_scale = self.settings.grace, self.settings.time_scale
         pods = view.pods_on(name)
-        yield from node_lifecycle.reconcile(node, pods, silent=silent, grace=grace, waiting=waiting, now=view.now)
+        yield from node_lifecycle.reconcile(node, pods, silent=silent, grace=grace, time_scale=time_scale, now=view.now)
         for pod in pods if silent else ():
-            if found := view.get("pods", pod.key):
-                yield from node_lifecycle.mark_unready(found, view.now)
+            if live_pod := view.get("pods", pod.key):
+                yield from node_lifecycle.mark_unready(live_pod, view.now)
 
     def namespace(self, view: View, ref: ObjectRef) -> Iterator[Change]:
         """Reconcile a namespace: create its default objects, or delete its content when it is terminating."""
-        found, name = view.get(*ref), ref[1][1]
-        if found is None:
+        obj, name = view.get(*ref), ref[1][1]
+        if obj is None:
             return
         account = view.row("serviceaccounts", (name, namespace.ACCOUNT)) is not None
         authority = view.row("configmaps", (name, namespace.ROOT_CA)) is not None
         certificate = self.settings.authority
-        yield from namespace.create_defaults(found, account=account, authority=authority, certificate=certificate)
-        # No controller hears of events, so nothing would come back here after the last of them.
-        left = any(resource != "events" for resource, _ in view.contents(name))
-        yield from namespace.finalize(found, view.remaining_objects(name), left=left)
+        yield from namespace.create_defaults(obj, account=account, authority=authority, certificate=certificate)
+        # No controller watches events, so deleting the last one would not trigger another reconciliation.
+        has_content = any(resource != "events" for resource, _ in view.contents(name))
+        yield from namespace.finalize(obj, view.remaining_objects(name), has_content=has_content)

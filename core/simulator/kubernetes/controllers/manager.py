@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable
 
 from core.simulator.kubernetes.controllers.driver import Driver
-from core.simulator.kubernetes.controllers.expiry import Expiry
+from core.simulator.kubernetes.controllers.expiry import EventExpiry
 from core.simulator.kubernetes.controllers.lifecycle import Settings
 from core.simulator.kubernetes.controllers.table import controllers
 from core.simulator.kubernetes.objects import Objects
@@ -25,7 +25,7 @@ class Controllers:
         failed: Callable[[str], None] = lambda text: None,
     ) -> None:
         self._driver = Driver(objects, controllers(settings or Settings()), clock, usable, failed)
-        self._expiry = Expiry(objects, clock)
+        self._expiry = EventExpiry(objects, clock)
 
     async def start(self) -> None:
         """Start the controllers and return at once."""

@@ -13,7 +13,7 @@ from core.simulator.kubernetes.shape import Key, Object, is_terminating, new_obj
 ACCOUNT = "default"
 ROOT_CA = "kube-root-ca.crt"
 
-_ABOUT = {"kubernetes.io/description": "Contains a CA bundle that can be used to verify the kube-apiserver."}
+_DESCRIPTION = {"kubernetes.io/description": "Contains a CA bundle that can be used to verify the kube-apiserver."}
 
 
 def create_defaults(namespace: Object, *, account: bool, authority: bool, certificate: str) -> Iterator[Change]:
@@ -24,14 +24,14 @@ def create_defaults(namespace: Object, *, account: bool, authority: bool, certif
     if not account:
         yield Create("serviceaccounts", new_object("serviceaccounts", {"name": ACCOUNT, "namespace": name}))
     if not authority:
-        metadata = {"name": ROOT_CA, "namespace": name, "annotations": _ABOUT}
+        metadata = {"name": ROOT_CA, "namespace": name, "annotations": _DESCRIPTION}
         yield Create("configmaps", new_object("configmaps", metadata, data={"ca.crt": certificate}))
 
 
-def finalize(namespace: Object, remaining: Sequence[tuple[str, Key]], *, left: bool) -> Iterator[Change]:
+def finalize(namespace: Object, remaining: Sequence[tuple[str, Key]], *, has_content: bool) -> Iterator[Change]:
     """Delete the content of a terminating namespace, then the namespace itself once nothing is left."""
     if not is_terminating(namespace):
         return
     yield from (Delete(resource, key) for resource, key in remaining)
-    if not left:
+    if not has_content:
         yield Delete("namespaces", ("", namespace["metadata"]["name"]), now=True)

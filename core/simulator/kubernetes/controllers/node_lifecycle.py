@@ -13,11 +13,11 @@ from core.simulator.kubernetes.pods import PodRow, TolerationRow
 from core.simulator.kubernetes.shape import (
     Object,
     condition,
+    format_time,
     is_terminating,
     key_of,
-    moment_of,
+    parse_time,
     reference,
-    stamp,
     with_condition,
     with_fields,
 )
@@ -26,8 +26,8 @@ UNREACHABLE = "node.kubernetes.io/unreachable"
 NOT_READY = "node.kubernetes.io/not-ready"
 CORDONED = "node.kubernetes.io/unschedulable"
 
-_OURS = (UNREACHABLE, NOT_READY, CORDONED)
-_KINDS = ("MemoryPressure", "DiskPressure", "PIDPressure", "Ready")
+_MANAGED_TAINTS = (UNREACHABLE, NOT_READY, CORDONED)
+_CONDITION_TYPES = ("MemoryPressure", "DiskPressure", "PIDPressure", "Ready")
 _SILENT = "Kubelet stopped posting node status."
 
 
@@ -44,17 +44,17 @@ class Heartbeats:
         if now - self._last_check > self.grace:
             self._last_reports.clear()
         self._last_check = now
-        known = self._last_reports.get(node)
-        if known is None or known[0] != heartbeat:
+        last_report = self._last_reports.get(node)
+        if last_report is None or last_report[0] != heartbeat:
             self._last_reports[node] = (heartbeat, now)
             return False
-        return now - known[1] > self.grace
+        return now - last_report[1] > self.grace
 
 
 def reconcile(
-    node: Object, pods: Sequence[PodRow], *, silent: bool, grace: float, waiting: float, now: float
+    node: Object, pods: Sequence[PodRow], *, silent: bool, grace: float, time_scale: float, now: float
 ) -> Iterator[Change]:
-    """`pods` are the pods on the node; `waiting` is the simulated length of a second of a toleration. The pods of a
+    """`pods` are the pods on the node; `time_scale` is the simulated length of a second of a toleration. The pods of a
     silent node also become unready: see `mark_unready`.
     """
     yield RequeueAfter(grace / 4)
@@ -65,16 +65,16 @@ def reconcile(
         text = f"Node {node['metadata']['name']} status is now: NodeNotReady"
         yield Emit(reference("nodes", node), "NodeNotReady", text)
     yield from _update_taints(node, silent, now)
-    yield from _evict_pods(node, pods, waiting, now)
+    yield from _evict_pods(node, pods, time_scale, now)
 
 
 def mark_unready(pod: Object, now: float) -> Iterator[Change]:
     """Mark a pod as not ready because its node does not respond."""
-    found = condition(pod, "Ready")
-    if found is None or found["status"] != "True" or is_terminating(pod):
+    ready = condition(pod, "Ready")
+    if ready is None or ready["status"] != "True" or is_terminating(pod):
         return
     status: Object = pod["status"]
-    conditions = with_condition(status["conditions"], {**found, "status": "False"}, now)
+    conditions = with_condition(status["conditions"], {**ready, "status": "False"}, now)
     yield SetStatus("pods", key_of(pod), status | {"conditions": conditions})
     yield Emit(reference("pods", pod), "NodeNotReady", "Node is not ready", "Warning")
 
@@ -86,9 +86,9 @@ def _ready_status(node: Object) -> str:
 def _unknown_status(node: Object, now: float) -> Object:
     status: Object = node.get("status") or {}
     conditions = status.get("conditions") or []
-    for kind in _KINDS:
+    for kind in _CONDITION_TYPES:
         fields = {"type": kind, "status": "Unknown", "reason": "NodeStatusUnknown", "message": _SILENT}
-        last_heartbeat = (condition(node, kind) or {}).get("lastHeartbeatTime", stamp(now))
+        last_heartbeat = (condition(node, kind) or {}).get("lastHeartbeatTime", format_time(now))
         conditions = with_condition(conditions, {**fields, "lastHeartbeatTime": last_heartbeat}, now)
     return {**status, "conditions": conditions}
 
@@ -96,23 +96,26 @@ def _unknown_status(node: Object, now: float) -> Object:
 def _update_taints(node: Object, silent: bool, now: float) -> Iterator[Change]:
     """Update the taints that depend on the node's state; other taints stay."""
     status = "Unknown" if silent else _ready_status(node)
-    wanted = [(CORDONED, "NoSchedule")] if node["spec"].get("unschedulable") else []
+    desired = [(CORDONED, "NoSchedule")] if node["spec"].get("unschedulable") else []
     if status != "True":
         key = UNREACHABLE if status == "Unknown" else NOT_READY
-        wanted += [(key, "NoSchedule"), (key, "NoExecute")]
+        desired += [(key, "NoSchedule"), (key, "NoExecute")]
     old = node["spec"].get("taints") or []
-    known = {(taint["key"], taint["effect"]): taint for taint in old}
-    taints = [taint for taint in old if taint["key"] not in _OURS]
-    taints += [known.get(each) or {"key": each[0], "effect": each[1], "timeAdded": stamp(now)} for each in wanted]
+    existing = {(taint["key"], taint["effect"]): taint for taint in old}
+    taints = [taint for taint in old if taint["key"] not in _MANAGED_TAINTS]
+    taints += [
+        existing.get(identity) or {"key": identity[0], "effect": identity[1], "timeAdded": format_time(now)}
+        for identity in desired
+    ]
     if taints != old:
         yield Update("nodes", with_fields(node, {"spec": {"taints": taints or None}}))
 
 
-def _evict_pods(node: Object, pods: Sequence[PodRow], waiting: float, now: float) -> Iterator[Change]:
+def _evict_pods(node: Object, pods: Sequence[PodRow], time_scale: float, now: float) -> Iterator[Change]:
     taints = [taint for taint in node["spec"].get("taints") or () if taint["effect"] == "NoExecute"]
     for pod in pods if taints else ():
-        left = min(_toleration_left(pod, taint, waiting, now) for taint in taints)
-        if pod.terminating or left == _FOR_EVER:
+        left = min(_toleration_left(pod, taint, time_scale, now) for taint in taints)
+        if pod.terminating or left == _FOREVER:
             continue
         if left > 0:
             yield RequeueAfter(left)
@@ -121,19 +124,19 @@ def _evict_pods(node: Object, pods: Sequence[PodRow], waiting: float, now: float
         yield Delete("pods", pod.key, pod.uid)
 
 
-_FOR_EVER = float("inf")
+_FOREVER = float("inf")
 
 
-def _toleration_left(pod: PodRow, taint: Object, waiting: float, now: float) -> float:
+def _toleration_left(pod: PodRow, taint: Object, time_scale: float, now: float) -> float:
     """For how many more seconds a pod tolerates a taint."""
     matching = [toleration for toleration in pod.spec.tolerations if _matches_taint(toleration, taint)]
     if not matching:
         return 0.0
     limits = [toleration.toleration_seconds for toleration in matching if toleration.toleration_seconds is not None]
     if not limits:
-        return _FOR_EVER
-    since = moment_of(taint["timeAdded"]) if "timeAdded" in taint else now
-    return since + min(limits) * waiting - now
+        return _FOREVER
+    since = parse_time(taint["timeAdded"]) if "timeAdded" in taint else now
+    return since + min(limits) * time_scale - now
 
 
 def _matches_taint(toleration: TolerationRow, taint: Object) -> bool:

@@ -77,8 +77,8 @@ def missing_node(view: View, change: ObjectChange) -> Iterator[ObjectRef]:
 def affected_namespace(view: View, change: ObjectChange) -> Iterator[ObjectRef]:
     """The namespace of a deleted object, or of an object in a terminating namespace."""
     name = change.key[0]
-    home = view.row("namespaces", ("", name)) if name else None
-    if home is not None and (change.after is None or home.metadata.deletion_timestamp):
+    namespace = view.row("namespaces", ("", name)) if name else None
+    if namespace is not None and (change.after is None or namespace.metadata.deletion_timestamp):
         yield "namespaces", ("", name)
 
 
@@ -92,9 +92,9 @@ def relatives(view: View, change: ObjectChange) -> Iterator[ObjectRef]:
         yield from (ref for ref in owners if ref is not None)
     elif change.after is not None:
         meta = change.after.metadata
-        leaving = meta.deletion_timestamp and meta.finalizers
-        if leaving:
+        finalizing = meta.deletion_timestamp and meta.finalizers
+        if finalizing:
             # In foreground deletion, the dependents are deleted because their owner is terminating.
             yield from view.dependents(meta.uid)
-        if leaving or (change.before is None and meta.owner_references):
+        if finalizing or (change.before is None and meta.owner_references):
             yield change.resource, change.key

@@ -11,7 +11,7 @@ from core.simulator.kubernetes.pods import MetaRow, PodRow, pod_row
 from core.simulator.kubernetes.shape import Key, Object
 
 
-class ThingRow(msgspec.Struct, frozen=True, gc=False):
+class ObjectRow(msgspec.Struct, frozen=True, gc=False):
     """The metadata of any object."""
 
     metadata: MetaRow
@@ -29,13 +29,13 @@ class SelectingRow(msgspec.Struct, frozen=True):
 
     def label_selector(self) -> Object | None:
         """The selector as a LabelSelector; None without a selector."""
-        found = self.spec.selector
-        if not found or "matchLabels" in found or "matchExpressions" in found:
-            return found
-        return {"matchLabels": found}
+        selector = self.spec.selector
+        if not selector or "matchLabels" in selector or "matchExpressions" in selector:
+            return selector
+        return {"matchLabels": selector}
 
 
-Row = PodRow | ThingRow | SelectingRow
+Row = PodRow | ObjectRow | SelectingRow
 
 SELECTING = (
     "services",
@@ -48,15 +48,15 @@ SELECTING = (
 )
 """The resources that select pods by labels."""
 
-_thing = msgspec.json.Decoder(ThingRow)
-_selecting = msgspec.json.Decoder(SelectingRow)
+_object_decoder = msgspec.json.Decoder(ObjectRow)
+_selecting_decoder = msgspec.json.Decoder(SelectingRow)
 
 
 def row_of(resource: str, raw: bytes) -> Row:
     """The row of an object's JSON."""
     if resource == "pods":
         return pod_row(raw)
-    return _selecting.decode(raw) if resource in SELECTING else _thing.decode(raw)
+    return _selecting_decoder.decode(raw) if resource in SELECTING else _object_decoder.decode(raw)
 
 
 @dataclass(frozen=True, slots=True)

@@ -29,7 +29,7 @@ from core.simulator.kubernetes.storage import CLAIMS, CLASSES, VOLUMES
 STATEFUL_SETS, CONTROLLERS = statefulset.RESOURCE, "replicationcontrollers"
 _ADOPTED = {kind: controller_or_adopter(kind) for kind in (DEPLOYMENTS, SETS, CONTROLLERS)}
 _CONTROLLED = {kind: controller_in(kind) for kind in (STATEFUL_SETS, DAEMON_SETS, JOBS, CRON_JOBS)}
-_BEHIND = {"services": existing_object, "pods": selecting_objects("services")}
+_SERVICE_WATCHES = {"services": existing_object, "pods": selecting_objects("services")}
 
 
 def controllers(settings: Settings) -> tuple[Controller, ...]:
@@ -66,8 +66,8 @@ def controllers(settings: Settings) -> tuple[Controller, ...]:
             adapters.reconcile_cron_job,
             {CRON_JOBS: existing_object, JOBS: _CONTROLLED[CRON_JOBS]},
         ),
-        Controller("endpoint-slice-controller", adapters.reconcile_endpoint_slices, _BEHIND),
-        Controller("endpoint-controller", adapters.reconcile_endpoints, _BEHIND),
+        Controller("endpoint-slice-controller", adapters.reconcile_endpoint_slices, _SERVICE_WATCHES),
+        Controller("endpoint-controller", adapters.reconcile_endpoints, _SERVICE_WATCHES),
         Controller(
             "disruption-controller",
             adapters.reconcile_budget,

@@ -17,7 +17,7 @@ ObjectRef = tuple[str, Key]
 
 
 class View:
-    """Indexes over the cluster's objects. Call `notice` to update them: rows are as of the last call."""
+    """Indexes over the cluster's objects. Call `refresh` to update them: rows are as of the last call."""
 
     def __init__(self, objects: Objects, clock: Callable[[], float]) -> None:
         self._objects = objects
@@ -25,7 +25,7 @@ class View:
         self._rows: dict[str, dict[Key, Row]] = defaultdict(dict)
         self._namespaced: dict[tuple[str, str], set[Key]] = defaultdict(set)
         self._owned: dict[str, set[ObjectRef]] = defaultdict(set)
-        self._loose: dict[tuple[str, str], set[Key]] = defaultdict(set)
+        self._uncontrolled: dict[tuple[str, str], set[Key]] = defaultdict(set)
         self._labelled: dict[tuple[str, str, str], set[Key]] = defaultdict(set)
         self._on_node: dict[str, set[Key]] = defaultdict(set)
 
@@ -34,7 +34,7 @@ class View:
         """Seconds since the epoch."""
         return self._clock()
 
-    def notice(self, resource: str, key: Key) -> ObjectChange:
+    def refresh(self, resource: str, key: Key) -> ObjectChange:
         """Update the indexes for an object that may have changed."""
         raw = self._objects.raw(resource, *key) if self._kind_exists(resource) else None
         before, after = self._rows[resource].get(key), row_of(resource, raw) if raw is not None else None
@@ -49,11 +49,11 @@ class View:
         return self._objects.get(resource, *key) if self._kind_exists(resource) else None
 
     def _kind_exists(self, resource: str) -> bool:
-        """Whether the kind exists: a custom one may be deleted before all of its objects are noticed as deleted."""
+        """Whether the kind exists: a custom one may be deleted before all of its objects are seen as deleted."""
         return self._objects.kinds.find(resource) is not None
 
     def row(self, resource: str, key: Key) -> Row | None:
-        """The row of an object, as of the last `notice`."""
+        """The row of an object, as of the last `refresh`."""
         return self._rows[resource].get(key)
 
     def resources(self) -> list[str]:
@@ -98,7 +98,9 @@ class View:
 
     def owned(self, uid: str, resource: str) -> list[Object]:
         """The objects of a resource with an owner reference to this uid."""
-        return self._read_objects(resource, [key for known, key in self.dependents(uid) if known == resource])
+        return self._read_objects(
+            resource, [key for dependent_resource, key in self.dependents(uid) if dependent_resource == resource]
+        )
 
     def owned_pods(self, uid: str) -> list[PodRow]:
         """The pods of a controller."""
@@ -122,7 +124,7 @@ class View:
 
     def without_controller(self, resource: str, namespace: str) -> list[Row]:
         """The objects without a controller."""
-        return [self._rows[resource][key] for key in sorted(self._loose.get((resource, namespace), ()))]
+        return [self._rows[resource][key] for key in sorted(self._uncontrolled.get((resource, namespace), ()))]
 
     def selecting(self, resource: str, namespace: str, labels: Mapping[str, str]) -> Iterator[Key]:
         """The objects of a resource whose selectors match these labels."""
@@ -136,7 +138,7 @@ class View:
         return [row for key in keys if isinstance(row := rows.get(key), PodRow)]
 
     def _read_objects(self, resource: str, keys: list[Key]) -> list[Object]:
-        return [found for key in keys if (found := self.get(resource, key)) is not None]
+        return [obj for key in keys if (obj := self.get(resource, key)) is not None]
 
     def _add_to_indexes(self, resource: str, key: Key, row: Row) -> None:
         self._rows[resource][key] = row
@@ -154,7 +156,7 @@ class View:
         yield self._namespaced[resource, key[0]], key
         yield from ((self._owned[owner.uid], (resource, key)) for owner in owners)
         if not any(owner.controller for owner in owners):
-            yield self._loose[resource, key[0]], key
+            yield self._uncontrolled[resource, key[0]], key
         if isinstance(row, PodRow):
-            yield from ((self._labelled[key[0], *each], key) for each in row.labels.items())
+            yield from ((self._labelled[key[0], *label], key) for label in row.labels.items())
             yield self._on_node[row.node], key

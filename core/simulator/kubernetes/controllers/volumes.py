@@ -1,7 +1,7 @@
 """The controllers of claims and volumes, with the provisioners.
 
 A class whose provisioner is a Deployment of local-path-provisioner gets directories on nodes, as in that program's
-provisioner.go (0.0.37). Every other provisioner stands for a cloud's disks: bound at once, and reachable from any
+provisioner.go (0.0.37). Every other provisioner simulates a cloud's disks: bound at once, and reachable from any
 node.
 """
 
@@ -38,7 +38,7 @@ _RETRY = RequeueAfter(0.3)
 
 @dataclass(frozen=True, slots=True)
 class VolumeControllers:
-    """`disk` gives the files of a node whose kubelet runs, and so could run the provisioner's helper pod."""
+    """`disk` returns the files of a node with a running kubelet, which could run the provisioner's helper pod."""
 
     disk: Callable[[str], Files | None]
 
@@ -96,15 +96,17 @@ class VolumeControllers:
             "hostPath": {"path": path, "type": "DirectoryOrCreate"},
             "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [on_node]}]}},
         }
-        marks = {"metadata": {"annotations": {"local.path.provisioner/selected-node": node}}}
-        yield Create(VOLUMES, with_fields(_new_volume(claim, storage_class, source), marks))
+        annotations = {"metadata": {"annotations": {"local.path.provisioner/selected-node": node}}}
+        yield Create(VOLUMES, with_fields(_new_volume(claim, storage_class, source), annotations))
 
     def _reclaim(self, view: View, volume: Object) -> Iterator[Change]:
         provisioner = annotation(volume, _PROVISIONED_BY)
         if provisioner.endswith(_LOCAL_PATH):
             node = node_terms(volume)[0]["matchExpressions"][0]["values"][0]
-            gone, path = view.row("nodes", ("", node)) is None, directory_of(volume["spec"])
-            if not _configured_root(view, provisioner) or not (gone or self._on_disk(node, lambda f: f.remove(path))):
+            node_deleted, path = view.row("nodes", ("", node)) is None, directory_of(volume["spec"])
+            if not _configured_root(view, provisioner) or not (
+                node_deleted or self._on_disk(node, lambda files: files.remove(path))
+            ):
                 yield _RETRY
                 return
         if provisioner:
@@ -153,13 +155,13 @@ def _configured_root(view: View, provisioner: str) -> str:
 
 
 def _new_volume(claim: Object, storage_class: Object, source: Object) -> Object:
-    wanted = claim["spec"]
+    requested = claim["spec"]
     spec = {
-        "accessModes": wanted.get("accessModes", ["ReadWriteOnce"]),
-        "capacity": wanted.get("resources", {}).get("requests", {"storage": "1Gi"}),
+        "accessModes": requested.get("accessModes", ["ReadWriteOnce"]),
+        "capacity": requested.get("resources", {}).get("requests", {"storage": "1Gi"}),
         "claimRef": reference(CLAIMS, claim),
         "persistentVolumeReclaimPolicy": storage_class.get("reclaimPolicy", "Delete"),
-        "storageClassName": wanted.get("storageClassName", ""),
+        "storageClassName": requested.get("storageClassName", ""),
     }
-    marks = {_PROVISIONED_BY: storage_class["provisioner"]}
-    return new_object(VOLUMES, {"name": f"pvc-{uid_of(claim)}", "annotations": marks}, spec=spec | source)
+    annotations = {_PROVISIONED_BY: storage_class["provisioner"]}
+    return new_object(VOLUMES, {"name": f"pvc-{uid_of(claim)}", "annotations": annotations}, spec=spec | source)

@@ -23,7 +23,7 @@ class PodNetwork:
         self._first = first
         self._blocks: dict[str, list[int]] = {}
         self._owners: dict[int, str] = {}
-        self._taken: set[int] = set()
+        self._allocated: set[int] = set()
         self._last: dict[str, int] = {}
 
     def blocks(self, node: str) -> list[str]:
@@ -58,7 +58,7 @@ class PodNetwork:
             self._own(node, self._free_block())
             return self.allocate(node)
         self._last[node] = number
-        self._taken.add(number)
+        self._allocated.add(number)
         return str(ipaddress.ip_address(number))
 
     def claim(self, node: str, address: str) -> None:
@@ -67,11 +67,11 @@ class PodNetwork:
         base = int(self._network.network_address)
         if number - base in range(self._network.num_addresses):
             self._own(node, number - (number - base) % self._size)
-            self._taken.add(number)
+            self._allocated.add(number)
 
     def release(self, address: str) -> None:
         """Free an address; addresses outside the pod network are ignored."""
-        self._taken.discard(int(ipaddress.ip_address(address)))
+        self._allocated.discard(int(ipaddress.ip_address(address)))
 
     def forget(self, node: str) -> None:
         """Free the blocks of a deleted node."""
@@ -86,12 +86,12 @@ class PodNetwork:
     def _candidates(self, node: str) -> Iterable[int]:
         for start in self._blocks.get(node, ()):
             last = self._size - (1 if self._first else 0)
-            yield from (n for n in range(start + self._first, start + last) if n not in self._taken)
+            yield from (n for n in range(start + self._first, start + last) if n not in self._allocated)
 
     def _free_block(self) -> int:
         base, count = int(self._network.network_address), self._network.num_addresses
         starts = range(base, base + count, self._size)
-        start = next((each for each in starts if each not in self._owners), None)
+        start = next((candidate for candidate in starts if candidate not in self._owners), None)
         if start is None:
             raise NoBlock(f"the pod network {self._network} has no free block")
         return start

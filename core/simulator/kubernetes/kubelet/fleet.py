@@ -21,9 +21,9 @@ from core.simulator.kubernetes.shape import Key
 if TYPE_CHECKING:
     from core.simulator.kubernetes.kubelet.kubelet import Kubelet
 
-_SLICE = 50
+_BATCH_SIZE = 50
 _RETRY = 0.2
-_LEAVING = b'"deletionTimestamp"'
+_TERMINATING = b'"deletionTimestamp"'
 _BOUND = b'"nodeName"'
 _EPHEMERAL = b'"ephemeralContainers"'
 
@@ -134,7 +134,7 @@ class Fleet:
         if not any(kubelet.faults.connected() for kubelet in self.kubelets.values()):
             self._timer = asyncio.get_running_loop().call_later(_RETRY, self._run_due)
             return
-        for _ in range(_SLICE):
+        for _ in range(_BATCH_SIZE):
             if not self._queue or self._queue[0][0] > now:
                 break
             heapq.heappop(self._queue)[2]()
@@ -179,7 +179,7 @@ class Fleet:
             entry = None
         if entry is None and node in self.kubelets:
             self.kubelets[node].run_pod(key)
-        elif entry is not None and _LEAVING in event.raw:
+        elif entry is not None and _TERMINATING in event.raw:
             entry[0].terminate(entry[1])
         elif entry is not None and _EPHEMERAL in event.raw:
             entry[0].add_containers(entry[1])

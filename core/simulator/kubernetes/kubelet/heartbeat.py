@@ -21,7 +21,7 @@ class Heartbeat:
     interval: float
     log: Callable[[str], None]
     _last_update: float = 0.0
-    _obstacle: str | None = field(default=None)
+    _not_ready_reason: str | None = field(default=None)
 
     def register(self) -> bool:
         """Create the Node unless it exists; returns whether the machine was rebooted since the last status."""
@@ -30,34 +30,34 @@ class Heartbeat:
             node = self.objects.create("nodes", new_node(self.facts))
             self.log(f"Successfully registered node {self.facts.name}")
         self._record_event("Starting", "Starting kubelet.")
-        known = node.get("status", {}).get("nodeInfo", {}).get("bootID", "")
-        return bool(known and self.facts.boot_id and known != self.facts.boot_id)
+        last_boot_id = node.get("status", {}).get("nodeInfo", {}).get("bootID", "")
+        return bool(last_boot_id and self.facts.boot_id and last_boot_id != self.facts.boot_id)
 
-    def send(self, obstacle: str, images: Iterable[str], now: float) -> bool:
-        """Renew the lease, and update the status if it is due or `obstacle` has changed; False without a Node."""
+    def send(self, not_ready_reason: str, images: Iterable[str], now: float) -> bool:
+        """Renew the lease, and update the status if it is due or readiness has changed; False without a Node."""
         node = self._node()
         if node is None:
             return False
-        if obstacle != self._obstacle or now >= self._last_update + self.interval:
-            self._update_status(node, obstacle, images, now)
+        if not_ready_reason != self._not_ready_reason or now >= self._last_update + self.interval:
+            self._update_status(node, not_ready_reason, images, now)
         self._renew_lease(node, now)
         return True
 
-    def _update_status(self, node: Object, obstacle: str, images: Iterable[str], now: float) -> None:
-        if obstacle and obstacle != self._obstacle:
-            self.log(obstacle)
-        self._obstacle, self._last_update = obstacle, now
-        status = node_status(self.facts, node.get("status") or {}, images, obstacle, now)
+    def _update_status(self, node: Object, not_ready_reason: str, images: Iterable[str], now: float) -> None:
+        if not_ready_reason and not_ready_reason != self._not_ready_reason:
+            self.log(not_ready_reason)
+        self._not_ready_reason, self._last_update = not_ready_reason, now
+        status = node_status(self.facts, node.get("status") or {}, images, not_ready_reason, now)
         self.objects.update_status("nodes", "", self.facts.name, status)
-        if not obstacle and not has_condition(node, "Ready"):
+        if not not_ready_reason and not has_condition(node, "Ready"):
             self._record_event("NodeReady", f"Node {self.facts.name} status is now: NodeReady")
 
     def _renew_lease(self, node: Object, now: float) -> None:
-        fresh = lease(self.facts, node, now)
+        renewed = lease(self.facts, node, now)
         if self.objects.raw(LEASES, LEASE_NAMESPACE, self.facts.name) is None:
-            self.objects.create(LEASES, fresh)
+            self.objects.create(LEASES, renewed)
         else:
-            self.objects.update(LEASES, fresh, expected="")
+            self.objects.update(LEASES, renewed, expected="")
 
     def _node(self) -> Object | None:
         return self.objects.get("nodes", "", self.facts.name)

@@ -18,7 +18,7 @@ from core.simulator.kubernetes.kubelet.log import RunLog
 from core.simulator.kubernetes.kubelet.log_style import log_style_of
 from core.simulator.kubernetes.kubelet.mounts import Mounts
 from core.simulator.kubernetes.kubelet.runs import ContainerRun, Ended, PodRun
-from core.simulator.kubernetes.kubelet.shell import Box, serve
+from core.simulator.kubernetes.kubelet.shell import ContainerContext, serve
 from core.simulator.kubernetes.kubelet.variables import as_started
 from core.simulator.kubernetes.kubelet.volumes import mounts_of
 from core.simulator.kubernetes.shape import Object, key_of, uid_of
@@ -66,8 +66,10 @@ class KubeletHooks:
             raise ApiError(500, "InternalError", f'container not found ("{container}")')
         spec, objects = spec_of(pod, container), self.fleet.objects
         mounts = Mounts(self.fleet.kubelets[run.node].disk, list(mounts_of(pod, spec, objects)))
-        box = Box(pod, as_started(pod, spec, objects), run.ip, objects, self.fleet.clock, mounts=mounts)
-        return await serve(box, command, streams)
+        context = ContainerContext(
+            pod, as_started(pod, spec, objects), run.ip, objects, self.fleet.clock, mounts=mounts
+        )
+        return await serve(context, command, streams)
 
     async def attach(self, pod: Object, container: str, streams: Streams) -> int:
         """Stream the output from now on; a shell on a terminal also gets the input, and its end is the container's."""
@@ -86,12 +88,12 @@ class KubeletHooks:
         served = msgspec.convert(pod, Pod).at(port)
         if served is None:
             raise ConnectionRefusedError(f"connect(5, AF=2 127.0.0.1:{port}, 16): Connection refused")
-        ours, theirs = socket.socketpair()
-        reader, writer = await asyncio.open_connection(sock=theirs)
+        client_end, server_end = socket.socketpair()
+        reader, writer = await asyncio.open_connection(sock=server_end)
         task = asyncio.create_task(_serve_connection(handler(served), reader, writer))
         self._serving.add(task)
         task.add_done_callback(self._serving.discard)
-        return await asyncio.open_connection(sock=ours)
+        return await asyncio.open_connection(sock=client_end)
 
     def _find_run(self, pod: Object) -> PodRun:
         entry = self.fleet.find_run(key_of(pod))
@@ -110,7 +112,12 @@ class KubeletHooks:
         ):
             return log
         end = next(
-            (each for each in (container_run.end, container_run.last) if each and each.started == log.started), None
+            (
+                candidate
+                for candidate in (container_run.end, container_run.last)
+                if candidate and candidate.started == log.started
+            ),
+            None,
         )
         ended = end.finished if end else self.fleet.clock()
         return RunLog(log.seed, log.log_style, log.started, ended, _final_line(end))

@@ -83,8 +83,8 @@ def short_name(image: str) -> str:
 def behaviour(image: str) -> Behaviour:
     """The behaviour of an image. Unknown images with names such as "api", "service" or "worker" log JSON."""
     name = short_name(image)
-    if found := _IMAGES.get(name):
-        return found
+    if well_known := _IMAGES.get(name):
+        return well_known
     return _JSON if any(part in ("api", "service", "worker", "backend") for part in name.split("-")) else _DEFAULT
 
 
@@ -141,8 +141,8 @@ def _number(text: str) -> int:
 def listens_on(container: Object) -> tuple[int, ...] | None:
     """The ports that a container listens on; None if they are unknown, which means any port."""
     declared = tuple(port["containerPort"] for port in container.get("ports") or ())
-    known = behaviour(container["image"]).ports
-    return (*known, *declared) or None
+    image_ports = behaviour(container["image"]).ports
+    return (*image_ports, *declared) or None
 
 
 def lifetime(container: Object, *, once: bool, init: bool) -> tuple[float, int]:

@@ -35,12 +35,12 @@ from core.simulator.machine.files import Files
 class NodeFaults:
     """The current faults of a node: the exit status of crashing pods, and the factor by which operations are slower.
 
-    `obstacle` is why the node is not ready; empty if it is ready. `connected` is false while it does not reach the API.
+    `not_ready_reason` is empty if the node is ready. `connected` is false while it cannot reach the API.
     """
 
     crash: Callable[[str], int | None] = lambda pod: None
     slowness: Callable[[], float] = lambda: 1.0
-    obstacle: Callable[[], str] = lambda: ""
+    not_ready_reason: Callable[[], str] = lambda: ""
     connected: Callable[[], bool] = lambda: True
 
 
@@ -109,9 +109,9 @@ class Kubelet:
         if generation == self._generation and not self.faults.connected():
             self.fleet.call_at(self.now + self.pace.sync, partial(self._send_heartbeat, generation))
             return
-        obstacle = self.faults.obstacle() if generation == self._generation else ""
-        if generation == self._generation and self._heartbeat.send(obstacle, self._images, self.now):
-            pause = self.pace.sync if obstacle else self.pace.lease
+        reason = self.faults.not_ready_reason() if generation == self._generation else ""
+        if generation == self._generation and self._heartbeat.send(reason, self._images, self.now):
+            pause = self.pace.sync if reason else self.pace.lease
             self.fleet.call_at(self.now + pause, partial(self._send_heartbeat, generation))
 
     # ── Context for the pods' lifecycles ──
@@ -136,7 +136,7 @@ class Kubelet:
         """Whether the node has the image already."""
         return image in self._images
 
-    def keep_image(self, image: str) -> None:
+    def add_image(self, image: str) -> None:
         """Record that the image was pulled."""
         self._images.add(image)
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from core.simulator.kubernetes.kubelet import images
-from core.simulator.kubernetes.kubelet.pace import BACK_OFF_FIRST, BACK_OFF_FORGOTTEN, BACK_OFF_LONGEST, Pace
+from core.simulator.kubernetes.kubelet.pace import BACK_OFF_FIRST, BACK_OFF_MAX, BACK_OFF_RESET, Pace
 from core.simulator.kubernetes.kubelet.probes import ProbeResult, delay, liveness, period, readiness
 from core.simulator.kubernetes.kubelet.runs import NEVER, ContainerRun, Ended, Kind, PodRun
 from core.simulator.kubernetes.shape import Key, Object, key_of, uid_of
@@ -40,7 +40,7 @@ class NodeContext(Protocol):
     def has_image(self, image: str) -> bool:
         """Whether the node has the image already."""
 
-    def keep_image(self, image: str) -> None:
+    def add_image(self, image: str) -> None:
         """Record that the image was pulled."""
 
     def crash(self, pod: Key) -> int | None:
@@ -58,14 +58,18 @@ def begin(pod: Object, node: str, ip: str, context: NodeContext) -> PodRun:
         kind: Kind = "sidecar" if container.get("restartPolicy") == "Always" else "init"
         run.containers.append(ContainerRun(container["name"], kind, reason="PodInitializing"))
     reason = "PodInitializing" if run.containers else "ContainerCreating"
-    run.containers += [ContainerRun(each["name"], reason=reason) for each in spec["containers"]]
+    run.containers += [ContainerRun(declared["name"], reason=reason) for declared in spec["containers"]]
     return run
 
 
 def add_ephemeral(run: PodRun, pod: Object, context: NodeContext) -> bool:
     """Start ephemeral containers that were added to the pod; returns whether there are any."""
-    known = {container.name for container in run.containers}
-    added = [each["name"] for each in pod["spec"].get("ephemeralContainers") or () if each["name"] not in known]
+    existing = {container.name for container in run.containers}
+    added = [
+        declared["name"]
+        for declared in pod["spec"].get("ephemeralContainers") or ()
+        if declared["name"] not in existing
+    ]
     for name in added:
         container = ContainerRun(name, "ephemeral")
         container.schedule("pull", context.now)
@@ -114,7 +118,7 @@ def _advance_pod(run: PodRun, pod: Object, context: NodeContext) -> list[PodEven
         return []
     run.volume_problem = context.volume_problem(pod)
     if run.volume_problem:
-        run.due = context.now + context.pace.waiting * BACK_OFF_FIRST
+        run.due = context.now + context.pace.time_scale * BACK_OFF_FIRST
         return [PodEvent("FailedMount", run.volume_problem, type="Warning")]
     run.stage = "running"
     _start_next(run, context)
@@ -152,8 +156,8 @@ def spec_of(pod: Object, name: str) -> Object:
     """A container as its pod declares it."""
     spec = pod["spec"]
     declared = [*(spec.get("initContainers") or ()), *spec["containers"], *(spec.get("ephemeralContainers") or ())]
-    found: Object = next(each for each in declared if each["name"] == name)
-    return found
+    container: Object = next(candidate for candidate in declared if candidate["name"] == name)
+    return container
 
 
 def _pull(run: PodRun, container: ContainerRun, spec: Object, pod: Object, context: NodeContext) -> Iterator[PodEvent]:
@@ -162,7 +166,7 @@ def _pull(run: PodRun, container: ContainerRun, spec: Object, pod: Object, conte
         parsed = f'couldn\'t parse image name "{image}": invalid reference format'
         text = f'Failed to apply default image tag "{image}": {parsed}'
         container.set_waiting("InvalidImageName", text)
-        container.schedule("pull", context.now + BACK_OFF_FIRST * context.pace.waiting)
+        container.schedule("pull", context.now + BACK_OFF_FIRST * context.pace.time_scale)
         yield PodEvent("InspectFailed", text, container.name, "Warning")
         yield PodEvent("Failed", "Error: InvalidImageName", container.name, "Warning")
     elif context.has_image(image) and spec.get("imagePullPolicy") != "Always":
@@ -172,7 +176,7 @@ def _pull(run: PodRun, container: ContainerRun, spec: Object, pod: Object, conte
         container.set_waiting(
             "ErrImageNeverPull", f'Container image "{image}" is not present with pull policy of Never'
         )
-        container.schedule("pull", context.now + BACK_OFF_FIRST * context.pace.waiting)
+        container.schedule("pull", context.now + BACK_OFF_FIRST * context.pace.time_scale)
         yield PodEvent("ErrImageNeverPull", container.message, container.name, "Warning")
     else:
         yield PodEvent("Pulling", f'Pulling image "{image}"', container.name)
@@ -190,14 +194,14 @@ def _finish_pull(
     if problem := images.pull_problem(image):
         container.pulls += 1
         container.set_waiting("ErrImagePull", problem)
-        container.schedule("refused", context.now + context.pace.moment)
+        container.schedule("refused", context.now + context.pace.short_delay)
         yield PodEvent("Failed", f'Failed to pull image "{image}": {problem}', container.name, "Warning")
         yield PodEvent("Failed", "Error: ErrImagePull", container.name, "Warning")
         return
     took = f"{_pull_time(image, context) * 1000:.0f}ms"
     size = images.size_of(image)
     text = f'Successfully pulled image "{image}" in {took} ({took} including waiting). Image size: {size} bytes.'
-    context.keep_image(image)
+    context.add_image(image)
     container.schedule("start", context.now + context.pace.start)
     yield PodEvent("Pulled", text, container.name)
 
@@ -207,7 +211,7 @@ def _back_off_pull(
 ) -> Iterator[PodEvent]:
     text = f'Back-off pulling image "{spec["image"]}"'
     container.set_waiting("ImagePullBackOff", f"{text}: ErrImagePull: {images.pull_problem(spec['image'])}")
-    container.schedule("pull", context.now + back_off(container.pulls) * context.pace.waiting)
+    container.schedule("pull", context.now + back_off(container.pulls) * context.pace.time_scale)
     yield PodEvent("BackOff", text, container.name)
     yield PodEvent("Failed", "Error: ImagePullBackOff", container.name, "Warning")
 
@@ -224,9 +228,9 @@ def _start(run: PodRun, container: ContainerRun, spec: Object, pod: Object, cont
     seconds, container.exit_code = images.lifetime(spec, once=once, init=container.kind == "init")
     container.exit_reason = ""
     if (status := context.crash(run.key)) is not None:
-        seconds, container.exit_code, container.exit_reason = context.pace.moment, status, crash_reason(status)
+        seconds, container.exit_code, container.exit_reason = context.pace.short_delay, status, crash_reason(status)
     container.exits = context.now + max(seconds, context.pace.start)
-    container.probes = context.now + delay(spec) * context.pace.waiting if container.kind not in _UNPROBED else NEVER
+    container.probes = context.now + delay(spec) * context.pace.time_scale if container.kind not in _UNPROBED else NEVER
     if container.kind == "sidecar":
         _start_next(run, context)
 
@@ -238,7 +242,7 @@ def _back_off_restart(
     run: PodRun, container: ContainerRun, spec: Object, pod: Object, context: NodeContext
 ) -> Iterator[PodEvent]:
     """Delay the restart of a container that ended again; the delay grows each time."""
-    wait = back_off(container.crashes - 1) * context.pace.waiting
+    wait = back_off(container.crashes - 1) * context.pace.time_scale
     where = f"container={container.name} pod={run.key[1]}_{run.key[0]}({run.uid})"
     container.set_waiting("CrashLoopBackOff", f"back-off {wait:g}s restarting failed {where}")
     container.schedule("pull", context.now + wait)
@@ -259,14 +263,14 @@ _STEPS: dict[str, _Handler] = {
 
 def back_off(times: int) -> float:
     """The back-off in real seconds after this many failures: 10 at first, doubled each time, at most 300."""
-    return min(BACK_OFF_LONGEST, BACK_OFF_FIRST * 2.0 ** max(0, times - 1))
+    return min(BACK_OFF_MAX, BACK_OFF_FIRST * 2.0 ** max(0, times - 1))
 
 
 def _probe(run: PodRun, container: ContainerRun, spec: Object, context: NodeContext) -> Iterator[PodEvent]:
     result = readiness(spec, run.ip)
     container.ready, container.probes = result.passed, NEVER
     if not result.passed:
-        container.probes = context.now + period(spec) * context.pace.waiting
+        container.probes = context.now + period(spec) * context.pace.time_scale
         yield PodEvent("Unhealthy", f"Readiness probe failed: {result.output}", container.name, "Warning")
     yield from _check_liveness(container, spec, liveness(spec, run.ip), context)
 
@@ -277,7 +281,7 @@ def _check_liveness(
     if result.passed:
         return
     container.failures += 1
-    container.probes = context.now + period(spec, "livenessProbe") * context.pace.waiting
+    container.probes = context.now + period(spec, "livenessProbe") * context.pace.time_scale
     yield PodEvent("Unhealthy", f"Liveness probe failed: {result.output}", container.name, "Warning")
     if container.failures >= spec["livenessProbe"].get("failureThreshold", 3):
         yield PodEvent(
@@ -292,10 +296,10 @@ def _exit(run: PodRun, container: ContainerRun, pod: Object, context: NodeContex
     container.end = Ended(container.exit_code, reason, container.started, context.now, container.attempt)
     container.state, container.reason, container.message, container.ready = "ended", reason, "", False
     container.exits = container.probes = container.due = NEVER
-    container.crashes = 1 if ran > BACK_OFF_FORGOTTEN * context.pace.waiting else container.crashes + 1
+    container.crashes = 1 if ran > BACK_OFF_RESET * context.pace.time_scale else container.crashes + 1
     if _should_restart(container, pod):
         soon = container.crashes == 1
-        container.schedule("pull" if soon else "again", context.now + context.pace.moment)
+        container.schedule("pull" if soon else "again", context.now + context.pace.short_delay)
     elif container.kind == "init" and container.succeeded:
         _start_next(run, context)
     yield from ()

@@ -7,38 +7,38 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-from core.simulator.kubernetes.kubelet.log_style import Dice, LogStyle
+from core.simulator.kubernetes.kubelet.log_style import LineRandom, LogStyle
 
-KEPT = 2_000
+MAX_LINES = 2_000
 """The number of lines that can be read, as if older ones had been rotated away."""
 
 _STEP = 0.01
-_HEAD = 0.1
+_PREAMBLE_SECONDS = 0.1
 
 
 @dataclass(frozen=True, slots=True)
 class RunLog:
     """The output of a run from `started` to `ended` (seconds since the epoch, None while it runs).
 
-    `last_words` is its last line, if not empty. Lines are numbered from 0.
+    `final_line` is its last line, if not empty. Lines are numbered from 0.
     """
 
     seed: str
     log_style: LogStyle
     started: float
     ended: float | None = None
-    last_words: str = ""
+    final_line: str = ""
 
     def count(self, moment: float) -> int:
         """How many lines have been written by this moment."""
         end = moment if self.ended is None else min(moment, self.ended)
         lines = self._count_program_lines(end)
-        has_last_words = self.ended is not None and self.last_words and moment >= self.ended
+        has_last_words = self.ended is not None and self.final_line and moment >= self.ended
         return lines + 1 if has_last_words else lines
 
     def oldest(self, moment: float) -> int:
         """The number of the first line that can still be read."""
-        return max(0, self.count(moment) - KEPT)
+        return max(0, self.count(moment) - MAX_LINES)
 
     def after(self, since: float, moment: float) -> int:
         """The number of the first line written at or after `since`."""
@@ -50,49 +50,51 @@ class RunLog:
 
     def moment(self, number: int) -> float:
         """The time when a line is written."""
-        head = self.log_style.head
+        preamble = self.log_style.preamble
         if self.ended is not None and number >= self._count_program_lines(self.ended):
             return self.ended
-        if number < len(head):
+        if number < len(preamble):
             return self.started + _STEP * (number + 1)
-        turn = number - len(head)
-        return self.started + _HEAD + (turn + Dice(self.seed, turn).fraction()) * self.log_style.period
+        cycle = number - len(preamble)
+        return (
+            self.started + _PREAMBLE_SECONDS + (cycle + LineRandom(self.seed, cycle).fraction()) * self.log_style.period
+        )
 
     def text(self, number: int) -> str:
         """The text of a line, without its timestamp."""
-        head, line = self.log_style.head, self.log_style.line
+        preamble, line = self.log_style.preamble, self.log_style.line
         if self.ended is not None and number >= self._count_program_lines(self.ended):
-            return self.last_words
-        if number < len(head):
-            return head[number]
-        return line(Dice(self.seed, number - len(head)), self.moment(number)) if line else ""
+            return self.final_line
+        if number < len(preamble):
+            return preamble[number]
+        return line(LineRandom(self.seed, number - len(preamble)), self.moment(number)) if line else ""
 
     def lines(self, first: int, last: int) -> Iterator[bytes]:
         """Lines as the API sends them, each with its timestamp."""
         for number in range(first, last):
-            yield f"{nano_stamp(self.moment(number))} {self.text(number)}\n".encode()
+            yield f"{format_nano_time(self.moment(number))} {self.text(number)}\n".encode()
 
     def next(self, moment: float) -> float:
         """When the next line after this moment is written; infinity if there is none."""
         if self.ended is not None or (
-            not self.log_style.period and self._count_program_lines(moment) >= len(self.log_style.head)
+            not self.log_style.period and self._count_program_lines(moment) >= len(self.log_style.preamble)
         ):
             return math.inf
         return self.moment(self._count_program_lines(moment))
 
     def _count_program_lines(self, moment: float) -> int:
         """How many lines the program itself has written by this moment."""
-        head, period = len(self.log_style.head), self.log_style.period
+        preamble, period = len(self.log_style.preamble), self.log_style.period
         age = moment - self.started
-        first = max(0, min(head, int(age / _STEP + 1e-9)))
-        turns = age - _HEAD
-        if not period or turns < 0:
+        first = max(0, min(preamble, int(age / _STEP + 1e-9)))
+        elapsed = age - _PREAMBLE_SECONDS
+        if not period or elapsed < 0:
             return first
-        whole = int(turns / period)
-        return head + whole + (turns >= (whole + Dice(self.seed, whole).fraction()) * period)
+        cycles = int(elapsed / period)
+        return preamble + cycles + (elapsed >= (cycles + LineRandom(self.seed, cycles).fraction()) * period)
 
 
-def nano_stamp(moment: float) -> str:
+def format_nano_time(moment: float) -> str:
     """A moment with nanoseconds (RFC3339Nano)."""
     whole = math.floor(moment)
     fraction = int((moment - whole) * 1e9)

@@ -12,13 +12,13 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
 from core.simulator.kubernetes.kubelet.images import Style, behaviour
-from core.simulator.kubernetes.shape import Object, stamp
+from core.simulator.kubernetes.shape import Object, format_time
 
-Line = Callable[["Dice", float], str]
-"""Generates a line from its dice and its time, in seconds since the epoch."""
+Line = Callable[["LineRandom", float], str]
+"""Generates a line from its random numbers and its time, in seconds since the epoch."""
 
 
-class Dice:
+class LineRandom:
     """Pseudo-random numbers that are always the same for the same line of the same run."""
 
     def __init__(self, seed: str, number: int) -> None:
@@ -28,21 +28,21 @@ class Dice:
         """A number between 0 and 1: when within its period the line is written."""
         return int.from_bytes(self._digest[:4], "big") / 2**32
 
-    def number(self, place: int, below: int) -> int:
-        """A number from 0 up to, but not including, `below`; it depends on `place`."""
-        start = 4 + place * 4 % 28
+    def number(self, slot: int, below: int) -> int:
+        """A number from 0 up to, but not including, `below`; it depends on `slot`."""
+        start = 4 + slot * 4 % 28
         return int.from_bytes(self._digest[start : start + 4], "big") % below
 
-    def choose(self, place: int, of: Sequence[str]) -> str:
+    def choose(self, slot: int, options: Sequence[str]) -> str:
         """One of several texts; repeated texts are chosen more often."""
-        return of[self.number(place, len(of))]
+        return options[self.number(slot, len(options))]
 
 
 @dataclass(frozen=True, slots=True)
 class LogStyle:
     """A program's output: its first lines, then one line in every `period` seconds, or none if that is 0."""
 
-    head: tuple[str, ...] = ()
+    preamble: tuple[str, ...] = ()
     line: Line | None = None
     period: float = 0.0
 
@@ -62,46 +62,46 @@ _LEVELS = ("info",) * 12 + ("debug", "debug", "warn", "error")
 _MONTHS = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 
 
-def _web(dice: Dice, moment: float) -> str:
-    path, status = dice.choose(0, _PATHS), dice.choose(1, _STATUSES)
-    client = f"10.244.{dice.number(2, 4)}.{dice.number(3, 250) + 2}"
-    agent = dice.choose(4, _AGENTS)
-    return f'{client} - - [{_web_time(moment)}] "GET {path} HTTP/1.1" {status} {dice.number(5, 9000)} "-" "{agent}" "-"'
+def _web(rng: LineRandom, moment: float) -> str:
+    path, status = rng.choose(0, _PATHS), rng.choose(1, _STATUSES)
+    client = f"10.244.{rng.number(2, 4)}.{rng.number(3, 250) + 2}"
+    agent = rng.choose(4, _AGENTS)
+    return f'{client} - - [{_web_time(moment)}] "GET {path} HTTP/1.1" {status} {rng.number(5, 9000)} "-" "{agent}" "-"'
 
 
 def _web_time(moment: float) -> str:
     """A time in the format of web server logs."""
-    text = stamp(moment)
+    text = format_time(moment)
     return f"{text[8:10]}/{_MONTHS[int(text[5:7]) - 1]}/{text[:4]}:{text[11:19]} +0000"
 
 
-def _json(dice: Dice, moment: float) -> str:
-    level, text = dice.choose(0, _LEVELS), dice.choose(1, _WORK)
-    fields: dict[str, object] = {"time": stamp(moment), "level": level, "msg": text, "ms": dice.number(2, 900)}
+def _json(rng: LineRandom, moment: float) -> str:
+    level, text = rng.choose(0, _LEVELS), rng.choose(1, _WORK)
+    fields: dict[str, object] = {"time": format_time(moment), "level": level, "msg": text, "ms": rng.number(2, 900)}
     if level == "error":
         fields |= {"msg": "upstream timed out", "error": "context deadline exceeded"}
-    return json.dumps(fields | {"id": f"{dice.number(3, 2**28):07x}"})
+    return json.dumps(fields | {"id": f"{rng.number(3, 2**28):07x}"})
 
 
-def _redis(dice: Dice, moment: float) -> str:
-    text = dice.choose(0, ("1 changes in 3600 seconds. Saving...", "Background saving started", "DB saved on disk"))
+def _redis(rng: LineRandom, moment: float) -> str:
+    text = rng.choose(0, ("1 changes in 3600 seconds. Saving...", "Background saving started", "DB saved on disk"))
     return f"1:M {_redis_time(moment)} * {text}"
 
 
 def _redis_time(moment: float) -> str:
-    text = stamp(moment)
+    text = format_time(moment)
     return f"{text[8:10]} {_MONTHS[int(text[5:7]) - 1]} {text[:4]} {text[11:19]}.{int(moment * 1000) % 1000:03}"
 
 
-def _database(dice: Dice, moment: float) -> str:
-    text = stamp(moment).replace("T", " ").rstrip("Z")
+def _database(rng: LineRandom, moment: float) -> str:
+    text = format_time(moment).replace("T", " ").rstrip("Z")
     messages = ("checkpoint starting: time", "checkpoint complete: wrote 3 buffers", "connection authorized: user=app")
-    return f"{text} UTC [{dice.number(0, 90) + 20}] LOG:  {dice.choose(1, messages)}"
+    return f"{text} UTC [{rng.number(0, 90) + 20}] LOG:  {rng.choose(1, messages)}"
 
 
-def _klog(dice: Dice, moment: float) -> str:
-    text = stamp(moment)
-    level = dice.choose(0, ("I",) * 10 + ("W", "E"))
+def _klog(rng: LineRandom, moment: float) -> str:
+    text = format_time(moment)
+    level = rng.choose(0, ("I",) * 10 + ("W", "E"))
     message = {"I": "Reconciled", "W": "Retrying after conflict", "E": "Failed to sync"}[level]
     micro = f"{int(moment * 1e6) % 1_000_000:06}"
     return (
@@ -109,14 +109,14 @@ def _klog(dice: Dice, moment: float) -> str:
     )
 
 
-def _dns(dice: Dice, moment: float) -> str:
-    name = dice.choose(0, ("kubernetes.default.svc.cluster.local.", "web.default.svc.cluster.local.", "example.org."))
-    return f'[INFO] 10.244.0.{dice.number(1, 250)}:{dice.number(2, 20000) + 30000} - "A IN {name} udp" NOERROR'
+def _dns(rng: LineRandom, moment: float) -> str:
+    name = rng.choose(0, ("kubernetes.default.svc.cluster.local.", "web.default.svc.cluster.local.", "example.org."))
+    return f'[INFO] 10.244.0.{rng.number(1, 250)}:{rng.number(2, 20000) + 30000} - "A IN {name} udp" NOERROR'
 
 
-def _plain(dice: Dice, moment: float) -> str:
-    level = dice.choose(0, _LEVELS).upper()
-    return f"{stamp(moment)} {level:5} {dice.choose(1, _WORK)} in {dice.number(2, 900)} ms"
+def _plain(rng: LineRandom, moment: float) -> str:
+    level = rng.choose(0, _LEVELS).upper()
+    return f"{format_time(moment)} {level:5} {rng.choose(1, _WORK)} in {rng.number(2, 900)} ms"
 
 
 _STYLES: Mapping[Style, LogStyle] = {
@@ -157,7 +157,7 @@ def _parse_script(script: str) -> LogStyle | None:
         return LogStyle(tuple(texts))
     pauses = [statement.split()[1] for statement in statements if statement.startswith("sleep ")]
     period = float(pauses[0]) if pauses and pauses[0].replace(".", "", 1).isdigit() else 1.0
-    return LogStyle((), lambda dice, moment: _expand_date(texts[0], moment), max(0.1, period))
+    return LogStyle((), lambda rng, moment: _expand_date(texts[0], moment), max(0.1, period))
 
 
 def _printed_text(statement: str) -> str | None:
@@ -168,4 +168,4 @@ def _printed_text(statement: str) -> str | None:
 
 
 def _expand_date(text: str, moment: float) -> str:
-    return text.replace("$(date)", stamp(moment))
+    return text.replace("$(date)", format_time(moment))

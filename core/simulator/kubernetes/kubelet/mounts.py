@@ -32,8 +32,8 @@ class Mounts:
         for mount in sorted(self.mounts, key=lambda mount: -len(mount.target)):
             target = canonical(mount.target).rstrip("/")
             if self.disk is not None and f"{path}/".startswith(f"{target}/"):
-                place = canonical(f"{mount.directory}/{path.removeprefix(target)}")
-                return None if writing and mount.read_only else (self.disk, place)
+                host_path = canonical(f"{mount.directory}/{path.removeprefix(target)}")
+                return None if writing and mount.read_only else (self.disk, host_path)
         return None
 
     def read(self, path: str) -> bytes | None:
@@ -50,5 +50,5 @@ class Mounts:
 
     def write(self, path: str, content: bytes, *, append: bool = False) -> None:
         """Write a mounted file. Raises `MachineError`."""
-        disk, place = self.writable(path)
-        disk.write(place, (disk.read(place) or b"") + content if append else content, whole=True)
+        disk, host_path = self.writable(path)
+        disk.write(host_path, (disk.read(host_path) or b"") + content if append else content, keep_content=True)

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from core.simulator.kubernetes.kubelet.images import size_of
-from core.simulator.kubernetes.shape import Object, micro_stamp, new_object, stamp, with_condition
+from core.simulator.kubernetes.shape import Object, format_micro_time, format_time, new_object, with_condition
 
 KUBERNETES = "1.36.4"
 """The default version of a kubelet."""
@@ -63,8 +63,8 @@ def new_node(facts: NodeFacts) -> Object:
     return new_object("nodes", metadata, spec={"taints": taints}, status={})
 
 
-def node_status(facts: NodeFacts, old: Object, images: Iterable[str], obstacle: str, now: float) -> Object:
-    """The current status; `obstacle` is why the node is not ready, empty if it is ready.
+def node_status(facts: NodeFacts, old: Object, images: Iterable[str], not_ready_reason: str, now: float) -> Object:
+    """The current status; `not_ready_reason` is empty if the node is ready.
 
     Every status has new heartbeat times, so it always differs from the old one.
     """
@@ -73,7 +73,7 @@ def node_status(facts: NodeFacts, old: Object, images: Iterable[str], obstacle: 
         "addresses": _addresses(facts),
         "capacity": _resources(facts, 0),
         "allocatable": _resources(facts, 100 * 1024**2),
-        "conditions": _conditions(old.get("conditions") or (), obstacle, now),
+        "conditions": _conditions(old.get("conditions") or (), not_ready_reason, now),
         "daemonEndpoints": {"kubeletEndpoint": {"Port": 10250}},
         "images": [_image(name) for name in sorted(images)[:_MAX_IMAGES]],
         "nodeInfo": _info(facts),
@@ -84,7 +84,7 @@ def lease(facts: NodeFacts, node: Object, now: float) -> Object:
     """The lease that a kubelet renews to show that it is alive."""
     owner = {"apiVersion": "v1", "kind": "Node", "name": facts.name, "uid": node["metadata"]["uid"]}
     metadata = {"name": facts.name, "namespace": LEASE_NAMESPACE, "ownerReferences": [owner]}
-    spec = {"holderIdentity": facts.name, "leaseDurationSeconds": _LEASE_SECONDS, "renewTime": micro_stamp(now)}
+    spec = {"holderIdentity": facts.name, "leaseDurationSeconds": _LEASE_SECONDS, "renewTime": format_micro_time(now)}
     return new_object(LEASES, metadata, spec=spec)
 
 
@@ -103,16 +103,18 @@ def _resources(facts: NodeFacts, reserved: int) -> Object:
     }
 
 
-def _conditions(old: Iterable[Object], obstacle: str, now: float) -> list[Object]:
-    wanted = [{"type": kind, "status": "False", "reason": reason, "message": text} for kind, reason, text in _PRESSURES]
-    if obstacle:
-        wanted.append({"type": "Ready", "status": "False", "reason": "KubeletNotReady", "message": obstacle})
+def _conditions(old: Iterable[Object], not_ready_reason: str, now: float) -> list[Object]:
+    desired = [
+        {"type": kind, "status": "False", "reason": reason, "message": text} for kind, reason, text in _PRESSURES
+    ]
+    if not_ready_reason:
+        desired.append({"type": "Ready", "status": "False", "reason": "KubeletNotReady", "message": not_ready_reason})
     else:
         text = "kubelet is posting ready status"
-        wanted.append({"type": "Ready", "status": "True", "reason": "KubeletReady", "message": text})
+        desired.append({"type": "Ready", "status": "True", "reason": "KubeletReady", "message": text})
     conditions = list(old)
-    for condition in wanted:
-        conditions = with_condition(conditions, {**condition, "lastHeartbeatTime": stamp(now)}, now)
+    for condition in desired:
+        conditions = with_condition(conditions, {**condition, "lastHeartbeatTime": format_time(now)}, now)
     return conditions
 
 

@@ -7,15 +7,15 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class Pace:
-    """Durations in seconds; `waiting` is the simulated length of a second of a real back-off, delay or grace."""
+    """Durations in seconds; `time_scale` is the simulated length of a second of a real back-off, delay or grace."""
 
     sandbox: float = 0.08
     pull: float = 0.1
     pull_per_gigabyte: float = 0.5
     start: float = 0.03
-    moment: float = 0.15
+    short_delay: float = 0.15
     stop: float = 0.12
-    waiting: float = 0.1
+    time_scale: float = 0.1
     lease: float = 2.0
     status: float = 30.0
     sync: float = 0.25
@@ -26,6 +26,6 @@ class Pace:
 
 
 BACK_OFF_FIRST = 10.0
-BACK_OFF_LONGEST = 300.0
-BACK_OFF_FORGOTTEN = 600.0
+BACK_OFF_MAX = 300.0
+BACK_OFF_RESET = 600.0
 """Real seconds: after a container has run this long, its back-off is reset."""

@@ -68,12 +68,12 @@ def port_number(container: Object, port: int | str) -> int:
     if isinstance(port, int) or port.isdigit():
         return int(port)
     ports = container.get("ports") or ()
-    return next((int(each["containerPort"]) for each in ports if each.get("name") == port), 0)
+    return next((int(declared["containerPort"]) for declared in ports if declared.get("name") == port), 0)
 
 
 def _is_open(container: Object, port: int) -> bool:
-    known = listens_on(container)
-    return bool(port) and (known is None or port in known)
+    open_ports = listens_on(container)
+    return bool(port) and (open_ports is None or port in open_ports)
 
 
 def _refused_message(ip: str, port: int) -> str:

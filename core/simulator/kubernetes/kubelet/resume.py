@@ -7,7 +7,7 @@ from core.simulator.kubernetes.kubelet.life import NodeContext, add_ephemeral, b
 from core.simulator.kubernetes.kubelet.probes import delay
 from core.simulator.kubernetes.kubelet.runs import NEVER, ContainerRun, Ended, PodRun
 from core.simulator.kubernetes.pods import FINISHED
-from core.simulator.kubernetes.shape import Object, moment_of
+from core.simulator.kubernetes.shape import Object, parse_time
 
 
 def resume(pod: Object, node: str, ip: str, context: NodeContext, *, rebooted: bool) -> PodRun:
@@ -19,11 +19,13 @@ def resume(pod: Object, node: str, ip: str, context: NodeContext, *, rebooted: b
         return run
     run.stage, run.due = "running", NEVER
     if start := status.get("startTime"):
-        run.began = moment_of(start)
-    known = {each["name"]: each for field in _FIELDS for each in status.get(field) or ()}
+        run.began = parse_time(start)
+    statuses = {
+        container_status["name"]: container_status for field in _FIELDS for container_status in status.get(field) or ()
+    }
     for container in run.containers:
-        if container.name in known:
-            _restore_state(container, known[container.name])
+        if container.name in statuses:
+            _restore_state(container, statuses[container.name])
         _schedule_next(container, pod, context, rebooted=rebooted, finished=status.get("phase") in FINISHED)
     return run
 
@@ -38,7 +40,7 @@ def _restore_state(container: ContainerRun, old_status: Object) -> None:
         container.last = _restore_end(last, container.attempt - 1)
     if "running" in state:
         container.state, container.reason = "running", ""
-        container.started = moment_of(state["running"]["startedAt"])
+        container.started = parse_time(state["running"]["startedAt"])
     elif "terminated" in state:
         container.state, container.reason = "ended", state["terminated"].get("reason", "")
         container.end = _restore_end(state["terminated"], container.attempt)
@@ -50,7 +52,7 @@ def _restore_state(container: ContainerRun, old_status: Object) -> None:
 
 
 def _restore_end(terminated: Object, attempt: int) -> Ended:
-    started, finished = (moment_of(terminated[name]) for name in ("startedAt", "finishedAt"))
+    started, finished = (parse_time(terminated[name]) for name in ("startedAt", "finishedAt"))
     return Ended(terminated["exitCode"], terminated.get("reason", ""), started, finished, attempt)
 
 
@@ -67,9 +69,9 @@ def _schedule_next(
         container.exits = now if rebooted else max(now, container.started + seconds)
         container.exit_code = 255 if rebooted else container.exit_code
         container.probes = (
-            NEVER if container.ready or container.kind == "init" else now + delay(spec) * context.pace.waiting
+            NEVER if container.ready or container.kind == "init" else now + delay(spec) * context.pace.time_scale
         )
-        context.keep_image(spec["image"])
+        context.add_image(spec["image"])
     elif container.state == "waiting" or _should_restart(container, pod):
         container.schedule("pull", now + context.pace.start)
 

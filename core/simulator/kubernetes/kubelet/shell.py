@@ -13,7 +13,7 @@ from core.simulator.kubernetes.hooks import Streams
 from core.simulator.kubernetes.kubelet.images import has_shell, short_name
 from core.simulator.kubernetes.kubelet.mounts import Mounts
 from core.simulator.kubernetes.objects import Objects
-from core.simulator.kubernetes.shape import Object, stamp
+from core.simulator.kubernetes.shape import Object, format_time
 
 _SHELLS = ("sh", "bash", "ash", "dash")
 _DIRECTORIES = (
@@ -37,7 +37,7 @@ _WELCOME = "This container is simulated. Available commands: hostname, env, cat,
 
 
 @dataclass(frozen=True, slots=True)
-class Box:
+class ContainerContext:
     """A running container, as its commands see it."""
 
     pod: Object
@@ -54,20 +54,20 @@ class Box:
 
     def environment(self) -> dict[str, str]:
         """The container's environment variables."""
-        given = {variable["name"]: str(variable.get("value", "")) for variable in self.container.get("env") or ()}
-        return {"PATH": "/usr/local/bin:/usr/bin:/bin", "HOSTNAME": self.host, "HOME": "/root", **given}
+        declared = {variable["name"]: str(variable.get("value", "")) for variable in self.container.get("env") or ()}
+        return {"PATH": "/usr/local/bin:/usr/bin:/bin", "HOSTNAME": self.host, "HOME": "/root", **declared}
 
     def file(self, path: str) -> str | None:
         """The content of a file; None if it does not exist."""
         if (content := self.mounts.read(path)) is not None:
             return content.decode(errors="replace")
-        known = {
+        built_in = {
             "/etc/hostname": f"{self.host}\n",
             "/etc/hosts": f"127.0.0.1\tlocalhost\n{self.ip}\t{self.host}\n",
             "/etc/os-release": f'PRETTY_NAME="{short_name(self.container["image"])} (simulated)"\n',
             "/etc/resolv.conf": f"search {self._namespace}.svc.cluster.local svc.cluster.local cluster.local\n",
         }
-        return known.get(path) or dict(self._mounted()).get(path)
+        return built_in.get(path) or dict(self._mounted()).get(path)
 
     @property
     def _namespace(self) -> str:
@@ -82,11 +82,11 @@ class Box:
 
     def _contents(self, volume: Object) -> Iterator[tuple[str, str]]:
         if config := volume.get("configMap"):
-            found = self.objects.get("configmaps", self._namespace, config["name"]) or {}
-            yield from (found.get("data") or {}).items()
+            source = self.objects.get("configmaps", self._namespace, config["name"]) or {}
+            yield from (source.get("data") or {}).items()
         if secret := volume.get("secret"):
-            found = self.objects.get("secrets", self._namespace, secret["secretName"]) or {}
-            for name, encoded in (found.get("data") or {}).items():
+            source = self.objects.get("secrets", self._namespace, secret["secretName"]) or {}
+            for name, encoded in (source.get("data") or {}).items():
                 yield name, base64.b64decode(encoded).decode(errors="replace")
 
 
@@ -99,22 +99,22 @@ class CommandResult:
     err: str = ""
 
 
-async def serve(box: Box, command: Sequence[str], streams: Streams) -> int:
+async def serve(context: ContainerContext, command: Sequence[str], streams: Streams) -> int:
     """Run a command with its streams; a shell without a script, or with one that ends in a shell, reads stdin.
 
     Raises:
         ApiError: the program does not exist.
     """
-    if not has_shell(box.container["image"]):
+    if not has_shell(context.container["image"]):
         raise _no_program(command[0])
     name = command[0].rpartition("/")[2]
     if name in _SHELLS and (len(command) == 1 or _ends_in_shell(command[-1])):
-        return await _run_shell(box, streams)
+        return await _run_shell(context, streams)
     if command == ["cat"]:
         async for piece in streams.stdin:
             await streams.stdout(piece)
         return 0
-    result = run(box, command)
+    result = run(context, command)
     if result is None:
         raise _no_program(command[0], " (simulated containers have few programs)")
     await _write(streams, result)
@@ -134,20 +134,20 @@ def _ends_in_shell(script: str) -> bool:
     return last[:1] == ["exec"] and last[1:] in [[name] for name in _SHELLS]
 
 
-def run(box: Box, command: Sequence[str]) -> CommandResult | None:
+def run(context: ContainerContext, command: Sequence[str]) -> CommandResult | None:
     """Run a command; None if the program does not exist."""
     name, arguments = command[0].rpartition("/")[2], list(command[1:])
     if name in _SHELLS:
         script = arguments[-1] if arguments else ""
-        return _run_script(box, script)
-    known = _COMMANDS.get(name)
+        return _run_script(context, script)
+    implementation = _COMMANDS.get(name)
     try:
-        return known(box, arguments) if known else None
+        return implementation(context, arguments) if implementation else None
     except MachineError as error:
         return CommandResult(1, "", f"{name}: {error.filename}: {error.strerror}\n")
 
 
-async def _run_shell(box: Box, streams: Streams) -> int:
+async def _run_shell(context: ContainerContext, streams: Streams) -> int:
     prompt = b"# " if streams.tty else b""
     if streams.tty:
         await streams.stdout(_WELCOME.replace("\n", "\r\n").encode() + prompt)
@@ -157,7 +157,7 @@ async def _run_shell(box: Box, streams: Streams) -> int:
         if words[:1] == ["exit"]:
             return int(words[1]) if len(words) > 1 and words[1].isdigit() else status
         if words:
-            result = _run_script(box, line)
+            result = _run_script(context, line)
             status = result.status
             await _write(streams, result)
         if prompt:
@@ -188,7 +188,7 @@ async def _write(streams: Streams, result: CommandResult) -> None:
             await send((text.replace("\n", "\r\n") if streams.tty else text).encode())
 
 
-def _run_script(box: Box, script: str) -> CommandResult:
+def _run_script(context: ContainerContext, script: str) -> CommandResult:
     """Run simple commands one after another, with `>` and `>>`; there is no other shell syntax."""
     out, err, status = "", "", 0
     for statement in script.replace("&&", ";").split(";"):
@@ -198,23 +198,23 @@ def _run_script(box: Box, script: str) -> CommandResult:
             return CommandResult(2, out, f"{err}sh: syntax error: {error}\n")
         if not words:
             continue
-        values = box.environment()
+        values = context.environment()
         words = [values.get(word[1:], "") if word.startswith("$") else word for word in words]
-        result = _run_redirected(box, words)
+        result = _run_redirected(context, words)
         out, err, status = out + result.out, err + result.err, result.status
         if words[0] == "exit" or (status and "&&" in script):
             break
     return CommandResult(status, out, err)
 
 
-def _run_redirected(box: Box, words: list[str]) -> CommandResult:
+def _run_redirected(context: ContainerContext, words: list[str]) -> CommandResult:
     redirected = len(words) > 2 and words[-2] in (">", ">>")
-    result = run(box, words[:-2] if redirected else words) or CommandResult(127, "", f"sh: {words[0]}: not found\n")
+    result = run(context, words[:-2] if redirected else words) or CommandResult(127, "", f"sh: {words[0]}: not found\n")
     if not redirected:
         return result
     try:
         if words[-1] != "/dev/null":
-            box.mounts.write(words[-1], result.out.encode(), append=words[-2] == ">>")
+            context.mounts.write(words[-1], result.out.encode(), append=words[-2] == ">>")
     except MachineError as error:
         return CommandResult(1, "", f"sh: can't create {words[-1]}: {error.strerror}\n")
     return CommandResult(result.status, "", result.err)
@@ -224,69 +224,69 @@ def _paths(arguments: list[str]) -> list[str]:
     return [word for word in arguments if not word.startswith("-")]
 
 
-def _ls(box: Box, arguments: list[str]) -> CommandResult:
+def _ls(context: ContainerContext, arguments: list[str]) -> CommandResult:
     path = next(iter(_paths(arguments)), "/")
     names: Sequence[str] = _DIRECTORIES
-    if located := box.mounts.locate(path):
-        disk, place = located
-        if not disk.exists(place):
+    if located := context.mounts.locate(path):
+        disk, host_path = located
+        if not disk.exists(host_path):
             return CommandResult(1, "", f"ls: {path}: No such file or directory\n")
-        names = disk.listing(place) if disk.is_directory(place) else [path]
+        names = disk.listing(host_path) if disk.is_directory(host_path) else [path]
     return CommandResult(0, "".join(f"{name}\n" for name in names))
 
 
-def _mkdir(box: Box, arguments: list[str]) -> CommandResult:
-    for disk, place in map(box.mounts.writable, _paths(arguments)):
-        disk.mkdir(place)
+def _mkdir(context: ContainerContext, arguments: list[str]) -> CommandResult:
+    for disk, host_path in map(context.mounts.writable, _paths(arguments)):
+        disk.mkdir(host_path)
     return CommandResult()
 
 
-def _rm(box: Box, arguments: list[str]) -> CommandResult:
-    for disk, place in map(box.mounts.writable, _paths(arguments)):
-        disk.remove(place)
+def _rm(context: ContainerContext, arguments: list[str]) -> CommandResult:
+    for disk, host_path in map(context.mounts.writable, _paths(arguments)):
+        disk.remove(host_path)
     return CommandResult()
 
 
-def _cat(box: Box, paths: list[str]) -> CommandResult:
-    found = [(path, box.file(path)) for path in paths]
-    out = "".join(content for _, content in found if content is not None)
-    err = "".join(f"cat: {path}: No such file or directory\n" for path, content in found if content is None)
+def _cat(context: ContainerContext, paths: list[str]) -> CommandResult:
+    contents = [(path, context.file(path)) for path in paths]
+    out = "".join(content for _, content in contents if content is not None)
+    err = "".join(f"cat: {path}: No such file or directory\n" for path, content in contents if content is None)
     return CommandResult(1 if err else 0, out, err)
 
 
-def _exit(box: Box, arguments: list[str]) -> CommandResult:
+def _exit(context: ContainerContext, arguments: list[str]) -> CommandResult:
     return CommandResult(int(arguments[0]) if arguments and arguments[0].isdigit() else 0)
 
 
-def _ps(box: Box, arguments: list[str]) -> CommandResult:
-    words = [*(box.container.get("command") or ()), *(box.container.get("args") or ())]
-    program = shlex.join(words) or short_name(box.container["image"])
+def _ps(context: ContainerContext, arguments: list[str]) -> CommandResult:
+    words = [*(context.container.get("command") or ()), *(context.container.get("args") or ())]
+    program = shlex.join(words) or short_name(context.container["image"])
     return CommandResult(0, f"PID   USER     TIME  COMMAND\n    1 root      0:00 {program}\n")
 
 
-def _environment(box: Box, arguments: list[str]) -> CommandResult:
-    return CommandResult(0, "".join(f"{name}={value}\n" for name, value in box.environment().items()))
+def _environment(context: ContainerContext, arguments: list[str]) -> CommandResult:
+    return CommandResult(0, "".join(f"{name}={value}\n" for name, value in context.environment().items()))
 
 
-_COMMANDS: Mapping[str, Callable[[Box, list[str]], CommandResult]] = {
+_COMMANDS: Mapping[str, Callable[[ContainerContext, list[str]], CommandResult]] = {
     "cat": _cat,
-    "date": lambda box, arguments: CommandResult(0, f"{stamp(box.clock())}\n"),
-    "echo": lambda box, arguments: CommandResult(0, f"{' '.join(arguments)}\n"),
+    "date": lambda context, arguments: CommandResult(0, f"{format_time(context.clock())}\n"),
+    "echo": lambda context, arguments: CommandResult(0, f"{' '.join(arguments)}\n"),
     "env": _environment,
     "exit": _exit,
-    "false": lambda box, arguments: CommandResult(1),
-    "hostname": lambda box, arguments: CommandResult(0, f"{box.ip if '-i' in arguments else box.host}\n"),
-    "id": lambda box, arguments: CommandResult(0, "uid=0(root) gid=0(root) groups=0(root)\n"),
+    "false": lambda context, arguments: CommandResult(1),
+    "hostname": lambda context, arguments: CommandResult(0, f"{context.ip if '-i' in arguments else context.host}\n"),
+    "id": lambda context, arguments: CommandResult(0, "uid=0(root) gid=0(root) groups=0(root)\n"),
     "ls": _ls,
     "mkdir": _mkdir,
     "printenv": _environment,
     "ps": _ps,
-    "pwd": lambda box, arguments: CommandResult(0, "/\n"),
+    "pwd": lambda context, arguments: CommandResult(0, "/\n"),
     "rm": _rm,
-    "sync": lambda box, arguments: CommandResult(),
-    "true": lambda box, arguments: CommandResult(),
-    "uname": lambda box, arguments: CommandResult(
-        0, "Linux\n" if not arguments else f"Linux {box.host} simulated x86_64 GNU/Linux\n"
+    "sync": lambda context, arguments: CommandResult(),
+    "true": lambda context, arguments: CommandResult(),
+    "uname": lambda context, arguments: CommandResult(
+        0, "Linux\n" if not arguments else f"Linux {context.host} simulated x86_64 GNU/Linux\n"
     ),
-    "whoami": lambda box, arguments: CommandResult(0, "root\n"),
+    "whoami": lambda context, arguments: CommandResult(0, "root\n"),
 }

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from core.simulator.kubernetes.kubelet.images import image_id
 from core.simulator.kubernetes.kubelet.life import spec_of
 from core.simulator.kubernetes.kubelet.runs import ContainerRun, Ended, PodRun, container_id
-from core.simulator.kubernetes.shape import Object, stamp, with_condition
+from core.simulator.kubernetes.shape import Object, format_time, with_condition
 
 
 def pod_status(run: PodRun, pod: Object, node_address: str, now: float) -> Object:
@@ -18,18 +18,18 @@ def pod_status(run: PodRun, pod: Object, node_address: str, now: float) -> Objec
     old: Object = pod.get("status") or {}
     phase = phase_of(run, pod)
     status = {**old, "phase": phase, "hostIP": node_address, "hostIPs": [{"ip": node_address}]}
-    status.setdefault("startTime", stamp(run.began))
+    status.setdefault("startTime", format_time(run.began))
     if run.stage != "sandbox":
         status |= {"podIP": run.ip, "podIPs": [{"ip": run.ip}]}
     status["conditions"] = _conditions(run, pod, phase, now)
     for field, kinds in _FIELDS:
-        found = [
+        statuses = [
             container_status(run, container, spec_of(pod, container.name))
             for container in run.containers
             if container.kind in kinds
         ]
-        if found:
-            status[field] = found
+        if statuses:
+            status[field] = statuses
     return status
 
 
@@ -65,31 +65,31 @@ def _has_started(container: ContainerRun) -> bool:
 
 
 def _conditions(run: PodRun, pod: Object, phase: str, now: float) -> list[Object]:
-    main = [condition for condition in run.containers if condition.kind == "main"]
-    serving = [condition for condition in run.containers if condition.kind in ("sidecar", "main")]
+    main = [container for container in run.containers if container.kind == "main"]
+    serving = [container for container in run.containers if container.kind in ("sidecar", "main")]
     initialised = all(
-        condition.succeeded or condition.state == "running"
-        for condition in run.containers
-        if condition.kind in ("init", "sidecar")
+        container.succeeded or container.state == "running"
+        for container in run.containers
+        if container.kind in ("init", "sidecar")
     )
-    unready = [condition.name for condition in serving if not condition.ready]
+    unready = [container.name for container in serving if not container.ready]
     finished = phase in ("Succeeded", "Failed")
     readiness = _readiness(unready, finished)
-    wanted = [
+    desired = [
         {"type": "PodReadyToStartContainers", "status": _bool_text(run.stage == "running" and not finished)},
-        _initialised(initialised or any(condition.state == "running" for condition in main), run),
+        _initialised(initialised or any(container.state == "running" for container in main), run),
         {"type": "Ready", **readiness},
         {"type": "ContainersReady", **readiness},
         {"type": "PodScheduled", "status": "True"},
     ]
     conditions = (pod.get("status") or {}).get("conditions") or []
-    for condition in wanted:
+    for condition in desired:
         conditions = with_condition(conditions, condition, now)
     return conditions
 
 
-def _initialised(done: bool, run: PodRun) -> Object:
-    if done:
+def _initialised(complete: bool, run: PodRun) -> Object:
+    if complete:
         return {"type": "Initialized", "status": "True"}
     names = [container.name for container in run.containers if container.kind == "init" and not container.succeeded]
     message = f"containers with incomplete status: [{' '.join(names)}]"
@@ -112,7 +112,7 @@ def _bool_text(value: bool) -> str:
 def container_status(run: PodRun, container: ContainerRun, spec: Object) -> Object:
     """The status of one container."""
     has_run = container.state == "running" or container.end is not None
-    found: Object = {
+    status: Object = {
         "name": container.name,
         "image": spec["image"],
         "imageID": image_id(spec["image"]) if has_run else "",
@@ -123,15 +123,15 @@ def container_status(run: PodRun, container: ContainerRun, spec: Object) -> Obje
         "lastState": {"terminated": _terminated_state(run, container.name, container.last)} if container.last else {},
     }
     if container.state == "waiting" and container.end is not None:
-        found["lastState"] = {"terminated": _terminated_state(run, container.name, container.end)}
+        status["lastState"] = {"terminated": _terminated_state(run, container.name, container.end)}
     if has_run:
-        found["containerID"] = f"containerd://{container_id(run.uid, container.name, container.attempt)}"
-    return found
+        status["containerID"] = f"containerd://{container_id(run.uid, container.name, container.attempt)}"
+    return status
 
 
 def _state(run: PodRun, container: ContainerRun) -> Object:
     if container.state == "running":
-        return {"running": {"startedAt": stamp(container.started)}}
+        return {"running": {"startedAt": format_time(container.started)}}
     if container.state == "ended" and container.end is not None:
         return {"terminated": _terminated_state(run, container.name, container.end)}
     return {"waiting": {"reason": container.reason} | ({"message": container.message} if container.message else {})}
@@ -141,7 +141,7 @@ def _terminated_state(run: PodRun, name: str, end: Ended) -> Object:
     return {
         "exitCode": end.exit_code,
         "reason": end.reason,
-        "startedAt": stamp(end.started),
-        "finishedAt": stamp(end.finished),
+        "startedAt": format_time(end.started),
+        "finishedAt": format_time(end.finished),
         "containerID": f"containerd://{container_id(run.uid, name, end.attempt)}",
     }

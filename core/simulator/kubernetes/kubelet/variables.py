@@ -17,33 +17,33 @@ _SOURCES = {"configMap": "configmaps", "secret": "secrets"}
 
 def expand(text: str, variables: Mapping[str, str]) -> str:
     """A text with `$$` as `$`, and `$(NAME)` as the variable's value; an unknown reference is copied whole."""
-    done, rest = "", text
+    expanded, rest = "", text
     while "$" in rest:
         before, _, rest = rest.partition("$")
-        done += before
+        expanded += before
         if rest.startswith("(") and ")" in rest:
             name, _, rest = rest[1:].partition(")")
-            done += variables.get(name, f"$({name})")
+            expanded += variables.get(name, f"$({name})")
         else:
-            done, rest = f"{done}$", rest.removeprefix("$")
-    return done + rest
+            expanded, rest = f"{expanded}$", rest.removeprefix("$")
+    return expanded + rest
 
 
 def as_started(pod: Object, container: Object, objects: Objects) -> Object:
-    """A container's specification with the variables and words that its process has."""
+    """A container's specification with its variables, command and arguments expanded."""
     namespace = pod["metadata"]["namespace"]
     links = dict(_service_links(pod, objects))
-    own = {
+    declared = {
         f"{source.get('prefix', '')}{key}": value
         for source in container.get("envFrom") or ()
         for key, value in _data(source, "Ref", namespace, objects).items()
     }
     for variable in container.get("env") or ():
         source = variable.get("valueFrom")
-        own[variable["name"]] = (
-            _value(source, pod, objects) if source else expand(variable.get("value", ""), links | own)
+        declared[variable["name"]] = (
+            _value(source, pod, objects) if source else expand(variable.get("value", ""), links | declared)
         )
-    variables = links | own
+    variables = links | declared
     words = {part: [expand(word, variables) for word in container.get(part) or ()] for part in ("command", "args")}
     return container | words | {"env": [{"name": name, "value": value} for name, value in variables.items()]}
 
@@ -68,11 +68,11 @@ def _data(source: Object, suffix: str, namespace: str, objects: Objects) -> dict
 
 
 def _service_links(pod: Object, objects: Objects) -> Iterator[tuple[str, str]]:
-    """Host and first port of the API's Service and those beside the pod; the forms for Docker's links are left out."""
-    beside = (
+    """Host and first port of the API's Service and those in the pod's namespace, without Docker's link variables."""
+    neighbours = (
         objects.list("services", pod["metadata"]["namespace"]) if pod["spec"].get("enableServiceLinks", True) else []
     )
-    for service in filter(None, (objects.get("services", "default", "kubernetes"), *beside)):
+    for service in filter(None, (objects.get("services", "default", "kubernetes"), *neighbours)):
         name, spec = service["metadata"]["name"].upper().replace("-", "_"), service["spec"]
         if spec.get("clusterIP", "None") not in ("None", ""):
             yield f"{name}_SERVICE_HOST", spec["clusterIP"]

@@ -15,9 +15,9 @@ from core.simulator.machine.files import Files
 def set_up_volumes(pod: Object, objects: Objects, disk: Files | None) -> str:
     """Create the missing directories of claims. Returns why a volume cannot be mounted, in the kubelet's words."""
     namespace = pod["metadata"]["namespace"]
-    for volume, resource, word, name in _required_objects(pod):
+    for volume, resource, kind, name in _required_objects(pod):
         if objects.raw(resource, namespace, name) is None:
-            return f'MountVolume.SetUp failed for volume "{volume}" : {word} "{name}" not found'
+            return f'MountVolume.SetUp failed for volume "{volume}" : {kind} "{name}" not found'
     for claim in claims_of(pod["spec"]):
         bound = _bound_volume(objects, namespace, claim)
         if bound is None:
@@ -28,7 +28,7 @@ def set_up_volumes(pod: Object, objects: Objects, disk: Files | None) -> str:
 
 
 def mounts_of(pod: Object, container: Object, objects: Objects) -> Iterator[Mount]:
-    """The mounts of a container that lead to its node's disk."""
+    """The mounts of a container that are backed by its node's disk."""
     volumes = {volume["name"]: volume for volume in pod["spec"].get("volumes") or ()}
     for mount in container.get("volumeMounts") or ():
         source = volumes.get(mount["name"], {})

@@ -22,8 +22,7 @@ from core.simulator.kubernetes.patching.field_sets import (
     without,
 )
 from core.simulator.kubernetes.patching.list_keys import SETS, apply_keys, key_value
-
-Object = dict[str, Any]
+from core.simulator.kubernetes.shape import Object
 
 _MISSING = object()
 
@@ -35,31 +34,34 @@ def apply_manifest(live: Object | None, manifest: Object, *, manager: str, force
         ApiError: 409, other managers set different values and `force` is not set.
     """
     entries: list[Object] = list((live or {}).get("metadata", {}).get("managedFields") or ())
-    fresh = fields_of(manifest)
-    others = [each for each in entries if each["manager"] != manager]
+    applied_fields = fields_of(manifest)
+    others = [managed for managed in entries if managed["manager"] != manager]
     if live is not None:
-        others = _resolve_conflicts(live, manifest, fresh, others, force)
+        others = _resolve_conflicts(live, manifest, applied_fields, others, force)
     merged = _merge(live or {}, manifest, "")
-    former: Fields = next((each["fieldsV1"] for each in entries if each["manager"] == manager), {})
-    for path in _abandoned_paths(former, fresh, others):
+    former: Fields = next((managed["fieldsV1"] for managed in entries if managed["manager"] == manager), {})
+    for path in _abandoned_paths(former, applied_fields, others):
         _remove(merged, path)
     entry = {"manager": manager, "operation": "Apply", "apiVersion": manifest.get("apiVersion", ""), "time": at}
-    own = entry | {"fieldsType": "FieldsV1", "fieldsV1": fresh}
-    known = next((each for each in entries if each["manager"] == manager and each["fieldsV1"] == fresh), own)
-    merged["metadata"] = merged.get("metadata", {}) | {"managedFields": [*others, known]}
+    new_entry = entry | {"fieldsType": "FieldsV1", "fieldsV1": applied_fields}
+    recorded = next(
+        (managed for managed in entries if managed["manager"] == manager and managed["fieldsV1"] == applied_fields),
+        new_entry,
+    )
+    merged["metadata"] = merged.get("metadata", {}) | {"managedFields": [*others, recorded]}
     return merged
 
 
 def _resolve_conflicts(
-    live: Object, manifest: Object, fresh: Fields, others: list[Object], force: bool
+    live: Object, manifest: Object, applied_fields: Fields, others: list[Object], force: bool
 ) -> list[Object]:
     """The other managers' entries, without the fields that this manager takes over."""
-    clashes = {path for path in leaves(fresh) if _at(live, path) != _at(manifest, path)}
-    owners = [(each["manager"], clashes & set(leaves(each["fieldsV1"]))) for each in others]
+    clashes = {path for path in leaves(applied_fields) if _at(live, path) != _at(manifest, path)}
+    owners = [(entry["manager"], clashes & set(leaves(entry["fieldsV1"]))) for entry in others]
     if any(paths for _, paths in owners) and not force:
         raise _conflict(owners)
-    rest = [each | {"fieldsV1": without(each["fieldsV1"], clashes)} for each in others]
-    return [each for each in rest if each["fieldsV1"]]
+    rest = [entry | {"fieldsV1": without(entry["fieldsV1"], clashes)} for entry in others]
+    return [entry for entry in rest if entry["fieldsV1"]]
 
 
 def _conflict(owners: Iterable[tuple[str, set[Path]]]) -> ApiError:
@@ -73,46 +75,51 @@ def _conflict(owners: Iterable[tuple[str, set[Path]]]) -> ApiError:
     return ApiError(409, "Conflict", f"Apply failed with {count}: {listed}", details={"causes": causes})
 
 
-def _abandoned_paths(former: Fields, fresh: Fields, others: list[Object]) -> list[Path]:
-    sets = [fresh, *(each["fieldsV1"] for each in others)]
-    gone = [path for path in leaves(former) if not any(contains_path(each, path) for each in sets)]
+def _abandoned_paths(former: Fields, applied_fields: Fields, others: list[Object]) -> list[Path]:
+    sets = [applied_fields, *(entry["fieldsV1"] for entry in others)]
+    abandoned = [path for path in leaves(former) if not any(contains_path(fields, path) for fields in sets)]
     # Remove whole elements first: without their keys they could not be found later.
-    return sorted(gone, key=lambda path: (path[-1] != SELF, len(path)))
+    return sorted(abandoned, key=lambda path: (path[-1] != SELF, len(path)))
 
 
-def _merge(live: Any, wanted: Any, parent: str) -> Object:
-    result: Object = dict(live) if isinstance(live, dict) else {}
-    for key, value in wanted.items():
+def _merge(live: Any, applied: Any, parent: str) -> Object:
+    merged: Object = dict(live) if isinstance(live, dict) else {}
+    for key, value in applied.items():
         if value is None:
             continue
         if isinstance(value, dict):
-            result[key] = _merge(result.get(key), value, key)
+            merged[key] = _merge(merged.get(key), value, key)
         elif isinstance(value, list):
-            result[key] = _merge_list(result.get(key), value, parent, key)
+            merged[key] = _merge_list(merged.get(key), value, parent, key)
         else:
-            result[key] = value
-    return result
+            merged[key] = value
+    return merged
 
 
-def _merge_list(live: Any, wanted: list[Any], parent: str, name: str) -> list[Any]:
+def _merge_list(live: Any, applied: list[Any], parent: str, name: str) -> list[Any]:
     existing = live if isinstance(live, list) else []
     keys = apply_keys(parent, name)
-    if keys and all(isinstance(each, dict) for each in [*existing, *wanted]):
-        known = {element_name(each, keys): each for each in existing}
-        merged = {element_name(each, keys): each for each in wanted}
-        merged = {found: _merge(known.get(found), each, name) for found, each in merged.items()}
-        return [*merged.values(), *(each for found, each in known.items() if found not in merged)]
+    if keys and all(isinstance(element, dict) for element in [*existing, *applied]):
+        existing_by_name = {element_name(element, keys): element for element in existing}
+        merged = {element_name(element, keys): element for element in applied}
+        merged = {
+            identity: _merge(existing_by_name.get(identity), element, name) for identity, element in merged.items()
+        }
+        return [
+            *merged.values(),
+            *(element for identity, element in existing_by_name.items() if identity not in merged),
+        ]
     if name in SETS:
-        return [*wanted, *(each for each in existing if each not in wanted)]
-    return wanted
+        return [*applied, *(element for element in existing if element not in applied)]
+    return applied
 
 
 def _at(obj: Any, path: Path) -> Any:
     for step in path:
-        found = _step(obj, step)
-        if found is _MISSING:
+        child = _step(obj, step)
+        if child is _MISSING:
             return None
-        obj = found
+        obj = child
     return obj
 
 
@@ -129,24 +136,24 @@ def _step(obj: Any, step: str) -> Any:
 def _index(items: Any, kind: str, name: str) -> int | None:
     if kind == "f":
         return None
-    wanted = json.loads(name)
-    for index, each in enumerate(items if isinstance(items, list) else ()):
-        if kind == "v" and each == wanted:
+    identity = json.loads(name)
+    for index, element in enumerate(items if isinstance(items, list) else ()):
+        if kind == "v" and element == identity:
             return index
         if (
             kind == "k"
-            and isinstance(each, dict)
-            and all(key_value(each, key) == value for key, value in wanted.items())
+            and isinstance(element, dict)
+            and all(key_value(element, key) == value for key, value in identity.items())
         ):
             return index
     return None
 
 
 def _remove(obj: Any, path: Path) -> None:
-    *way, last = path
+    *parents, last = path
     if last == SELF:
-        *way, last = way
-    for step in way:
+        *parents, last = parents
+    for step in parents:
         obj = _step(obj, step)
     kind, _, name = last.partition(":")
     if isinstance(obj, dict):

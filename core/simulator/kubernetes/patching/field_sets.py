@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from core.simulator.kubernetes.patching.list_keys import SETS, apply_keys, key_value
+from core.simulator.kubernetes.shape import Object
 
-Object = dict[str, Any]
 Fields = dict[str, Any]
 Path = tuple[str, ...]
 
@@ -33,10 +33,12 @@ _UNOWNED_METADATA = {
 
 def fields_of(obj: Object) -> Fields:
     """The set of fields in an applied manifest."""
-    own = {key: value for key, value in obj.items() if key not in _UNOWNED}
-    own["metadata"] = {key: value for key, value in (obj.get("metadata") or {}).items() if key not in _UNOWNED_METADATA}
-    found = _of_map(own, "")
-    return {key: value for key, value in found.items() if value or key != "f:metadata"}
+    ownable = {key: value for key, value in obj.items() if key not in _UNOWNED}
+    ownable["metadata"] = {
+        key: value for key, value in (obj.get("metadata") or {}).items() if key not in _UNOWNED_METADATA
+    }
+    fields = _of_map(ownable, "")
+    return {key: value for key, value in fields.items() if value or key != "f:metadata"}
 
 
 def element_name(element: Object, keys: tuple[str, ...]) -> str:
@@ -55,11 +57,11 @@ def leaves(fields: Fields, path: Path = ()) -> Iterator[Path]:
 
 def contains_path(fields: Fields, path: Path) -> bool:
     """Whether a set contains a path, as a leaf or as a parent of one."""
-    found: Any = fields
+    subtree: Any = fields
     for name in path:
-        if not isinstance(found, dict) or name not in found:
+        if not isinstance(subtree, dict) or name not in subtree:
             return False
-        found = found[name]
+        subtree = subtree[name]
     return True
 
 
@@ -84,8 +86,8 @@ def _of_value(value: Any, parent: str, name: str) -> Fields:
     if isinstance(value, dict):
         return _of_map(value, name)
     keys = apply_keys(parent, name)
-    if keys and isinstance(value, list) and all(isinstance(each, dict) for each in value):
-        return {element_name(each, keys): {SELF: {}} | _of_map(each, name) for each in value}
+    if keys and isinstance(value, list) and all(isinstance(element, dict) for element in value):
+        return {element_name(element, keys): {SELF: {}} | _of_map(element, name) for element in value}
     if name in SETS and isinstance(value, list):
-        return {f"v:{json.dumps(each)}": {} for each in value}
+        return {f"v:{json.dumps(element)}": {} for element in value}
     return {}

@@ -5,11 +5,10 @@ from __future__ import annotations
 from typing import Any
 
 from core.simulator.kubernetes.errors import ApiError, bad_request
-
-Object = dict[str, Any]
+from core.simulator.kubernetes.shape import Object
 
 # The limit protects the server from excessive work (k8s.io/apiserver: maxJSONPatchOperations).
-_MOST_OPERATIONS = 10_000
+_MAX_OPERATIONS = 10_000
 
 
 def merge_patch(target: Any, patch: Any) -> Any:
@@ -34,11 +33,11 @@ def apply_json_patch(target: Object, operations: Any) -> Any:
     import jsonpatch
     import jsonpointer
 
-    if not isinstance(operations, list) or not all(isinstance(each, dict) for each in operations):
+    if not isinstance(operations, list) or not all(isinstance(operation, dict) for operation in operations):
         raise bad_request("error decoding patch: a JSON patch is a list of operations")
-    if len(operations) > _MOST_OPERATIONS:
+    if len(operations) > _MAX_OPERATIONS:
         raise ApiError(
-            413, "RequestEntityTooLarge", f"the allowed maximum operations in a JSON patch is {_MOST_OPERATIONS}"
+            413, "RequestEntityTooLarge", f"the allowed maximum operations in a JSON patch is {_MAX_OPERATIONS}"
         )
     try:
         return jsonpatch.JsonPatch(operations).apply(target)

@@ -10,8 +10,7 @@ from core.simulator.kubernetes.errors import bad_request, unsupported
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.patching.merge import apply_json_patch, merge_patch
 from core.simulator.kubernetes.patching.strategic import apply_strategic_patch
-
-Object = dict[str, Any]
+from core.simulator.kubernetes.shape import Object
 
 JSON_PATCH = "application/json-patch+json"
 MERGE_PATCH = "application/merge-patch+json"
@@ -28,7 +27,7 @@ def apply_patch(kind: Kind, live: Object, media: str, body: bytes) -> Object:
         ApiError: 400, 415 or 422, the patch is invalid or cannot be applied to the object.
     """
     if media not in _ACCEPTED[:3] or (kind.custom and media == STRATEGIC_PATCH):
-        raise unsupported(media, [each for each in _ACCEPTED if not kind.custom or each != STRATEGIC_PATCH])
+        raise unsupported(media, [accepted for accepted in _ACCEPTED if not kind.custom or accepted != STRATEGIC_PATCH])
     try:
         patch = msgspec.json.decode(body)
     except (msgspec.MsgspecError, RecursionError) as error:

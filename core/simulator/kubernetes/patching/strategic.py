@@ -10,8 +10,7 @@ from typing import Any
 
 from core.simulator.kubernetes.errors import bad_request
 from core.simulator.kubernetes.patching.list_keys import SETS, merge_key
-
-Object = dict[str, Any]
+from core.simulator.kubernetes.shape import Object
 
 _DIRECTIVE = "$patch"
 _RETAIN = "$retainKeys"
@@ -31,7 +30,7 @@ def apply_strategic_patch(target: Object, patch: Any) -> Object:
 
 
 def _merge_map(target: Any, patch: Object, parent: str) -> Object:
-    result = dict(target) if isinstance(target, dict) else {}
+    merged = dict(target) if isinstance(target, dict) else {}
     directive = patch.get(_DIRECTIVE)
     if directive == "replace":
         return {
@@ -43,70 +42,76 @@ def _merge_map(target: Any, patch: Object, parent: str) -> Object:
         return {}
     if directive not in (None, "merge"):
         raise bad_request(f"unknown patch type found: {directive}")
-    result = _retain_keys(result, patch)
+    merged = _retain_keys(merged, patch)
     for key, value in patch.items():
         if not key.startswith("$"):
-            _merge_field(result, key, value, parent, patch)
-    _remove_values(result, patch)
-    _order_untouched(result, patch, parent)
-    return result
+            _merge_field(merged, key, value, parent, patch)
+    _remove_values(merged, patch)
+    _order_untouched(merged, patch, parent)
+    return merged
 
 
-def _merge_field(result: Object, key: str, value: Any, parent: str, patch: Object) -> None:
+def _merge_field(merged: Object, key: str, value: Any, parent: str, patch: Object) -> None:
     if value is None:
-        result.pop(key, None)
+        merged.pop(key, None)
     elif isinstance(value, dict):
-        result[key] = _merge_map(result.get(key), value, key)
+        merged[key] = _merge_map(merged.get(key), value, key)
     elif isinstance(value, list):
-        result[key] = _merge_list(result.get(key), value, parent, key, _order(patch, key))
+        merged[key] = _merge_list(merged.get(key), value, parent, key, _order(patch, key))
     else:
-        result[key] = value
+        merged[key] = value
 
 
 def _merge_list(old: Any, patch: list[Any], parent: str, name: str, order: Sequence[Any]) -> list[Any]:
     existing = old if isinstance(old, list) else []
     key = merge_key(parent, name)
-    if key and all(isinstance(each, dict) for each in [*existing, *patch]):
+    if key and all(isinstance(element, dict) for element in [*existing, *patch]):
         return _merge_elements(existing, patch, key, name, order)
     if name in SETS:
-        united = [*existing, *(each for each in patch if each not in existing)]
-        return _sort_elements(united, order, lambda each: each)
-    return [_without_directives(each) for each in patch]
+        united = [*existing, *(element for element in patch if element not in existing)]
+        return _sort_elements(united, order, lambda element: element)
+    return [_without_directives(element) for element in patch]
 
 
 def _merge_elements(
     existing: list[Object], patch: list[Object], key: str, name: str, order: Sequence[Any]
 ) -> list[Object]:
-    if any(each.get(_DIRECTIVE) == "replace" for each in patch):
-        return [_without_directives(each) for each in patch if each.get(_DIRECTIVE) != "replace" or len(each) > 1]
-    result = list(existing)
+    if any(candidate.get(_DIRECTIVE) == "replace" for candidate in patch):
+        return [
+            _without_directives(candidate)
+            for candidate in patch
+            if candidate.get(_DIRECTIVE) != "replace" or len(candidate) > 1
+        ]
+    merged = list(existing)
     for element in patch:
         if key not in element:
             raise bad_request(f"map: {element} does not contain declared merge key: {key}")
-        place = next((index for index, each in enumerate(result) if each.get(key) == element[key]), None)
-        _merge_element(result, place, element, name)
+        position = next((index for index, candidate in enumerate(merged) if candidate.get(key) == element[key]), None)
+        _merge_element(merged, position, element, name)
     # Without an explicit order, the elements' order in the patch counts.
-    named = [each.get(key) for each in order or patch if isinstance(each, dict)]
-    return _sort_elements(result, named, lambda each: each.get(key))
+    named = [candidate.get(key) for candidate in order or patch if isinstance(candidate, dict)]
+    return _sort_elements(merged, named, lambda candidate: candidate.get(key))
 
 
-def _merge_element(result: list[Object], place: int | None, element: Object, name: str) -> None:
+def _merge_element(merged: list[Object], position: int | None, element: Object, name: str) -> None:
     if element.get(_DIRECTIVE) == "delete":
-        if place is not None:
-            del result[place]
-    elif place is None:
-        result.append(_merge_map({}, element, name))
+        if position is not None:
+            del merged[position]
+    elif position is None:
+        merged.append(_merge_map({}, element, name))
     else:
-        result[place] = _merge_map(result[place], element, name)
+        merged[position] = _merge_map(merged[position], element, name)
 
 
 def _sort_elements(items: list[Any], order: Sequence[Any], key: Callable[[Any], Any]) -> list[Any]:
-    """Sort the items named in `order` among their places; all others keep theirs, as on the real server."""
+    """Sort the items named in `order` among their positions; all others keep theirs, as on the real server."""
     if not order:
         return items
-    named = sorted((each for each in items if key(each) in order), key=lambda each: list(order).index(key(each)))
-    places = iter(named)
-    return [next(places) if key(each) in order else each for each in items]
+    named = sorted(
+        (element for element in items if key(element) in order), key=lambda element: list(order).index(key(element))
+    )
+    ordered = iter(named)
+    return [next(ordered) if key(element) in order else element for element in items]
 
 
 def _order(patch: Object, key: str) -> Sequence[Any]:
@@ -116,39 +121,39 @@ def _order(patch: Object, key: str) -> Sequence[Any]:
     return order
 
 
-def _order_untouched(result: Object, patch: Object, parent: str) -> None:
+def _order_untouched(merged: Object, patch: Object, parent: str) -> None:
     """Reorder lists for which the patch contains only an order."""
     for directive in patch:
         name = directive.removeprefix(_ORDER)
-        if name != directive and name not in patch and isinstance(result.get(name), list):
-            result[name] = _merge_list(result[name], [], parent, name, _order(patch, name))
+        if name != directive and name not in patch and isinstance(merged.get(name), list):
+            merged[name] = _merge_list(merged[name], [], parent, name, _order(patch, name))
 
 
-def _remove_values(result: Object, patch: Object) -> None:
+def _remove_values(merged: Object, patch: Object) -> None:
     for directive, values in patch.items():
         name = directive.removeprefix(_DELETE)
-        if name == directive or not isinstance(result.get(name), list):
+        if name == directive or not isinstance(merged.get(name), list):
             continue
         if not isinstance(values, list):
             raise bad_request(f"{directive} is not a list")
-        result[name] = [each for each in result[name] if each not in values]
+        merged[name] = [element for element in merged[name] if element not in values]
 
 
-def _retain_keys(result: Object, patch: Object) -> Object:
+def _retain_keys(merged: Object, patch: Object) -> Object:
     keys = patch.get(_RETAIN)
     if keys is None:
-        return result
+        return merged
     if not isinstance(keys, list):
         raise bad_request(f"{_RETAIN} is not a list")
-    return {key: value for key, value in result.items() if key in keys}
+    return {key: value for key, value in merged.items() if key in keys}
 
 
 def _without_directives(value: Any) -> Any:
     """A value without directives and nulls, for fields with no existing value to merge with."""
     if isinstance(value, dict):
         return {
-            key: _without_directives(each)
-            for key, each in value.items()
-            if not key.startswith("$") and each is not None
+            key: _without_directives(element)
+            for key, element in value.items()
+            if not key.startswith("$") and element is not None
         }
-    return [_without_directives(each) for each in value] if isinstance(value, list) else value
+    return [_without_directives(element) for element in value] if isinstance(value, list) else value

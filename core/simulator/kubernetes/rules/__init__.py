@@ -1,1 +1,1 @@
-"""Validation of objects: shapes define the types of fields, rules check their values."""
+"""Validation of objects: schemas define the types of fields, rules check their values."""

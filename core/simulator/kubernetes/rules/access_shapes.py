@@ -1,4 +1,4 @@
-"""The shapes of access control objects.
+"""The schemas of access control objects.
 
 Source: k8s.io/api.
 """
@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import msgspec
 
-from core.simulator.kubernetes.rules.pod_shapes import Anything, Condition, Metadata, Shape
+from core.simulator.kubernetes.rules.pod_shapes import AnyObject, Condition, Metadata, Schema
 from core.simulator.kubernetes.rules.workload_shapes import LabelSelector
 
 
-class Rule(Shape):
+class Rule(Schema):
     """A rule of a role."""
 
     verbs: list[str]
@@ -21,13 +21,13 @@ class Rule(Shape):
     non_resource_u_r_ls: list[str] = msgspec.field(default_factory=list, name="nonResourceURLs")
 
 
-class Aggregation(Shape):
+class Aggregation(Schema):
     """The roles that are aggregated into a role."""
 
     cluster_role_selectors: list[LabelSelector] | None = None
 
 
-class Role(Shape):
+class Role(Schema):
     """A Role or ClusterRole."""
 
     metadata: Metadata
@@ -35,7 +35,7 @@ class Role(Shape):
     aggregation_rule: Aggregation | None = None
 
 
-class RoleReference(Shape):
+class RoleReference(Schema):
     """The role in a binding."""
 
     kind: str
@@ -43,7 +43,7 @@ class RoleReference(Shape):
     api_group: str = ""
 
 
-class Subject(Shape):
+class Subject(Schema):
     """A user, group or service account in a binding."""
 
     kind: str
@@ -52,7 +52,7 @@ class Subject(Shape):
     api_group: str = ""
 
 
-class Binding(Shape):
+class Binding(Schema):
     """A RoleBinding or ClusterRoleBinding."""
 
     metadata: Metadata
@@ -60,16 +60,16 @@ class Binding(Shape):
     subjects: list[Subject] | None = None
 
 
-class SigningStatus(Shape):
+class SigningStatus(Schema):
     """A CertificateSigningRequest's status."""
 
     conditions: list[Condition] | None = None
     certificate: str = ""
 
 
-class SigningRequest(Shape):
+class SigningRequest(Schema):
     """A CertificateSigningRequest."""
 
     metadata: Metadata
-    spec: Anything
+    spec: AnyObject
     status: SigningStatus | None = None

@@ -1,4 +1,4 @@
-"""The shapes of nodes, namespaces, storage, events and custom kinds.
+"""The schemas of nodes, namespaces, storage, events and custom kinds.
 
 Source: k8s.io/api.
 """
@@ -7,35 +7,35 @@ from __future__ import annotations
 
 import msgspec
 
-from core.simulator.kubernetes.rules.pod_shapes import Anything, Condition, Metadata, Quantities, Shape, Texts
+from core.simulator.kubernetes.rules.pod_shapes import AnyObject, Condition, Metadata, Quantities, Schema, StringMap
 
 
-class NodeSpec(Shape):
+class NodeSpec(Schema):
     """A node's spec."""
 
     unschedulable: bool = False
-    taints: list[Texts] | None = None
+    taints: list[StringMap] | None = None
     pod_c_i_d_r: str = msgspec.field(default="", name="podCIDR")
 
 
-class Address(Shape):
+class Address(Schema):
     """A node's address."""
 
     type: str
     address: str
 
 
-class NodeStatus(Shape):
+class NodeStatus(Schema):
     """A node's status."""
 
     conditions: list[Condition] | None = None
     addresses: list[Address] | None = None
     capacity: Quantities | None = None
     allocatable: Quantities | None = None
-    node_info: Anything | None = None
+    node_info: AnyObject | None = None
 
 
-class Node(Shape):
+class Node(Schema):
     """A node."""
 
     metadata: Metadata
@@ -43,7 +43,7 @@ class Node(Shape):
     status: NodeStatus | None = None
 
 
-class PhaseStatus(Shape):
+class PhaseStatus(Schema):
     """A status with a phase."""
 
     phase: str = ""
@@ -52,13 +52,13 @@ class PhaseStatus(Shape):
     access_modes: list[str] | None = None
 
 
-class NamespaceSpec(Shape):
+class NamespaceSpec(Schema):
     """A namespace's spec."""
 
     finalizers: list[str] | None = None
 
 
-class Namespace(Shape):
+class Namespace(Schema):
     """A namespace."""
 
     metadata: Metadata
@@ -66,7 +66,7 @@ class Namespace(Shape):
     status: PhaseStatus | None = None
 
 
-class Reference(Shape):
+class Reference(Schema):
     """A reference to an object."""
 
     kind: str = ""
@@ -74,7 +74,7 @@ class Reference(Shape):
     name: str = ""
 
 
-class StorageSpec(Shape):
+class StorageSpec(Schema):
     """The spec of a PersistentVolume or its claim."""
 
     access_modes: list[str] | None = None
@@ -82,7 +82,7 @@ class StorageSpec(Shape):
     claim_ref: Reference | None = None
 
 
-class Storage(Shape):
+class Storage(Schema):
     """A PersistentVolume or its claim."""
 
     metadata: Metadata
@@ -90,21 +90,21 @@ class Storage(Shape):
     status: PhaseStatus | None = None
 
 
-class ConfigMap(Shape):
+class ConfigMap(Schema):
     """A ConfigMap."""
 
     metadata: Metadata
-    data: Texts | None = None
-    binary_data: Texts | None = None
+    data: StringMap | None = None
+    binary_data: StringMap | None = None
     immutable: bool = False
 
 
-class Secret(Shape):
+class Secret(Schema):
     """A Secret."""
 
     metadata: Metadata
-    data: Texts | None = None
-    string_data: Texts | None = None
+    data: StringMap | None = None
+    string_data: StringMap | None = None
     type: str = "Opaque"
     immutable: bool = False
 
@@ -116,19 +116,19 @@ class Involved(Reference):
     field_path: str = ""
 
 
-class Series(Shape):
+class Series(Schema):
     """The series of a repeated event."""
 
     count: int = 1
     last_observed_time: str = ""
 
 
-class EventShape(Shape):
+class Event(Schema):
     """An event."""
 
     metadata: Metadata
     involved_object: Involved | None = None
-    source: Texts | None = None
+    source: StringMap | None = None
     series: Series | None = None
     type: str = ""
     reason: str = ""
@@ -139,7 +139,7 @@ class EventShape(Shape):
     event_time: str = ""
 
 
-class Names(Shape):
+class Names(Schema):
     """The names of a custom kind."""
 
     plural: str
@@ -149,7 +149,7 @@ class Names(Shape):
     categories: list[str] | None = None
 
 
-class PrinterColumn(Shape):
+class PrinterColumn(Schema):
     """A column of a custom kind's table."""
 
     name: str
@@ -158,17 +158,17 @@ class PrinterColumn(Shape):
     priority: int = 0
 
 
-class Version(Shape):
+class Version(Schema):
     """A version of a custom kind."""
 
     name: str
     served: bool = True
     storage: bool = False
-    subresources: dict[str, Anything] | None = None
+    subresources: dict[str, AnyObject] | None = None
     additional_printer_columns: list[PrinterColumn] | None = None
 
 
-class DefinitionSpec(Shape):
+class DefinitionSpec(Schema):
     """A CustomResourceDefinition's spec."""
 
     group: str
@@ -177,13 +177,13 @@ class DefinitionSpec(Shape):
     versions: list[Version]
 
 
-class ConditionedStatus(Shape):
+class ConditionedStatus(Schema):
     """A status with conditions."""
 
     conditions: list[Condition] | None = None
 
 
-class Definition(Shape):
+class Definition(Schema):
     """A CustomResourceDefinition."""
 
     metadata: Metadata
@@ -191,22 +191,22 @@ class Definition(Shape):
     status: ConditionedStatus | None = None
 
 
-class Hooks(Shape):
+class Hooks(Schema):
     """A webhook configuration."""
 
     metadata: Metadata
-    webhooks: list[Anything] | None = None
+    webhooks: list[AnyObject] | None = None
 
 
-class Plain(Shape):
+class Plain(Schema):
     """Any other kind: only metadata and conditions are checked."""
 
     metadata: Metadata
-    spec: Anything | None = None
+    spec: AnyObject | None = None
     status: ConditionedStatus | None = None
 
 
-class Custom(Shape):
+class Custom(Schema):
     """A custom resource: only its metadata is checked."""
 
     metadata: Metadata

@@ -6,11 +6,10 @@ Source: k8s.io/apimachinery/pkg/util/validation.
 from __future__ import annotations
 
 import re
-from typing import Any
 
 from core.simulator.kubernetes.kinds import Kind
+from core.simulator.kubernetes.shape import Object
 
-Object = dict[str, Any]
 Cause = tuple[str, str]
 
 _LABEL = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?")
@@ -37,70 +36,70 @@ _KEY_TEXT = (
     "character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex used for validation is "
     "'([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')"
 )
-_LONGEST_LABEL, _LONGEST_SUBDOMAIN = 63, 253
-_LONGEST_ANNOTATIONS = 256 * 1024
+_MAX_LABEL, _MAX_SUBDOMAIN = 63, 253
+_MAX_ANNOTATIONS = 256 * 1024
 
 _LABEL_NAMES = {"services", "namespaces"}
-_FREE_NAMES = {"roles", "clusterroles", "rolebindings", "clusterrolebindings"}
+_PATH_SEGMENT_NAMES = {"roles", "clusterroles", "rolebindings", "clusterrolebindings"}
 """Kinds (by plural) whose names must be DNS labels, and kinds whose names need only be valid in a path."""
 
 
-def name_faults(kind: Kind, metadata: Object) -> list[Cause]:
+def name_errors(kind: Kind, metadata: Object) -> list[Cause]:
     """The errors in an object's name."""
-    name, beginning = metadata.get("name", ""), metadata.get("generateName", "")
-    if not name and not beginning:
+    name, prefix = metadata.get("name", ""), metadata.get("generateName", "")
+    if not name and not prefix:
         return [("metadata.name", "Required value: name or generateName is required")]
-    field, text = ("metadata.name", name) if name else ("metadata.generateName", f"{beginning.rstrip('-.')}x")
-    fault = _free_fault(text) if kind.plural in _FREE_NAMES else _name_fault(kind, text)
-    return [(field, f'Invalid value: "{name or beginning}": {fault}')] if fault else []
+    field, text = ("metadata.name", name) if name else ("metadata.generateName", f"{prefix.rstrip('-.')}x")
+    error = _path_segment_error(text) if kind.plural in _PATH_SEGMENT_NAMES else _name_error(kind, text)
+    return [(field, f'Invalid value: "{name or prefix}": {error}')] if error else []
 
 
-def label_fault(text: str) -> str:
+def label_error(text: str) -> str:
     """The error in a DNS label, empty if it is valid."""
-    if len(text) > _LONGEST_LABEL:
-        return f"must be no more than {_LONGEST_LABEL} characters"
+    if len(text) > _MAX_LABEL:
+        return f"must be no more than {_MAX_LABEL} characters"
     return "" if _LABEL.fullmatch(text) else _LABEL_TEXT
 
 
-def mark_faults(metadata: Object, path: str = "metadata") -> list[Cause]:
+def metadata_errors(metadata: Object, path: str = "metadata") -> list[Cause]:
     """The errors in labels and annotations."""
-    found: list[Cause] = []
+    causes: list[Cause] = []
     for key, value in (metadata.get("labels") or {}).items():
         field = f"{path}.labels"
-        found += [(field, f'Invalid value: "{key}": {fault}') for fault in _key_faults(key)]
-        if value and (len(value) > _LONGEST_LABEL or not _QUALIFIED.fullmatch(value)):
-            too_long = len(value) > _LONGEST_LABEL
-            text = f"must be no more than {_LONGEST_LABEL} characters" if too_long else _VALUE_TEXT
-            found.append((field, f'Invalid value: "{value}": {text}'))
+        causes += [(field, f'Invalid value: "{key}": {error}') for error in _key_errors(key)]
+        if value and (len(value) > _MAX_LABEL or not _QUALIFIED.fullmatch(value)):
+            too_long = len(value) > _MAX_LABEL
+            text = f"must be no more than {_MAX_LABEL} characters" if too_long else _VALUE_TEXT
+            causes.append((field, f'Invalid value: "{value}": {text}'))
     annotations = metadata.get("annotations") or {}
     for key in annotations:
-        found += [(f"{path}.annotations", f'Invalid value: "{key}": {fault}') for fault in _key_faults(key)]
-    if sum(len(key) + len(value) for key, value in annotations.items()) > _LONGEST_ANNOTATIONS:
-        found.append((f"{path}.annotations", f"Too long: may not be more than {_LONGEST_ANNOTATIONS} bytes"))
-    return found
+        causes += [(f"{path}.annotations", f'Invalid value: "{key}": {error}') for error in _key_errors(key)]
+    if sum(len(key) + len(value) for key, value in annotations.items()) > _MAX_ANNOTATIONS:
+        causes.append((f"{path}.annotations", f"Too long: may not be more than {_MAX_ANNOTATIONS} bytes"))
+    return causes
 
 
-def _key_faults(key: str) -> list[str]:
+def _key_errors(key: str) -> list[str]:
     prefix, slash, name = key.rpartition("/")
-    faults = []
-    if slash and not (_SUBDOMAIN.fullmatch(prefix) and len(prefix) <= _LONGEST_SUBDOMAIN):
-        faults.append(f"prefix part {_SUBDOMAIN_TEXT}")
+    errors = []
+    if slash and not (_SUBDOMAIN.fullmatch(prefix) and len(prefix) <= _MAX_SUBDOMAIN):
+        errors.append(f"prefix part {_SUBDOMAIN_TEXT}")
     if not _QUALIFIED.fullmatch(name):
-        faults.append(_KEY_TEXT)
-    if len(name) > _LONGEST_LABEL:
-        faults.append(f"name part must be no more than {_LONGEST_LABEL} characters")
-    return faults
+        errors.append(_KEY_TEXT)
+    if len(name) > _MAX_LABEL:
+        errors.append(f"name part must be no more than {_MAX_LABEL} characters")
+    return errors
 
 
-def _name_fault(kind: Kind, text: str) -> str:
+def _name_error(kind: Kind, text: str) -> str:
     if kind.plural in _LABEL_NAMES and not kind.custom:
-        return label_fault(text)
-    if len(text) > _LONGEST_SUBDOMAIN:
-        return f"must be no more than {_LONGEST_SUBDOMAIN} characters"
+        return label_error(text)
+    if len(text) > _MAX_SUBDOMAIN:
+        return f"must be no more than {_MAX_SUBDOMAIN} characters"
     return "" if _SUBDOMAIN.fullmatch(text) else _SUBDOMAIN_TEXT
 
 
-def _free_fault(text: str) -> str:
+def _path_segment_error(text: str) -> str:
     if text in (".", ".."):
         return f"may not be '{text}'"
     return "may not contain '/'" if "/" in text else "may not contain '%'" if "%" in text else ""

@@ -1,4 +1,4 @@
-"""The shapes of Services, endpoints, ingresses and network policies.
+"""The schemas of Services, endpoints, ingresses and network policies.
 
 Source: k8s.io/api.
 """
@@ -7,25 +7,25 @@ from __future__ import annotations
 
 import msgspec
 
-from core.simulator.kubernetes.rules.pod_shapes import Anything, IntOrText, Metadata, Shape, Texts
+from core.simulator.kubernetes.rules.pod_shapes import AnyObject, IntOrString, Metadata, Schema, StringMap
 from core.simulator.kubernetes.rules.workload_shapes import LabelSelector
 
 
-class ServicePort(Shape):
+class ServicePort(Schema):
     """A Service's port."""
 
     port: int
     name: str = ""
     protocol: str = "TCP"
-    target_port: IntOrText = 0
+    target_port: IntOrString = 0
     node_port: int = 0
 
 
-class ServiceSpec(Shape):
+class ServiceSpec(Schema):
     """A Service's spec."""
 
     type: str = "ClusterIP"
-    selector: Texts | None = None
+    selector: StringMap | None = None
     ports: list[ServicePort] | None = None
     cluster_i_p: str = msgspec.field(default="", name="clusterIP")
     cluster_i_ps: list[str] = msgspec.field(default_factory=list, name="clusterIPs")
@@ -33,19 +33,19 @@ class ServiceSpec(Shape):
     external_name: str = ""
 
 
-class Balancer(Shape):
+class Balancer(Schema):
     """A load balancer's addresses."""
 
-    ingress: list[Anything] | None = None
+    ingress: list[AnyObject] | None = None
 
 
-class BalancedStatus(Shape):
+class BalancedStatus(Schema):
     """The status of a Service or an Ingress."""
 
     load_balancer: Balancer | None = None
 
 
-class Service(Shape):
+class Service(Schema):
     """A Service."""
 
     metadata: Metadata
@@ -53,28 +53,28 @@ class Service(Shape):
     status: BalancedStatus | None = None
 
 
-class Subset(Shape):
+class Subset(Schema):
     """Endpoints with the same ports."""
 
-    addresses: list[Anything] | None = None
-    ports: list[Anything] | None = None
+    addresses: list[AnyObject] | None = None
+    ports: list[AnyObject] | None = None
 
 
-class Endpoints(Shape):
+class Endpoints(Schema):
     """A Service's endpoints in the old format."""
 
     metadata: Metadata
     subsets: list[Subset] | None = None
 
 
-class Endpoint(Shape):
+class Endpoint(Schema):
     """An endpoint of a Service."""
 
     addresses: list[str]
     conditions: dict[str, bool] | None = None
 
 
-class SlicePort(Shape):
+class SlicePort(Schema):
     """A port of endpoints."""
 
     port: int | None = None
@@ -82,7 +82,7 @@ class SlicePort(Shape):
     protocol: str = "TCP"
 
 
-class EndpointSlice(Shape):
+class EndpointSlice(Schema):
     """A Service's endpoints."""
 
     metadata: Metadata
@@ -91,31 +91,31 @@ class EndpointSlice(Shape):
     ports: list[SlicePort] | None = None
 
 
-class PolicySpec(Shape):
+class PolicySpec(Schema):
     """A NetworkPolicy's spec."""
 
     pod_selector: LabelSelector | None = None
     policy_types: list[str] | None = None
-    egress: list[Anything] | None = None
-    ingress: list[Anything] | None = None
+    egress: list[AnyObject] | None = None
+    ingress: list[AnyObject] | None = None
 
 
-class Policy(Shape):
+class Policy(Schema):
     """A NetworkPolicy."""
 
     metadata: Metadata
     spec: PolicySpec | None = None
 
 
-class IngressSpec(Shape):
+class IngressSpec(Schema):
     """An Ingress's spec."""
 
     ingress_class_name: str = ""
-    rules: list[Anything] | None = None
-    tls: list[Anything] | None = None
+    rules: list[AnyObject] | None = None
+    tls: list[AnyObject] | None = None
 
 
-class Ingress(Shape):
+class Ingress(Schema):
     """An Ingress."""
 
     metadata: Metadata

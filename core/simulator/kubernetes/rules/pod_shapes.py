@@ -1,4 +1,4 @@
-"""The shapes of pods and pod templates: the types of all fields that the simulator reads.
+"""The schemas of pods and pod templates: the types of all fields that the simulator reads.
 
 Other fields may have any value. Source: k8s.io/api/core/v1.
 """
@@ -9,17 +9,17 @@ from typing import Any
 
 import msgspec
 
-Anything = dict[str, Any]
-Texts = dict[str, str]
+AnyObject = dict[str, Any]
+StringMap = dict[str, str]
 Quantities = dict[str, str | int | float]
-IntOrText = int | str
+IntOrString = int | str
 
 
-class Shape(msgspec.Struct, rename="camel", gc=False):
+class Schema(msgspec.Struct, rename="camel", gc=False):
     """A part of an object, with field names as in Kubernetes; absent fields are valid."""
 
 
-class Owner(Shape):
+class Owner(Schema):
     """An owner reference."""
 
     kind: str
@@ -30,7 +30,7 @@ class Owner(Shape):
     block_owner_deletion: bool = False
 
 
-class Metadata(Shape):
+class Metadata(Schema):
     """An object's metadata."""
 
     name: str = ""
@@ -42,14 +42,14 @@ class Metadata(Shape):
     creation_timestamp: str = ""
     deletion_timestamp: str = ""
     deletion_grace_period_seconds: int = 0
-    labels: Texts | None = None
-    annotations: Texts | None = None
+    labels: StringMap | None = None
+    annotations: StringMap | None = None
     finalizers: list[str] | None = None
     owner_references: list[Owner] | None = None
-    managed_fields: list[Anything] | None = None
+    managed_fields: list[AnyObject] | None = None
 
 
-class Condition(Shape):
+class Condition(Schema):
     """A condition in a status."""
 
     type: str
@@ -59,7 +59,7 @@ class Condition(Shape):
     last_transition_time: str = ""
 
 
-class Port(Shape):
+class Port(Schema):
     """A container's port."""
 
     container_port: int = 0
@@ -68,15 +68,15 @@ class Port(Shape):
     host_port: int = 0
 
 
-class Variable(Shape):
+class Variable(Schema):
     """An environment variable."""
 
     name: str = ""
     value: str = ""
-    value_from: dict[str, Anything] | None = None
+    value_from: dict[str, AnyObject] | None = None
 
 
-class Mount(Shape):
+class Mount(Schema):
     """A volume mount."""
 
     name: str = ""
@@ -84,20 +84,20 @@ class Mount(Shape):
     read_only: bool = False
 
 
-class HttpGet(Shape):
+class HttpGet(Schema):
     """An HTTP probe."""
 
     path: str = "/"
-    port: IntOrText = 0
+    port: IntOrString = 0
     scheme: str = "HTTP"
 
 
-class Probe(Shape):
+class Probe(Schema):
     """A probe."""
 
     http_get: HttpGet | None = None
-    tcp_socket: Anything | None = None
-    exec: Anything | None = None
+    tcp_socket: AnyObject | None = None
+    exec: AnyObject | None = None
     initial_delay_seconds: int = 0
     period_seconds: int = 10
     timeout_seconds: int = 1
@@ -105,14 +105,14 @@ class Probe(Shape):
     success_threshold: int = 1
 
 
-class Resources(Shape):
+class Resources(Schema):
     """A container's resource requests and limits."""
 
     requests: Quantities | None = None
     limits: Quantities | None = None
 
 
-class Container(Shape):
+class Container(Schema):
     """A container."""
 
     name: str = ""
@@ -121,20 +121,20 @@ class Container(Shape):
     command: list[str] | None = None
     args: list[str] | None = None
     env: list[Variable] | None = None
-    env_from: list[Anything] | None = None
+    env_from: list[AnyObject] | None = None
     ports: list[Port] | None = None
     resources: Resources | None = None
     volume_mounts: list[Mount] | None = None
     liveness_probe: Probe | None = None
     readiness_probe: Probe | None = None
     startup_probe: Probe | None = None
-    security_context: Anything | None = None
-    lifecycle: Anything | None = None
+    security_context: AnyObject | None = None
+    lifecycle: AnyObject | None = None
     tty: bool = False
     stdin: bool = False
 
 
-class Toleration(Shape):
+class Toleration(Schema):
     """A toleration."""
 
     key: str = ""
@@ -144,36 +144,36 @@ class Toleration(Shape):
     toleration_seconds: int | None = None
 
 
-class Gate(Shape):
+class Gate(Schema):
     """A readiness gate: a condition that must be true before the pod is ready."""
 
     condition_type: str
 
 
-class Volume(Shape):
+class Volume(Schema):
     """A volume."""
 
     name: str = ""
-    config_map: Anything | None = None
-    secret: Anything | None = None
-    projected: Anything | None = None
-    downward_a_p_i: Anything = msgspec.field(default_factory=dict, name="downwardAPI")
-    host_path: Anything | None = None
-    empty_dir: Anything | None = None
-    persistent_volume_claim: Anything | None = None
+    config_map: AnyObject | None = None
+    secret: AnyObject | None = None
+    projected: AnyObject | None = None
+    downward_a_p_i: AnyObject = msgspec.field(default_factory=dict, name="downwardAPI")
+    host_path: AnyObject | None = None
+    empty_dir: AnyObject | None = None
+    persistent_volume_claim: AnyObject | None = None
 
 
-class PodSpec(Shape):
+class PodSpec(Schema):
     """A pod's spec."""
 
     containers: list[Container] | None = None
     init_containers: list[Container] | None = None
     volumes: list[Volume] | None = None
     node_name: str = ""
-    node_selector: Texts | None = None
-    affinity: Anything | None = None
+    node_selector: StringMap | None = None
+    affinity: AnyObject | None = None
     tolerations: list[Toleration] | None = None
-    topology_spread_constraints: list[Anything] | None = None
+    topology_spread_constraints: list[AnyObject] | None = None
     readiness_gates: list[Gate] | None = None
     restart_policy: str = ""
     dns_policy: str = ""
@@ -185,13 +185,13 @@ class PodSpec(Shape):
     termination_grace_period_seconds: int = 30
     active_deadline_seconds: int | None = None
     host_network: bool = False
-    security_context: Anything | None = None
-    image_pull_secrets: list[Anything] | None = None
+    security_context: AnyObject | None = None
+    image_pull_secrets: list[AnyObject] | None = None
     hostname: str = ""
     subdomain: str = ""
 
 
-class Ended(Shape):
+class Ended(Schema):
     """The state of a terminated container."""
 
     exit_code: int = 0
@@ -202,22 +202,22 @@ class Ended(Shape):
     finished_at: str = ""
 
 
-class Waiting(Shape):
+class Waiting(Schema):
     """The state of a container that has not started yet."""
 
     reason: str = ""
     message: str = ""
 
 
-class State(Shape):
+class State(Schema):
     """A container's state."""
 
     waiting: Waiting | None = None
-    running: Anything | None = None
+    running: AnyObject | None = None
     terminated: Ended | None = None
 
 
-class ContainerStatus(Shape):
+class ContainerStatus(Schema):
     """A container's status."""
 
     name: str
@@ -227,7 +227,7 @@ class ContainerStatus(Shape):
     last_state: State | None = None
 
 
-class PodStatus(Shape):
+class PodStatus(Schema):
     """A pod's status."""
 
     phase: str = ""
@@ -241,7 +241,7 @@ class PodStatus(Shape):
     init_container_statuses: list[ContainerStatus] | None = None
 
 
-class Pod(Shape):
+class Pod(Schema):
     """A pod."""
 
     metadata: Metadata
@@ -249,7 +249,7 @@ class Pod(Shape):
     status: PodStatus | None = None
 
 
-class Template(Shape):
+class Template(Schema):
     """A pod template."""
 
     metadata: Metadata | None = None

@@ -7,15 +7,13 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
-from typing import Any
 
 from core.simulator.kubernetes.errors import invalid
 from core.simulator.kubernetes.kinds import Kind
-from core.simulator.kubernetes.rules.names import Cause, mark_faults, name_faults
-from core.simulator.kubernetes.rules.pod_rules import choice_faults, pod_faults, port_faults
+from core.simulator.kubernetes.rules.names import Cause, metadata_errors, name_errors
+from core.simulator.kubernetes.rules.pod_rules import choice_errors, pod_errors, port_errors
 from core.simulator.kubernetes.selectors import selects
-
-Object = dict[str, Any]
+from core.simulator.kubernetes.shape import Object
 
 IMMUTABLE = "field is immutable"
 _TYPES = ("ClusterIP", "ExternalName", "LoadBalancer", "NodePort")
@@ -31,34 +29,34 @@ _POD_TEXT = (
 
 
 def validate(kind: Kind, obj: Object, before: Object | None = None) -> None:
-    """Validate an object that has its kind's shape and defaults; `before` is the object that it replaces.
+    """Validate an object that has its kind's schema and defaults; `before` is the object that it replaces.
 
     Raises:
         ApiError: 422 with all errors.
     """
     metadata = obj["metadata"]
-    found = [*(name_faults(kind, metadata) if before is None else ()), *mark_faults(metadata)]
+    causes = [*(name_errors(kind, metadata) if before is None else ()), *metadata_errors(metadata)]
     if (rules := _RULES.get(kind.resource)) is not None:
-        found += rules(obj)
+        causes += rules(obj)
     if before is not None and (changes := _CHANGES.get(kind.resource)) is not None:
-        found += changes(obj, before)
-    if found:
-        raise invalid(kind.name, kind.group, metadata.get("name", ""), found)
+        causes += changes(obj, before)
+    if causes:
+        raise invalid(kind.name, kind.group, metadata.get("name", ""), causes)
 
 
 def _pod(pod: Object) -> list[Cause]:
-    return pod_faults(pod["spec"])
+    return pod_errors(pod["spec"])
 
 
 def _workload(obj: Object) -> list[Cause]:
     spec = obj["spec"]
     selector, labels = spec.get("selector"), spec["template"]["metadata"].get("labels") or {}
-    found: list[Cause] = []
+    causes: list[Cause] = []
     if not selector or not (selector.get("matchLabels") or selector.get("matchExpressions")):
-        found.append(("spec.selector", "Required value"))
+        causes.append(("spec.selector", "Required value"))
     elif not selects(selector, labels):
-        found.append(_selector_mismatch(labels))
-    return found + _template_faults(obj)
+        causes.append(_selector_mismatch(labels))
+    return causes + _template_errors(obj)
 
 
 def _selector_mismatch(labels: Object) -> Cause:
@@ -66,90 +64,90 @@ def _selector_mismatch(labels: Object) -> Cause:
     return ("spec.template.metadata.labels", f"Invalid value: {text}: `selector` does not match template `labels`")
 
 
-def _template_faults(obj: Object) -> list[Cause]:
+def _template_errors(obj: Object) -> list[Cause]:
     spec = obj["spec"]
     template = spec["template"]
-    found = [*mark_faults(template["metadata"], "spec.template.metadata")]
+    causes = [*metadata_errors(template["metadata"], "spec.template.metadata")]
     # A StatefulSet's claim templates are volumes of its pods.
     claimed = [
         {"name": claim["metadata"]["name"], "persistentVolumeClaim": {"claimName": claim["metadata"]["name"]}}
         for claim in spec.get("volumeClaimTemplates") or ()
     ]
     names = {volume["name"] for volume in claimed}
-    own = [volume for volume in template["spec"].get("volumes") or () if volume.get("name") not in names]
-    found += pod_faults(template["spec"] | {"volumes": [*own, *claimed]}, "spec.template.spec")
-    found += choice_faults(template["spec"], "restartPolicy", ("Always",), "spec.template.spec")
+    declared = [volume for volume in template["spec"].get("volumes") or () if volume.get("name") not in names]
+    causes += pod_errors(template["spec"] | {"volumes": [*declared, *claimed]}, "spec.template.spec")
+    causes += choice_errors(template["spec"], "restartPolicy", ("Always",), "spec.template.spec")
     if spec.get("replicas", 0) < 0:
         text = f"Invalid value: {spec['replicas']}: must be greater than or equal to 0"
-        found.append(("spec.replicas", text))
-    return found
+        causes.append(("spec.replicas", text))
+    return causes
 
 
 def _deployment(obj: Object) -> list[Cause]:
     strategy = obj["spec"]["strategy"]
-    found = _workload(obj) + choice_faults(strategy, "type", _STRATEGIES, "spec.strategy")
+    causes = _workload(obj) + choice_errors(strategy, "type", _STRATEGIES, "spec.strategy")
     if strategy["type"] == "Recreate" and strategy.get("rollingUpdate"):
         text = "Forbidden: may not be specified when strategy `type` is 'Recreate'"
-        found.append(("spec.strategy.rollingUpdate", text))
-    return found
+        causes.append(("spec.strategy.rollingUpdate", text))
+    return causes
 
 
 def _updatable_workload(obj: Object) -> list[Cause]:
     strategy = obj["spec"]["updateStrategy"]
-    return _workload(obj) + choice_faults(strategy, "type", _UPDATE_STRATEGIES, "spec.updateStrategy")
+    return _workload(obj) + choice_errors(strategy, "type", _UPDATE_STRATEGIES, "spec.updateStrategy")
 
 
 def _replication(obj: Object) -> list[Cause]:
     selector, labels = obj["spec"].get("selector") or {}, obj["spec"]["template"]["metadata"].get("labels") or {}
     if not selector:
-        return [("spec.selector", "Required value"), *_template_faults(obj)]
+        return [("spec.selector", "Required value"), *_template_errors(obj)]
     unlike = [_selector_mismatch(labels)] if any(labels.get(key) != value for key, value in selector.items()) else []
-    return [*unlike, *_template_faults(obj)]
+    return [*unlike, *_template_errors(obj)]
 
 
 def _job(obj: Object) -> list[Cause]:
     template = obj["spec"]["template"]["spec"]
     path = "spec.template.spec"
-    return pod_faults(template, path) + choice_faults(template, "restartPolicy", ("OnFailure", "Never"), path)
+    return pod_errors(template, path) + choice_errors(template, "restartPolicy", ("OnFailure", "Never"), path)
 
 
 def _cron_job(obj: Object) -> list[Cause]:
     template = obj["spec"]["jobTemplate"]["spec"]["template"]["spec"]
     path = "spec.jobTemplate.spec.template.spec"
-    found = pod_faults(template, path) + choice_faults(template, "restartPolicy", ("OnFailure", "Never"), path)
-    return found if obj["spec"].get("schedule") else [*found, ("spec.schedule", "Required value")]
+    causes = pod_errors(template, path) + choice_errors(template, "restartPolicy", ("OnFailure", "Never"), path)
+    return causes if obj["spec"].get("schedule") else [*causes, ("spec.schedule", "Required value")]
 
 
 def _service(service: Object) -> list[Cause]:
     spec = service["spec"]
     ports = spec.get("ports") or []
-    found = choice_faults(spec, "type", _TYPES, "spec")
+    causes = choice_errors(spec, "type", _TYPES, "spec")
     if not ports and spec["type"] != "ExternalName" and spec.get("clusterIP") != "None":
-        found.append(("spec.ports", "Required value"))
+        causes.append(("spec.ports", "Required value"))
     if spec["type"] == "ExternalName" and not spec.get("externalName"):
-        found.append(("spec.externalName", "Required value"))
+        causes.append(("spec.externalName", "Required value"))
     names: set[str] = set()
     for index, port in enumerate(ports):
-        found += _service_port(port, f"spec.ports[{index}]", names, len(ports) > 1)
+        causes += _service_port(port, f"spec.ports[{index}]", names, len(ports) > 1)
     pairs = [(port.get("port"), port.get("protocol")) for port in ports]
     for index, pair in enumerate(pairs):
         if pair in pairs[:index]:
             text = _text({"port": pair[0], "protocol": pair[1]})
-            found.append((f"spec.ports[{index}]", f"Duplicate value: {text}"))
-    return found
+            causes.append((f"spec.ports[{index}]", f"Duplicate value: {text}"))
+    return causes
 
 
 def _service_port(port: Object, path: str, names: set[str], several: bool) -> list[Cause]:
     name = port.get("name", "")
-    found = port_faults(port.get("port"), f"{path}.port")
-    found += port_faults(port.get("targetPort"), f"{path}.targetPort")
-    found += choice_faults(port, "protocol", _PROTOCOLS, path)
+    causes = port_errors(port.get("port"), f"{path}.port")
+    causes += port_errors(port.get("targetPort"), f"{path}.targetPort")
+    causes += choice_errors(port, "protocol", _PROTOCOLS, path)
     if several and not name:
-        found.append((f"{path}.name", "Required value"))
+        causes.append((f"{path}.name", "Required value"))
     elif name and name in names:
-        found.append((f"{path}.name", f'Duplicate value: "{name}"'))
+        causes.append((f"{path}.name", f'Duplicate value: "{name}"'))
     names.add(name)
-    return found
+    return causes
 
 
 def _budget(obj: Object) -> list[Cause]:
@@ -161,16 +159,16 @@ def _budget(obj: Object) -> list[Cause]:
 
 def _definition(obj: Object) -> list[Cause]:
     spec, name = obj["spec"], obj["metadata"].get("name", "")
-    wanted = f"{spec['names']['plural']}.{spec['group']}"
-    found: list[Cause] = []
-    if name != wanted:
+    expected_name = f"{spec['names']['plural']}.{spec['group']}"
+    causes: list[Cause] = []
+    if name != expected_name:
         text = f'Invalid value: "{name}": must be spec.names.plural+"."+spec.group'
-        found.append(("metadata.name", text))
+        causes.append(("metadata.name", text))
     if not spec["group"] or "." not in spec["group"]:
-        found.append(("spec.group", f'Invalid value: "{spec["group"]}": should be a domain with at least one dot'))
+        causes.append(("spec.group", f'Invalid value: "{spec["group"]}": should be a domain with at least one dot'))
     if sum(1 for version in spec["versions"] if version.get("storage")) != 1:
-        found.append(("spec.versions", "Invalid value: must have exactly one version marked as storage version"))
-    return found + choice_faults(spec, "scope", ("Cluster", "Namespaced"), "spec")
+        causes.append(("spec.versions", "Invalid value: must have exactly one version marked as storage version"))
+    return causes + choice_errors(spec, "scope", ("Cluster", "Namespaced"), "spec")
 
 
 def _immutable_fields(*fields: str) -> Callable[[Object, Object], list[Cause]]:
@@ -200,7 +198,9 @@ def _pod_core(spec: Object) -> Object:
     core = {key: value for key, value in spec.items() if key not in _POD_MAY_CHANGE}
     for part in ("containers", "initContainers"):
         if part in core:
-            core[part] = [{key: value for key, value in each.items() if key != "image"} for each in core[part]]
+            core[part] = [
+                {key: value for key, value in container.items() if key != "image"} for container in core[part]
+            ]
     return core
 
 
@@ -208,11 +208,11 @@ def _immutable_data(obj: Object, before: Object) -> list[Cause]:
     if not before.get("immutable"):
         return []
     changed = [key for key in ("data", "binaryData") if obj.get(key) != before.get(key)]
-    found = [(key, "Forbidden: field is immutable when `immutable` is set") for key in changed]
+    causes = [(key, "Forbidden: field is immutable when `immutable` is set") for key in changed]
     return (
-        found
+        causes
         if obj.get("immutable")
-        else [*found, ("immutable", "Forbidden: field is immutable when `immutable` is set")]
+        else [*causes, ("immutable", "Forbidden: field is immutable when `immutable` is set")]
     )
 
 

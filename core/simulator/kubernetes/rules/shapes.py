@@ -1,4 +1,4 @@
-"""The shapes of all kinds: rejects objects with fields of the wrong type before anything else reads them."""
+"""The schemas of all kinds: rejects objects with fields of the wrong type before anything else reads them."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from core.simulator.kubernetes.rules.cluster_shapes import (
     ConfigMap,
     Custom,
     Definition,
-    EventShape,
+    Event,
     Hooks,
     Namespace,
     Node,
@@ -22,10 +22,10 @@ from core.simulator.kubernetes.rules.cluster_shapes import (
     Storage,
 )
 from core.simulator.kubernetes.rules.network_shapes import Endpoints, EndpointSlice, Ingress, Policy, Service
-from core.simulator.kubernetes.rules.pod_shapes import Pod, Shape
+from core.simulator.kubernetes.rules.pod_shapes import Pod, Schema
 from core.simulator.kubernetes.rules.workload_shapes import Budget, CronJob, Job, Replication, Workload
 
-_SHAPES: dict[str, type[Shape]] = {
+_SCHEMAS: dict[str, type[Schema]] = {
     "certificatesigningrequests.certificates.k8s.io": SigningRequest,
     "clusterrolebindings.rbac.authorization.k8s.io": Binding,
     "clusterroles.rbac.authorization.k8s.io": Role,
@@ -36,7 +36,7 @@ _SHAPES: dict[str, type[Shape]] = {
     "deployments.apps": Workload,
     "endpoints": Endpoints,
     "endpointslices.discovery.k8s.io": EndpointSlice,
-    "events": EventShape,
+    "events": Event,
     "ingresses.networking.k8s.io": Ingress,
     "jobs.batch": Job,
     "mutatingwebhookconfigurations.admissionregistration.k8s.io": Hooks,
@@ -58,24 +58,23 @@ _SHAPES: dict[str, type[Shape]] = {
 }
 
 
-def check_shape(kind: Kind, obj: Any) -> dict[str, Any]:
-    """Remove nulls from an object and check the shape of its kind.
+def check_schema(kind: Kind, obj: Any) -> dict[str, Any]:
+    """Remove nulls from an object and check the schema of its kind.
 
     Raises:
         ApiError: 400, a field has the wrong type.
     """
-    found = without_nulls(obj)
+    cleaned: dict[str, Any] = without_nulls(obj)
     try:
-        msgspec.convert(found, Custom if kind.custom else _SHAPES.get(kind.resource, Plain))
+        msgspec.convert(cleaned, Custom if kind.custom else _SCHEMAS.get(kind.resource, Plain))
     except msgspec.ValidationError as error:
         text = f'{kind.name} in version "{kind.version}" cannot be handled as a {kind.name}: {error}'
         raise bad_request(text) from None
-    result: dict[str, Any] = found
-    return result
+    return cleaned
 
 
 def without_nulls(value: Any) -> Any:
     """Remove nulls from a value, as the API does before it stores objects."""
     if isinstance(value, dict):
-        return {key: without_nulls(each) for key, each in value.items() if each is not None}
-    return [without_nulls(each) for each in value if each is not None] if isinstance(value, list) else value
+        return {key: without_nulls(child) for key, child in value.items() if child is not None}
+    return [without_nulls(child) for child in value if child is not None] if isinstance(value, list) else value

@@ -1,14 +1,22 @@
-"""The shapes of workloads and disruption budgets.
+"""The schemas of workloads and disruption budgets.
 
 Source: k8s.io/api.
 """
 
 from __future__ import annotations
 
-from core.simulator.kubernetes.rules.pod_shapes import Anything, Condition, IntOrText, Metadata, Shape, Template, Texts
+from core.simulator.kubernetes.rules.pod_shapes import (
+    AnyObject,
+    Condition,
+    IntOrString,
+    Metadata,
+    Schema,
+    StringMap,
+    Template,
+)
 
 
-class Requirement(Shape):
+class Requirement(Schema):
     """An expression in a label selector."""
 
     key: str
@@ -16,29 +24,29 @@ class Requirement(Shape):
     values: list[str] | None = None
 
 
-class LabelSelector(Shape):
+class LabelSelector(Schema):
     """A label selector."""
 
-    match_labels: Texts | None = None
+    match_labels: StringMap | None = None
     match_expressions: list[Requirement] | None = None
 
 
-class RollingUpdate(Shape):
+class RollingUpdate(Schema):
     """The parameters of a rolling update."""
 
-    max_surge: IntOrText = 0
-    max_unavailable: IntOrText = 0
+    max_surge: IntOrString = 0
+    max_unavailable: IntOrString = 0
     partition: int = 0
 
 
-class Strategy(Shape):
+class Strategy(Schema):
     """A workload's update strategy."""
 
     type: str = ""
     rolling_update: RollingUpdate | None = None
 
 
-class WorkloadSpec(Shape):
+class WorkloadSpec(Schema):
     """The common spec of Deployments, ReplicaSets, StatefulSets and DaemonSets."""
 
     replicas: int = 1
@@ -51,10 +59,10 @@ class WorkloadSpec(Shape):
     min_ready_seconds: int = 0
     paused: bool = False
     service_name: str = ""
-    persistent_volume_claim_retention_policy: Texts | None = None
+    persistent_volume_claim_retention_policy: StringMap | None = None
 
 
-class WorkloadStatus(Shape):
+class WorkloadStatus(Schema):
     """The counts in a workload's status."""
 
     replicas: int = 0
@@ -70,7 +78,7 @@ class WorkloadStatus(Shape):
     conditions: list[Condition] | None = None
 
 
-class Workload(Shape):
+class Workload(Schema):
     """A workload."""
 
     metadata: Metadata
@@ -78,15 +86,15 @@ class Workload(Shape):
     status: WorkloadStatus | None = None
 
 
-class ReplicationSpec(Shape):
+class ReplicationSpec(Schema):
     """A ReplicationController's spec."""
 
     replicas: int = 1
-    selector: Texts | None = None
+    selector: StringMap | None = None
     template: Template | None = None
 
 
-class Replication(Shape):
+class Replication(Schema):
     """A ReplicationController."""
 
     metadata: Metadata
@@ -94,7 +102,7 @@ class Replication(Shape):
     status: WorkloadStatus | None = None
 
 
-class JobSpec(Shape):
+class JobSpec(Schema):
     """A Job's spec."""
 
     template: Template | None = None
@@ -106,7 +114,7 @@ class JobSpec(Shape):
     manual_selector: bool = False
 
 
-class JobStatus(Shape):
+class JobStatus(Schema):
     """A Job's status."""
 
     active: int = 0
@@ -117,7 +125,7 @@ class JobStatus(Shape):
     conditions: list[Condition] | None = None
 
 
-class Job(Shape):
+class Job(Schema):
     """A Job."""
 
     metadata: Metadata
@@ -125,14 +133,14 @@ class Job(Shape):
     status: JobStatus | None = None
 
 
-class JobTemplate(Shape):
+class JobTemplate(Schema):
     """The Job template of a CronJob."""
 
     metadata: Metadata | None = None
     spec: JobSpec | None = None
 
 
-class CronJobSpec(Shape):
+class CronJobSpec(Schema):
     """A CronJob's spec."""
 
     schedule: str = ""
@@ -140,14 +148,14 @@ class CronJobSpec(Shape):
     job_template: JobTemplate | None = None
 
 
-class CronJobStatus(Shape):
+class CronJobStatus(Schema):
     """A CronJob's status."""
 
-    active: list[Anything] | None = None
+    active: list[AnyObject] | None = None
     last_schedule_time: str = ""
 
 
-class CronJob(Shape):
+class CronJob(Schema):
     """A CronJob."""
 
     metadata: Metadata
@@ -155,15 +163,15 @@ class CronJob(Shape):
     status: CronJobStatus | None = None
 
 
-class BudgetSpec(Shape):
+class BudgetSpec(Schema):
     """A PodDisruptionBudget's spec."""
 
     selector: LabelSelector | None = None
-    min_available: IntOrText | None = None
-    max_unavailable: IntOrText | None = None
+    min_available: IntOrString | None = None
+    max_unavailable: IntOrString | None = None
 
 
-class BudgetStatus(Shape):
+class BudgetStatus(Schema):
     """A PodDisruptionBudget's status."""
 
     disruptions_allowed: int = 0
@@ -173,7 +181,7 @@ class BudgetStatus(Shape):
     conditions: list[Condition] | None = None
 
 
-class Budget(Shape):
+class Budget(Schema):
     """A PodDisruptionBudget."""
 
     metadata: Metadata

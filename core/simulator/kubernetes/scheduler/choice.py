@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 
 from core.simulator.kubernetes.pods import PodRow
-from core.simulator.kubernetes.scheduler.fit import Candidate, count_by_domain, find_obstacle, topology_domain
+from core.simulator.kubernetes.scheduler.fit import Candidate, count_by_domain, filter_node, topology_domain
 from core.simulator.kubernetes.scheduler.nodes import NodeInfo
 
 _PREEMPTION = "Preemption is not helpful for scheduling"
@@ -14,16 +14,16 @@ _PREEMPTION = "Preemption is not helpful for scheduling"
 
 def choose_node(pod: Candidate, nodes: Mapping[str, NodeInfo]) -> tuple[str, str]:
     """The best node's name, or an empty name and the reason that the user sees."""
-    obstacles = {name: find_obstacle(pod, node_info, nodes) for name, node_info in nodes.items()}
-    fitting = [name for name, obstacle in obstacles.items() if not obstacle]
+    failures = {name: filter_node(pod, node_info, nodes) for name, node_info in nodes.items()}
+    fitting = [name for name, failure in failures.items() if not failure]
     if not fitting:
-        return "", explain_no_node(obstacles.values())
+        return "", explain_no_node(failures.values())
     return min(fitting, key=_Rank(pod, nodes)), ""
 
 
-def explain_no_node(obstacles: Iterable[str]) -> str:
+def explain_no_node(failures: Iterable[str]) -> str:
     """The message of the real scheduler, such as "0/3 nodes are available: 2 Insufficient cpu, …"."""
-    counts = Counter(obstacles)
+    counts = Counter(failures)
     total = sum(counts.values())
     if not total:
         return "no nodes available to schedule pods"

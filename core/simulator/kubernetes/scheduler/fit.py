@@ -40,7 +40,7 @@ def _matches_taint(toleration: TolerationRow, taint: TaintRow) -> bool:
     return toleration.operator == "Exists" or (toleration.key == taint.key and toleration.value == taint.value)
 
 
-def find_obstacle(pod: Candidate, node_info: NodeInfo, nodes: Mapping[str, NodeInfo]) -> str:
+def filter_node(pod: Candidate, node_info: NodeInfo, nodes: Mapping[str, NodeInfo]) -> str:
     """Why the pod cannot run on this node; empty if it can."""
     return next((message for check in _CHECKS if (message := check(pod, node_info, nodes))), "")
 
@@ -59,9 +59,9 @@ def _check_taints(pod: Candidate, node_info: NodeInfo, nodes: Mapping[str, NodeI
 
 
 def _check_node_affinity(pod: Candidate, node_info: NodeInfo, nodes: Mapping[str, NodeInfo]) -> str:
-    wanted = {"matchLabels": pod.spec.get("nodeSelector") or {}}
+    selector = {"matchLabels": pod.spec.get("nodeSelector") or {}}
     terms = (_required(pod, "nodeAffinity") or {}).get("nodeSelectorTerms")
-    matches = selects(wanted, _node(node_info).labels) and (
+    matches = selects(selector, _node(node_info).labels) and (
         not terms or any(_matches_term(term, _node(node_info)) for term in terms)
     )
     return "" if matches else "node(s) didn't match Pod's node affinity/selector"
@@ -112,9 +112,9 @@ def _check_resources(pod: Candidate, node_info: NodeInfo, nodes: Mapping[str, No
 
 
 def _check_host_ports(pod: Candidate, node_info: NodeInfo, nodes: Mapping[str, NodeInfo]) -> str:
-    wanted = host_ports(pod.row)
-    taken = wanted and any(wanted & host_ports(other) for other in node_info.pods.values())
-    return "node(s) didn't have free ports for the requested pod ports" if taken else ""
+    requested = host_ports(pod.row)
+    in_use = requested and any(requested & host_ports(neighbour) for neighbour in node_info.pods.values())
+    return "node(s) didn't have free ports for the requested pod ports" if in_use else ""
 
 
 def _check_pod_anti_affinity(pod: Candidate, node_info: NodeInfo, nodes: Mapping[str, NodeInfo]) -> str:
@@ -127,9 +127,9 @@ def _check_pod_anti_affinity(pod: Candidate, node_info: NodeInfo, nodes: Mapping
             if domain and topology_domain(other_node, term["topologyKey"]) == domain
         )
         if any(
-            _is_counted(pod, other, term["labelSelector"])
+            _is_counted(pod, neighbour, term["labelSelector"])
             for other_node in neighbours
-            for other in other_node.pods.values()
+            for neighbour in other_node.pods.values()
         ):
             return "node(s) didn't match pod anti-affinity rules"
     return ""
@@ -153,7 +153,7 @@ def count_by_domain(pod: Candidate, constraint: Object, nodes: Mapping[str, Node
     for node_info in nodes.values():
         if domain := topology_domain(node_info, constraint["topologyKey"]):
             matching = sum(
-                _is_counted(pod, other, constraint.get("labelSelector")) for other in node_info.pods.values()
+                _is_counted(pod, neighbour, constraint.get("labelSelector")) for neighbour in node_info.pods.values()
             )
             counts[domain] = counts.get(domain, 0) + matching
     return counts
@@ -166,9 +166,9 @@ def topology_domain(node_info: NodeInfo, key: str) -> str:
     return node_info.node.labels.get(key) or (node_info.node.name if key == _HOSTNAME else "")
 
 
-def _is_counted(pod: Candidate, other: PodRow, selector: Object | None) -> bool:
-    same_namespace = other.metadata.namespace == pod.row.metadata.namespace and not other.terminating
-    return same_namespace and selects(selector, other.labels)
+def _is_counted(pod: Candidate, neighbour: PodRow, selector: Object | None) -> bool:
+    same_namespace = neighbour.metadata.namespace == pod.row.metadata.namespace and not neighbour.terminating
+    return same_namespace and selects(selector, neighbour.labels)
 
 
 def _node(node_info: NodeInfo) -> NodeRow:

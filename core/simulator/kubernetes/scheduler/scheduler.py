@@ -42,7 +42,7 @@ class Scheduler:
         """Start the tasks and return at once."""
         self._recorder = Recorder(self.objects, self.clock, NAME)
         work = run_work_loop(self._wake, self.usable, self._pending_work)
-        self._tasks = [asyncio.create_task(each) for each in (self._listen(), work)]
+        self._tasks = [asyncio.create_task(coroutine) for coroutine in (self._listen(), work)]
 
     async def stop(self) -> None:
         """Stop the tasks; pending pods stay pending."""
@@ -65,8 +65,8 @@ class Scheduler:
                 subscription.close()
 
     def _sync_all(self) -> None:
-        known = {*self._bound, *self._pending, *self._unschedulable}
-        for resource, keys in (("nodes", [("", name) for name in self._nodes]), ("pods", known)):
+        known_pods = {*self._bound, *self._pending, *self._unschedulable}
+        for resource, keys in (("nodes", [("", name) for name in self._nodes]), ("pods", known_pods)):
             for key in {*(key for key, _ in self.objects.items(resource)), *keys}:
                 self._sync_object(resource, key)
 
@@ -98,8 +98,8 @@ class Scheduler:
 
     def _is_unchanged(self, key: Key, row: PodRow) -> bool:
         """Whether an unschedulable pod has changed in nothing but its status, which the scheduler itself wrote."""
-        known = self._unschedulable.get(key)
-        return known is not None and (known.spec, known.metadata) == (row.spec, row.metadata)
+        previous = self._unschedulable.get(key)
+        return previous is not None and (previous.spec, previous.metadata) == (row.spec, row.metadata)
 
     def _record_binding(self, key: Key, row: PodRow | None) -> None:
         """Record the node that a pod is bound to; None if it no longer uses one."""
@@ -122,7 +122,9 @@ class Scheduler:
     def _pending_work(self) -> list[Callable[[], None]]:
         """The work for pending pods, by priority, then by age."""
         rows = self._pending.items()
-        ordered = sorted(rows, key=lambda each: (-each[1].spec.priority, each[1].metadata.creation_timestamp, each[0]))
+        ordered = sorted(
+            rows, key=lambda entry: (-entry[1].spec.priority, entry[1].metadata.creation_timestamp, entry[0])
+        )
         return [partial(self._schedule, key) for key, _ in ordered]
 
     def _schedule(self, key: Key) -> None:

@@ -1,4 +1,4 @@
-"""What a pod's claims demand of its node.
+"""The requirements of a pod's claims for its node.
 
 Rules: kubernetes/pkg/scheduler/framework/plugins/volumebinding.
 """

@@ -5,23 +5,20 @@ Source: k8s.io/kubernetes/pkg/printers/internalversion/printers.go.
 
 from __future__ import annotations
 
-from typing import Any
-
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.tables.column import (
     AGE,
     CREATED,
     NAME,
     NONE,
     UNKNOWN,
-    Cell,
+    TableColumn,
     at,
     condition,
     joined,
     metadata,
     since,
 )
-
-Object = dict[str, Any]
 
 _ROLE = "node-role.kubernetes.io/"
 _OLD_ROLE = "kubernetes.io/role"
@@ -36,28 +33,28 @@ def _node_status(node: Object) -> str:
 
 
 def _roles(node: Object) -> str:
-    given = node["metadata"].get("labels") or {}
-    found = {key.removeprefix(_ROLE) for key in given if key.startswith(_ROLE) and key != _ROLE}
-    found |= {given[_OLD_ROLE]} if given.get(_OLD_ROLE) else set()
-    return joined(sorted(found))
+    node_labels = node["metadata"].get("labels") or {}
+    roles = {key.removeprefix(_ROLE) for key in node_labels if key.startswith(_ROLE) and key != _ROLE}
+    roles |= {node_labels[_OLD_ROLE]} if node_labels.get(_OLD_ROLE) else set()
+    return joined(sorted(roles))
 
 
-def _address(kind: str) -> Cell:
+def _address(kind: str) -> TableColumn:
     def of(node: Object) -> str:
         addresses = node.get("status", {}).get("addresses") or ()
-        return next((each["address"] for each in addresses if each["type"] == kind), NONE)
+        return next((address["address"] for address in addresses if address["type"] == kind), NONE)
 
-    return Cell({"InternalIP": "Internal-IP"}.get(kind, "External-IP"), of, priority=1)
+    return TableColumn({"InternalIP": "Internal-IP"}.get(kind, "External-IP"), of, priority=1)
 
 
-def _node_info(name: str, key: str, priority: int = 1) -> Cell:
-    return Cell(name, at(f"status.nodeInfo.{key}", UNKNOWN), priority=priority)
+def _node_info(name: str, key: str, priority: int = 1) -> TableColumn:
+    return TableColumn(name, at(f"status.nodeInfo.{key}", UNKNOWN), priority=priority)
 
 
 NODE = (
     NAME,
-    Cell("Status", _node_status),
-    Cell("Roles", _roles),
+    TableColumn("Status", _node_status),
+    TableColumn("Roles", _roles),
     AGE,
     _node_info("Version", "kubeletVersion", 0),
     _address("InternalIP"),
@@ -66,7 +63,7 @@ NODE = (
     _node_info("Kernel-Version", "kernelVersion"),
     _node_info("Container-Runtime", "containerRuntimeVersion"),
 )
-NAMESPACE = (NAME, Cell("Status", at("status.phase")), AGE)
+NAMESPACE = (NAME, TableColumn("Status", at("status.phase")), AGE)
 
 
 def _first_seen(event: Object) -> str:
@@ -87,32 +84,33 @@ def _about(event: Object) -> str:
 
 def _source(event: Object) -> str:
     source = event.get("source") or {}
-    found = [source.get("component") or event.get("reportingComponent"), source.get("host")]
-    return ", ".join(each for each in found if each)
+    parts = [source.get("component") or event.get("reportingComponent"), source.get("host")]
+    return ", ".join(part for part in parts if part)
 
 
 EVENT = (
-    Cell("Last Seen", _last_seen),
-    Cell("Type", at("type")),
-    Cell("Reason", at("reason")),
-    Cell("Object", _about),
-    Cell("Subobject", at("involvedObject.fieldPath"), priority=1),
-    Cell("Source", _source, priority=1),
-    Cell("Message", lambda obj: str(obj.get("message", "")).strip()),
-    Cell("First Seen", _first_seen, priority=1),
-    Cell("Count", lambda obj: str((obj.get("series") or obj).get("count", 1)), priority=1),
-    Cell("Name", metadata("name"), priority=1),
+    TableColumn("Last Seen", _last_seen),
+    TableColumn("Type", at("type")),
+    TableColumn("Reason", at("reason")),
+    TableColumn("Object", _about),
+    TableColumn("Subobject", at("involvedObject.fieldPath"), priority=1),
+    TableColumn("Source", _source, priority=1),
+    TableColumn("Message", lambda obj: str(obj.get("message", "")).strip()),
+    TableColumn("First Seen", _first_seen, priority=1),
+    TableColumn("Count", lambda obj: str((obj.get("series") or obj).get("count", 1)), priority=1),
+    TableColumn("Name", metadata("name"), priority=1),
 )
 
 
-def _subjects(kind: str) -> Cell:
+def _subjects(kind: str) -> TableColumn:
     def of(binding: Object) -> str:
-        found = [each for each in binding.get("subjects") or () if each.get("kind") == kind]
+        subjects = [subject for subject in binding.get("subjects") or () if subject.get("kind") == kind]
         return ", ".join(
-            f"{each['namespace']}/{each['name']}" if "namespace" in each else each["name"] for each in found
+            f"{subject['namespace']}/{subject['name']}" if "namespace" in subject else subject["name"]
+            for subject in subjects
         )
 
-    return Cell(f"{kind}s", of, priority=1)
+    return TableColumn(f"{kind}s", of, priority=1)
 
 
 def _role(binding: Object) -> str:
@@ -121,53 +119,53 @@ def _role(binding: Object) -> str:
 
 
 ROLE = (NAME, CREATED)
-BINDING = (NAME, Cell("Role", _role), AGE, _subjects("User"), _subjects("Group"), _subjects("ServiceAccount"))
+BINDING = (NAME, TableColumn("Role", _role), AGE, _subjects("User"), _subjects("Group"), _subjects("ServiceAccount"))
 
 
 def _request(request: Object) -> str:
     listed = request.get("status", {}).get("conditions") or ()
-    words = [each["type"] for each in listed if each["type"] in ("Approved", "Denied", "Failed")] or ["Pending"]
+    words = [entry["type"] for entry in listed if entry["type"] in ("Approved", "Denied", "Failed")] or ["Pending"]
     return ",".join([*words, *(["Issued"] if request.get("status", {}).get("certificate") else [])])
 
 
 SIGNING_REQUEST = (
     NAME,
     AGE,
-    Cell("SignerName", at("spec.signerName")),
-    Cell("Requestor", at("spec.username")),
-    Cell("RequestedDuration", at("spec.expirationSeconds", NONE)),
-    Cell("Condition", _request),
+    TableColumn("SignerName", at("spec.signerName")),
+    TableColumn("Requestor", at("spec.username")),
+    TableColumn("RequestedDuration", at("spec.expirationSeconds", NONE)),
+    TableColumn("Condition", _request),
 )
 
 
 def _service_of(service: Object) -> str:
-    found = service.get("spec", {}).get("service")
-    return f"{found['namespace']}/{found['name']}" if found else "Local"
+    reference = service.get("spec", {}).get("service")
+    return f"{reference['namespace']}/{reference['name']}" if reference else "Local"
 
 
 def _available(service: Object) -> str:
-    found = condition(service, "Available")
-    if found is None:
+    available = condition(service, "Available")
+    if available is None:
         return "Unknown"
-    return "True" if found.get("status") == "True" else f"{found.get('status')} ({found.get('reason')})"
+    return "True" if available.get("status") == "True" else f"{available.get('status')} ({available.get('reason')})"
 
 
-API_SERVICE = (NAME, Cell("Service", _service_of), Cell("Available", _available), AGE)
-LEASE = (NAME, Cell("Holder", at("spec.holderIdentity")), AGE)
+API_SERVICE = (NAME, TableColumn("Service", _service_of), TableColumn("Available", _available), AGE)
+LEASE = (NAME, TableColumn("Holder", at("spec.holderIdentity")), AGE)
 PRIORITY_CLASS = (
     NAME,
-    Cell("Value", at("value", 0), "integer"),
-    Cell("Global-Default", at("globalDefault", False), "boolean"),
+    TableColumn("Value", at("value", 0), "integer"),
+    TableColumn("Global-Default", at("globalDefault", False), "boolean"),
     AGE,
-    Cell("PreemptionPolicy", at("preemptionPolicy")),
+    TableColumn("PreemptionPolicy", at("preemptionPolicy")),
 )
-RUNTIME_CLASS = (NAME, Cell("Handler", at("handler")), AGE)
+RUNTIME_CLASS = (NAME, TableColumn("Handler", at("handler")), AGE)
 DEFINITION = (NAME, CREATED)
-WEBHOOKS = (NAME, Cell("Webhooks", lambda obj: len(obj.get("webhooks") or ()), "integer"), AGE)
+WEBHOOKS = (NAME, TableColumn("Webhooks", lambda obj: len(obj.get("webhooks") or ()), "integer"), AGE)
 BUDGET = (
     NAME,
-    Cell("Min Available", lambda obj: str(at("spec.minAvailable", "N/A")(obj))),
-    Cell("Max Unavailable", lambda obj: str(at("spec.maxUnavailable", "N/A")(obj))),
-    Cell("Allowed Disruptions", at("status.disruptionsAllowed", 0), "integer"),
+    TableColumn("Min Available", lambda obj: str(at("spec.minAvailable", "N/A")(obj))),
+    TableColumn("Max Unavailable", lambda obj: str(at("spec.maxUnavailable", "N/A")(obj))),
+    TableColumn("Allowed Disruptions", at("status.disruptionsAllowed", 0), "integer"),
     AGE,
 )

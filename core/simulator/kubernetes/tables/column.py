@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any
 
-Object = dict[str, Any]
+from core.simulator.kubernetes.shape import Object
 
 NONE = "<none>"
 UNKNOWN = "<unknown>"
@@ -21,7 +21,7 @@ _YEAR = 365 * _DAY
 
 
 @dataclass(frozen=True, slots=True)
-class Cell:
+class TableColumn:
     """A column, and the function for its cells; with a `priority` above 0 it is shown only with `-o wide`."""
 
     name: str
@@ -40,10 +40,10 @@ def at(path: str, default: object = "") -> Callable[[Object], object]:
     parts = path.split(".")
 
     def find(obj: Object) -> object:
-        found: Any = obj
+        current: Any = obj
         for part in parts:
-            found = found.get(part) if isinstance(found, dict) else None
-        return default if found is None else found
+            current = current.get(part) if isinstance(current, dict) else None
+        return default if current is None else current
 
     return find
 
@@ -60,7 +60,7 @@ def count(path: str) -> Callable[[Object], int]:
     return lambda obj: len(find(obj))  # type: ignore[arg-type]
 
 
-def moment(text: object) -> datetime | None:
+def parse_timestamp(text: object) -> datetime | None:
     """Parse a Kubernetes timestamp; None if it is missing or invalid."""
     try:
         return datetime.fromisoformat(str(text)) if text else None
@@ -70,8 +70,8 @@ def moment(text: object) -> datetime | None:
 
 def since(text: object) -> str:
     """The time since a timestamp, for example "5m12s"; <unknown> without one."""
-    found = moment(text)
-    return UNKNOWN if found is None else duration((datetime.now(UTC) - found).total_seconds())
+    parsed = parse_timestamp(text)
+    return UNKNOWN if parsed is None else duration((datetime.now(UTC) - parsed).total_seconds())
 
 
 def duration(seconds: float) -> str:
@@ -107,20 +107,20 @@ def joined(values: Iterable[object], limit: int = 0) -> str:
     return ",".join(texts) or NONE
 
 
-def labels(found: Mapping[str, str] | None) -> str:
+def labels(label_map: Mapping[str, str] | None) -> str:
     """Format labels as a selector."""
-    return joined(f"{key}={value}" for key, value in sorted((found or {}).items()))
+    return joined(f"{key}={value}" for key, value in sorted((label_map or {}).items()))
 
 
-def selector(found: Mapping[str, Any] | None) -> str:
+def selector(label_selector: Mapping[str, Any] | None) -> str:
     """Format a LabelSelector as text."""
-    if found is None:
+    if label_selector is None:
         return NONE
-    parts = [f"{key}={value}" for key, value in sorted((found.get("matchLabels") or {}).items())]
-    for rule in found.get("matchExpressions") or ():
+    parts = [f"{key}={value}" for key, value in sorted((label_selector.get("matchLabels") or {}).items())]
+    for rule in label_selector.get("matchExpressions") or ():
         key, values = rule["key"], ",".join(sorted(rule.get("values") or ()))
-        written = {"In": f"{key} in ({values})", "NotIn": f"{key} notin ({values})", "Exists": key}
-        parts.append(written.get(rule["operator"], f"!{key}"))
+        formats = {"In": f"{key} in ({values})", "NotIn": f"{key} notin ({values})", "Exists": key}
+        parts.append(formats.get(rule["operator"], f"!{key}"))
     return joined(parts)
 
 
@@ -129,19 +129,23 @@ def containers_of(obj: Object) -> list[Object]:
     spec = obj.get("spec") or {}
     job = (spec.get("jobTemplate") or {}).get("spec") or spec
     template = job.get("template") or {}
-    found: list[Object] = (template.get("spec") or {}).get("containers") or []
-    return found
+    containers: list[Object] = (template.get("spec") or {}).get("containers") or []
+    return containers
 
 
 def condition(obj: Object, kind: str) -> Object | None:
     """The condition of this type in a status, None if there is none."""
     listed = (obj.get("status") or {}).get("conditions") or ()
-    return next((each for each in listed if each.get("type") == kind), None)
+    return next((candidate for candidate in listed if candidate.get("type") == kind), None)
 
 
-NAME = Cell("Name", metadata("name"))
-AGE = Cell("Age", age())
-CREATED = Cell("Created At", metadata("creationTimestamp"), "date")
-CONTAINERS = Cell("Containers", lambda obj: joined(each["name"] for each in containers_of(obj)), priority=1)
-IMAGES = Cell("Images", lambda obj: joined(each.get("image", "") for each in containers_of(obj)), priority=1)
-SELECTOR = Cell("Selector", lambda obj: selector((obj.get("spec") or {}).get("selector")), priority=1)
+NAME = TableColumn("Name", metadata("name"))
+AGE = TableColumn("Age", age())
+CREATED = TableColumn("Created At", metadata("creationTimestamp"), "date")
+CONTAINERS = TableColumn(
+    "Containers", lambda obj: joined(container["name"] for container in containers_of(obj)), priority=1
+)
+IMAGES = TableColumn(
+    "Images", lambda obj: joined(container.get("image", "") for container in containers_of(obj)), priority=1
+)
+SELECTOR = TableColumn("Selector", lambda obj: selector((obj.get("spec") or {}).get("selector")), priority=1)

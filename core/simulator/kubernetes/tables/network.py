@@ -5,23 +5,20 @@ Source: k8s.io/kubernetes/pkg/printers/internalversion/printers.go.
 
 from __future__ import annotations
 
-from typing import Any
-
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.tables.column import (
     AGE,
     NAME,
     NONE,
     UNSET,
-    Cell,
+    TableColumn,
     at,
     joined,
     labels,
     selector,
 )
 
-Object = dict[str, Any]
-
-_SHOWN = 3
+_MAX_SHOWN = 3
 
 
 def _external(service: Object) -> str:
@@ -31,9 +28,9 @@ def _external(service: Object) -> str:
         case "ExternalName":
             return str(spec.get("externalName", ""))
         case "LoadBalancer":
-            given = service.get("status", {}).get("loadBalancer", {}).get("ingress") or ()
-            found = [each.get("ip") or each.get("hostname") for each in given]
-            return joined([*found, *extra]) if found or extra else "<pending>"
+            ingress = service.get("status", {}).get("loadBalancer", {}).get("ingress") or ()
+            addresses = [entry.get("ip") or entry.get("hostname") for entry in ingress]
+            return joined([*addresses, *extra]) if addresses or extra else "<pending>"
     return joined(extra)
 
 
@@ -45,68 +42,68 @@ def _ports(service: Object) -> str:
 
 
 def _endpoints(obj: Object) -> str:
-    found = [
+    endpoints = [
         f"{address['ip']}:{port['port']}"
         for subset in obj.get("subsets") or ()
         for port in subset.get("ports") or ()
         for address in subset.get("addresses") or ()
     ]
-    return joined(found, _SHOWN)
+    return joined(endpoints, _MAX_SHOWN)
 
 
 def _slice_ports(obj: Object) -> str:
     ports = [str(port["port"]) if port.get("port") else "*" for port in obj.get("ports") or ()]
-    return joined(ports, _SHOWN) if ports else UNSET
+    return joined(ports, _MAX_SHOWN) if ports else UNSET
 
 
 def _slice_endpoints(obj: Object) -> str:
-    addresses = [address for each in obj.get("endpoints") or () for address in each.get("addresses") or ()]
-    return joined(addresses, _SHOWN) if addresses else UNSET
+    addresses = [address for endpoint in obj.get("endpoints") or () for address in endpoint.get("addresses") or ()]
+    return joined(addresses, _MAX_SHOWN) if addresses else UNSET
 
 
 def _hosts(ingress: Object) -> str:
     hosts = [rule["host"] for rule in ingress.get("spec", {}).get("rules") or () if rule.get("host")]
-    return joined(hosts, _SHOWN) if hosts else "*"
+    return joined(hosts, _MAX_SHOWN) if hosts else "*"
 
 
 def _ingress_address(ingress: Object) -> str:
-    given = ingress.get("status", {}).get("loadBalancer", {}).get("ingress") or ()
-    return ",".join(each.get("ip") or each.get("hostname", "") for each in given)
+    entries = ingress.get("status", {}).get("loadBalancer", {}).get("ingress") or ()
+    return ",".join(entry.get("ip") or entry.get("hostname", "") for entry in entries)
 
 
 SERVICE = (
     NAME,
-    Cell("Type", at("spec.type")),
-    Cell("Cluster-IP", at("spec.clusterIP", NONE)),
-    Cell("External-IP", _external),
-    Cell("Port(s)", _ports),
+    TableColumn("Type", at("spec.type")),
+    TableColumn("Cluster-IP", at("spec.clusterIP", NONE)),
+    TableColumn("External-IP", _external),
+    TableColumn("Port(s)", _ports),
     AGE,
-    Cell("Selector", lambda obj: labels(obj.get("spec", {}).get("selector")), priority=1),
+    TableColumn("Selector", lambda obj: labels(obj.get("spec", {}).get("selector")), priority=1),
 )
-ENDPOINTS = (NAME, Cell("Endpoints", _endpoints), AGE)
+ENDPOINTS = (NAME, TableColumn("Endpoints", _endpoints), AGE)
 ENDPOINT_SLICE = (
     NAME,
-    Cell("AddressType", at("addressType")),
-    Cell("Ports", _slice_ports),
-    Cell("Endpoints", _slice_endpoints),
+    TableColumn("AddressType", at("addressType")),
+    TableColumn("Ports", _slice_ports),
+    TableColumn("Endpoints", _slice_endpoints),
     AGE,
 )
 INGRESS = (
     NAME,
-    Cell("Class", at("spec.ingressClassName", NONE)),
-    Cell("Hosts", _hosts),
-    Cell("Address", _ingress_address),
-    Cell("Ports", lambda obj: "80, 443" if obj.get("spec", {}).get("tls") else "80"),
+    TableColumn("Class", at("spec.ingressClassName", NONE)),
+    TableColumn("Hosts", _hosts),
+    TableColumn("Address", _ingress_address),
+    TableColumn("Ports", lambda obj: "80, 443" if obj.get("spec", {}).get("tls") else "80"),
     AGE,
 )
 INGRESS_CLASS = (
     NAME,
-    Cell("Controller", at("spec.controller")),
-    Cell("Parameters", at("spec.parameters.name", NONE)),
+    TableColumn("Controller", at("spec.controller")),
+    TableColumn("Parameters", at("spec.parameters.name", NONE)),
     AGE,
 )
 NETWORK_POLICY = (
     NAME,
-    Cell("Pod-Selector", lambda obj: selector(obj.get("spec", {}).get("podSelector"))),
+    TableColumn("Pod-Selector", lambda obj: selector(obj.get("spec", {}).get("podSelector"))),
     AGE,
 )

@@ -5,18 +5,15 @@ Source: k8s.io/kubernetes/pkg/printers/internalversion/printers.go.
 
 from __future__ import annotations
 
-from typing import Any
-
-from core.simulator.kubernetes.tables.column import AGE, NAME, UNSET, Cell, at
-
-Object = dict[str, Any]
+from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.tables.column import AGE, NAME, UNSET, TableColumn, at
 
 _MODES = {"ReadWriteOnce": "RWO", "ReadOnlyMany": "ROX", "ReadWriteMany": "RWX", "ReadWriteOncePod": "RWOP"}
 
 
-def _modes(path: str) -> Cell:
+def _modes(path: str) -> TableColumn:
     find = at(path, ())
-    return Cell("Access Modes", lambda obj: ",".join(_MODES.get(mode, mode) for mode in find(obj)))  # type: ignore[attr-defined]
+    return TableColumn("Access Modes", lambda obj: ",".join(_MODES.get(mode, mode) for mode in find(obj)))  # type: ignore[attr-defined]
 
 
 def _items(obj: Object) -> str:
@@ -24,49 +21,49 @@ def _items(obj: Object) -> str:
 
 
 def _claim(volume: Object) -> str:
-    found = volume.get("spec", {}).get("claimRef")
-    return f"{found['namespace']}/{found['name']}" if found else ""
+    reference = volume.get("spec", {}).get("claimRef")
+    return f"{reference['namespace']}/{reference['name']}" if reference else ""
 
 
 def _phase(obj: Object) -> object:
     return "Terminating" if "deletionTimestamp" in obj["metadata"] else at("status.phase")(obj)
 
 
-_ATTRIBUTES = Cell("VolumeAttributesClass", at("spec.volumeAttributesClassName", UNSET))
-_MODE = Cell("VolumeMode", at("spec.volumeMode", UNSET), priority=1)
+_ATTRIBUTES = TableColumn("VolumeAttributesClass", at("spec.volumeAttributesClassName", UNSET))
+_MODE = TableColumn("VolumeMode", at("spec.volumeMode", UNSET), priority=1)
 
-CONFIG_MAP = (NAME, Cell("Data", _items), AGE)
-SECRET = (NAME, Cell("Type", at("type")), Cell("Data", _items), AGE)
+CONFIG_MAP = (NAME, TableColumn("Data", _items), AGE)
+SECRET = (NAME, TableColumn("Type", at("type")), TableColumn("Data", _items), AGE)
 SERVICE_ACCOUNT = (NAME, AGE)
 VOLUME = (
     NAME,
-    Cell("Capacity", at("spec.capacity.storage")),
+    TableColumn("Capacity", at("spec.capacity.storage")),
     _modes("spec.accessModes"),
-    Cell("Reclaim Policy", at("spec.persistentVolumeReclaimPolicy")),
-    Cell("Status", _phase),
-    Cell("Claim", _claim),
-    Cell("StorageClass", at("spec.storageClassName")),
+    TableColumn("Reclaim Policy", at("spec.persistentVolumeReclaimPolicy")),
+    TableColumn("Status", _phase),
+    TableColumn("Claim", _claim),
+    TableColumn("StorageClass", at("spec.storageClassName")),
     _ATTRIBUTES,
-    Cell("Reason", at("status.reason")),
+    TableColumn("Reason", at("status.reason")),
     AGE,
     _MODE,
 )
 CLAIM = (
     NAME,
-    Cell("Status", _phase),
-    Cell("Volume", at("spec.volumeName")),
-    Cell("Capacity", at("status.capacity.storage")),
+    TableColumn("Status", _phase),
+    TableColumn("Volume", at("spec.volumeName")),
+    TableColumn("Capacity", at("status.capacity.storage")),
     _modes("status.accessModes"),
-    Cell("StorageClass", at("spec.storageClassName")),
+    TableColumn("StorageClass", at("spec.storageClassName")),
     _ATTRIBUTES,
     AGE,
     _MODE,
 )
 STORAGE_CLASS = (
     NAME,
-    Cell("Provisioner", at("provisioner")),
-    Cell("ReclaimPolicy", at("reclaimPolicy")),
-    Cell("VolumeBindingMode", at("volumeBindingMode")),
-    Cell("AllowVolumeExpansion", lambda obj: str(bool(obj.get("allowVolumeExpansion"))).lower()),
+    TableColumn("Provisioner", at("provisioner")),
+    TableColumn("ReclaimPolicy", at("reclaimPolicy")),
+    TableColumn("VolumeBindingMode", at("volumeBindingMode")),
+    TableColumn("AllowVolumeExpansion", lambda obj: str(bool(obj.get("allowVolumeExpansion"))).lower()),
     AGE,
 )

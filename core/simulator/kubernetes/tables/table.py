@@ -6,15 +6,13 @@ Source: meta.k8s.io/v1 Table.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
 
 from core.simulator.kubernetes.kinds import Column, Kind
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.tables import cluster, network, pod, storage, workloads
-from core.simulator.kubernetes.tables.column import AGE, CREATED, NAME, Cell, at, since
+from core.simulator.kubernetes.tables.column import AGE, CREATED, NAME, TableColumn, at, since
 
-Object = dict[str, Any]
-
-_CELLS: dict[str, tuple[Cell, ...]] = {
+_COLUMNS: dict[str, tuple[TableColumn, ...]] = {
     "apiservices.apiregistration.k8s.io": cluster.API_SERVICE,
     "certificatesigningrequests.certificates.k8s.io": cluster.SIGNING_REQUEST,
     "clusterrolebindings.rbac.authorization.k8s.io": cluster.BINDING,
@@ -59,15 +57,20 @@ _CELLS: dict[str, tuple[Cell, ...]] = {
 
 def table(kind: Kind, objects: Iterable[Object], meta: Object, *, include: str = "Metadata") -> Object:
     """The Table of some objects of a kind; `include` is the part in each row: "None", "Metadata" or "Object"."""
-    cells = cells_of(kind)
+    columns = columns_of(kind)
     definitions = [
-        {"name": cell.name, "type": cell.type, "format": "name" if cell is NAME else "", "description": cell.name}
-        | {"priority": cell.priority}
-        for cell in cells
+        {
+            "name": column.name,
+            "type": column.type,
+            "format": "name" if column is NAME else "",
+            "description": column.name,
+        }
+        | {"priority": column.priority}
+        for column in columns
     ]
-    rows = [{"cells": [cell.of(obj) for cell in cells]} | _included_object(obj, include) for obj in objects]
-    head = {"kind": "Table", "apiVersion": "meta.k8s.io/v1", "metadata": meta}
-    return head | {"columnDefinitions": definitions, "rows": rows}
+    rows = [{"cells": [column.of(obj) for column in columns]} | _included_object(obj, include) for obj in objects]
+    envelope = {"kind": "Table", "apiVersion": "meta.k8s.io/v1", "metadata": meta}
+    return envelope | {"columnDefinitions": definitions, "rows": rows}
 
 
 def partial(obj: Object) -> Object:
@@ -75,20 +78,20 @@ def partial(obj: Object) -> Object:
     return {"kind": "PartialObjectMetadata", "apiVersion": "meta.k8s.io/v1", "metadata": obj["metadata"]}
 
 
-def cells_of(kind: Kind) -> tuple[Cell, ...]:
+def columns_of(kind: Kind) -> tuple[TableColumn, ...]:
     """The columns of a kind: built-in ones, or those of a custom resource."""
-    found = _CELLS.get(kind.resource)
-    return found or (NAME, *(map(_custom, kind.columns) if kind.columns else (AGE,)))
+    built_in = _COLUMNS.get(kind.resource)
+    return built_in or (NAME, *(map(_custom, kind.columns) if kind.columns else (AGE,)))
 
 
-def _custom(column: Column) -> Cell:
+def _custom(column: Column) -> TableColumn:
     find = at(column.path.strip("."), None)
 
     def of(obj: Object) -> object:
-        found = find(obj)
-        return since(found) if column.type == "date" and found else found
+        cell = find(obj)
+        return since(cell) if column.type == "date" and cell else cell
 
-    return Cell(column.name, of, column.type, column.priority)
+    return TableColumn(column.name, of, column.type, column.priority)
 
 
 def _included_object(obj: Object, include: str) -> Object:

@@ -5,15 +5,12 @@ Source: kubernetes.io, "Admission Controllers Reference" (NamespaceLifecycle, Se
 
 from __future__ import annotations
 
-from typing import Any
-
 from core.simulator.kubernetes.errors import ApiError, forbidden, not_found
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.pod_defaults import PRIORITIES
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.web.backend import Backend
-
-Object = dict[str, Any]
 
 _CLASSES = "priorityclasses.scheduling.k8s.io"
 
@@ -23,7 +20,7 @@ def admit(backend: Backend, kind: Kind, obj: Object, before: Object | None) -> N
     if before is None and kind.namespaced:
         check_namespace(backend.objects, kind, obj)
     if kind.resource == "services":
-        backend.addresses.complete(obj, before)
+        backend.addresses.allocate(obj, before)
     if kind.resource == "pods" and before is None:
         _admit_pod(backend.objects, obj)
 
@@ -35,9 +32,9 @@ def check_namespace(objects: Objects, kind: Kind, obj: Object) -> None:
     if live is None:
         raise not_found("namespaces", namespace)
     if "deletionTimestamp" in live["metadata"]:
-        why = f"unable to create new content in namespace {namespace} because it is being terminated"
-        error = forbidden(kind.resource, obj["metadata"].get("name", ""), why)
-        error.details["causes"] = [{"reason": "NamespaceTerminating", "message": why, "field": "metadata.namespace"}]
+        reason = f"unable to create new content in namespace {namespace} because it is being terminated"
+        error = forbidden(kind.resource, obj["metadata"].get("name", ""), reason)
+        error.details["causes"] = [{"reason": "NamespaceTerminating", "message": reason, "field": "metadata.namespace"}]
         raise error
 
 
@@ -45,23 +42,23 @@ def _admit_pod(objects: Objects, pod: Object) -> None:
     spec, metadata = pod["spec"], pod["metadata"]
     account, name = spec["serviceAccountName"], metadata.get("name", "")
     if account != "default" and objects.raw("serviceaccounts", metadata["namespace"], account) is None:
-        why = (
+        reason = (
             f'error looking up service account {metadata["namespace"]}/{account}: serviceaccount "{account}" not found'
         )
-        raise forbidden("pods", name, why)
-    wanted = spec.get("priorityClassName", "")
-    if wanted:
-        spec["priority"] = _priority(objects, wanted, name)
+        raise forbidden("pods", name, reason)
+    class_name = spec.get("priorityClassName", "")
+    if class_name:
+        spec["priority"] = _priority(objects, class_name, name)
 
 
-def _priority(objects: Objects, wanted: str, pod: str) -> int:
-    found = objects.get(_CLASSES, "", wanted)
-    if found is not None:
-        return int(found.get("value", 0))
-    if wanted in PRIORITIES:
-        return PRIORITIES[wanted]
-    raise _no_class(wanted, pod)
+def _priority(objects: Objects, class_name: str, pod: str) -> int:
+    priority_class = objects.get(_CLASSES, "", class_name)
+    if priority_class is not None:
+        return int(priority_class.get("value", 0))
+    if class_name in PRIORITIES:
+        return PRIORITIES[class_name]
+    raise _no_class(class_name, pod)
 
 
-def _no_class(wanted: str, pod: str) -> ApiError:
-    return forbidden("pods", pod, f"no PriorityClass with name {wanted} was found")
+def _no_class(class_name: str, pod: str) -> ApiError:
+    return forbidden("pods", pod, f"no PriorityClass with name {class_name} was found")

@@ -9,9 +9,8 @@ from aiohttp import web
 
 from core.simulator.kubernetes.errors import ApiError
 from core.simulator.kubernetes.kinds import Kind
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.tables.table import partial, table
-
-Object = dict[str, Any]
 
 TABLE = "Table"
 PARTIAL = "PartialObjectMetadata"
@@ -30,9 +29,9 @@ def requested_format(request: web.Request) -> str:
     accept = request.headers.get("Accept") or "*/*"
     for offer in accept.split(","):
         media, *rest = (part.strip() for part in offer.split(";"))
-        wanted = dict(part.split("=", 1) for part in rest if "=" in part)
-        form = wanted.get("as", "").removesuffix("List")
-        if media in _JSON and form in ("", TABLE, PARTIAL) and wanted.get("v", "") in _META_VERSIONS:
+        parameters = dict(part.split("=", 1) for part in rest if "=" in part)
+        form = parameters.get("as", "").removesuffix("List")
+        if media in _JSON and form in ("", TABLE, PARTIAL) and parameters.get("v", "") in _META_VERSIONS:
             return form
     text = f"only the following media types are accepted: {', '.join(_JSON[:1])}"
     raise ApiError(406, "NotAcceptable", text)
@@ -79,10 +78,12 @@ def list_response(request: web.Request, kind: Kind, items: list[bytes], meta: Ob
         objects = (msgspec.json.decode(raw) for raw in items)
         return json_response(table(kind, objects, meta, include=included_part(request)))
     if form == PARTIAL:
-        found = [partial(msgspec.json.decode(raw)) for raw in items]
-        return json_response({"kind": _PARTIAL_LIST, "apiVersion": "meta.k8s.io/v1", "metadata": meta, "items": found})
-    head = {"kind": f"{kind.name}List", "apiVersion": kind.api_version, "metadata": meta}
-    return raw_response(msgspec.json.encode(head)[:-1] + b',"items":[' + b",".join(items) + b"]}")
+        partials = [partial(msgspec.json.decode(raw)) for raw in items]
+        return json_response(
+            {"kind": _PARTIAL_LIST, "apiVersion": "meta.k8s.io/v1", "metadata": meta, "items": partials}
+        )
+    envelope = {"kind": f"{kind.name}List", "apiVersion": kind.api_version, "metadata": meta}
+    return raw_response(msgspec.json.encode(envelope)[:-1] + b',"items":[' + b",".join(items) + b"]}")
 
 
 def included_part(request: web.Request) -> str:

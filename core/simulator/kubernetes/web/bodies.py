@@ -10,12 +10,11 @@ from aiohttp import web
 
 from core.simulator.kubernetes.errors import ApiError, bad_request, unsupported
 from core.simulator.kubernetes.kinds import Kind
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.web import protobuf
 from core.simulator.kubernetes.web.target import Target
 
-Object = dict[str, Any]
-
-LARGEST_BODY = 3 * 1024 * 1024
+MAX_BODY_BYTES = 3 * 1024 * 1024
 _JSON, _YAML = "application/json", "application/yaml"
 
 
@@ -24,7 +23,7 @@ async def content(request: web.Request) -> bytes:
     try:
         return await request.read()
     except web.HTTPRequestEntityTooLarge:
-        raise ApiError(413, "RequestEntityTooLarge", f"Request entity too large: limit is {LARGEST_BODY}") from None
+        raise ApiError(413, "RequestEntityTooLarge", f"Request entity too large: limit is {MAX_BODY_BYTES}") from None
 
 
 async def body_of(request: web.Request) -> Object:
@@ -33,19 +32,19 @@ async def body_of(request: web.Request) -> Object:
     Raises:
         ApiError: 415 for an unsupported format, 400 for an invalid body.
     """
-    found = await content(request)
+    body = await content(request)
     media = request.content_type if "Content-Type" in request.headers else _JSON
     if media == protobuf.MEDIA:
-        return protobuf.decode(found) if found else {}
+        return protobuf.decode(body) if body else {}
     if media not in (_JSON, _YAML):
         raise unsupported(media, (_JSON, _YAML, protobuf.MEDIA))
-    return parse_object(found, lenient=media == _YAML) if found.strip() else {}
+    return parse_object(body, lenient=media == _YAML) if body.strip() else {}
 
 
-def parse_object(found: bytes, *, lenient: bool) -> Object:
+def parse_object(body: bytes, *, lenient: bool) -> Object:
     """Parse an object in JSON or, if `lenient`, in YAML. ApiError 400 if it is invalid."""
     try:
-        value = _from_yaml(found) if lenient else msgspec.json.decode(found)
+        value = _from_yaml(body) if lenient else msgspec.json.decode(body)
     except (msgspec.MsgspecError, yaml.YAMLError, RecursionError, TypeError, UnicodeError, OverflowError) as error:
         raise bad_request(f"couldn't get version/kind; parse error: {error}") from None
     if not isinstance(value, dict):
@@ -53,19 +52,21 @@ def parse_object(found: bytes, *, lenient: bool) -> Object:
     return value
 
 
-def _from_yaml(found: bytes) -> Any:
+def _from_yaml(body: bytes) -> Any:
     """Parse YAML into JSON values: YAML also has timestamps and binary values, which JSON lacks."""
     try:
-        return msgspec.json.decode(found)
+        return msgspec.json.decode(body)
     except msgspec.DecodeError:
-        return msgspec.json.decode(msgspec.json.encode(yaml.safe_load(found)))
+        return msgspec.json.decode(msgspec.json.encode(yaml.safe_load(body)))
 
 
-def check_head(kind: Kind, target: Target, obj: Object) -> None:
+def check_identity(kind: Kind, target: Target, obj: Object) -> None:
     """Raise ApiError 400 unless the object's kind, version and namespace match the path or are absent."""
-    given = (obj.get("apiVersion") or kind.api_version, obj.get("kind") or kind.name)
-    if given != (kind.api_version, kind.name):
-        text = f"the object provided is unrecognized (must be of type {kind.name}): it is {given[1]} in {given[0]}"
+    declared = (obj.get("apiVersion") or kind.api_version, obj.get("kind") or kind.name)
+    if declared != (kind.api_version, kind.name):
+        text = (
+            f"the object provided is unrecognized (must be of type {kind.name}): it is {declared[1]} in {declared[0]}"
+        )
         raise bad_request(text)
     metadata = obj.setdefault("metadata", {})
     if not isinstance(metadata, dict):

@@ -2,24 +2,21 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from core.simulator.kubernetes.errors import no_such_path
 from core.simulator.kubernetes.kinds import Kind
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.metrics import GROUP as METRICS
 from core.simulator.kubernetes.web.reviews import REVIEWS
 
-Object = dict[str, Any]
-
 _ALL_VERBS = ("create", "delete", "deletecollection", "get", "list", "patch", "update", "watch")
-_PART_VERBS = ("get", "patch", "update")
+_SUBRESOURCE_VERBS = ("get", "patch", "update")
 # Subresources of pods and service accounts: (name, kind, group and version if they differ, verbs).
-_PARTS: tuple[tuple[str, str, tuple[str, str], tuple[str, ...]], ...] = (
+_SUBRESOURCES: tuple[tuple[str, str, tuple[str, str], tuple[str, ...]], ...] = (
     ("namespaces/finalize", "Namespace", ("", ""), ("update",)),
     ("pods/attach", "PodAttachOptions", ("", ""), ("create", "get")),
     ("pods/binding", "Binding", ("", ""), ("create",)),
-    ("pods/ephemeralcontainers", "Pod", ("", ""), _PART_VERBS),
+    ("pods/ephemeralcontainers", "Pod", ("", ""), _SUBRESOURCE_VERBS),
     ("pods/eviction", "Eviction", ("policy", "v1"), ("create",)),
     ("pods/exec", "PodExecOptions", ("", ""), ("create", "get")),
     ("pods/log", "Pod", ("", ""), ("get",)),
@@ -37,21 +34,21 @@ def core_versions(backend: Backend) -> Object:
 
 def groups(backend: Backend) -> Object:
     """All groups except the core group."""
-    found: dict[str, list[str]] = {}
+    versions_by_group: dict[str, list[str]] = {}
     for kind in _kinds(backend):
-        versions = found.setdefault(kind.group, [])
+        versions = versions_by_group.setdefault(kind.group, [])
         if kind.version not in versions:
             versions.append(kind.version)
-    listed = [_group(name, versions) for name, versions in found.items() if name]
+    listed = [_group(name, versions) for name, versions in versions_by_group.items() if name]
     return {"kind": "APIGroupList", "apiVersion": "v1", "groups": listed}
 
 
 def group(backend: Backend, name: str) -> Object:
     """One group. ApiError 404 if it does not exist."""
-    found = next((each for each in groups(backend)["groups"] if each["name"] == name), None)
-    if found is None:
+    api_group = next((candidate for candidate in groups(backend)["groups"] if candidate["name"] == name), None)
+    if api_group is None:
         raise no_such_path()
-    return {"kind": "APIGroup", "apiVersion": "v1", **found}
+    return {"kind": "APIGroup", "apiVersion": "v1", **api_group}
 
 
 def resources(backend: Backend, group: str, version: str) -> Object:
@@ -59,9 +56,9 @@ def resources(backend: Backend, group: str, version: str) -> Object:
     kinds = [kind for kind in _kinds(backend) if (kind.group, kind.version) == (group, version)]
     if not kinds:
         raise no_such_path()
-    listed = [each for kind in kinds for each in _resource(kind)]
-    head = {"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": kinds[0].api_version}
-    return head | {"resources": listed}
+    listed = [resource for kind in kinds for resource in _resource(kind)]
+    envelope = {"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": kinds[0].api_version}
+    return envelope | {"resources": listed}
 
 
 def _kinds(backend: Backend) -> list[Kind]:
@@ -74,16 +71,16 @@ def _group(name: str, versions: list[str]) -> Object:
 
 
 def _resource(kind: Kind) -> list[Object]:
-    own: Object = {
+    resource: Object = {
         "name": kind.plural,
-        "singularName": kind.one,
+        "singularName": kind.singular_name,
         "namespaced": kind.namespaced,
         "kind": kind.name,
         "verbs": list(_verbs(kind)),
     }
-    own |= {"shortNames": list(kind.short)} if kind.short else {}
-    own |= {"categories": list(kind.categories)} if kind.categories else {}
-    return [own, *_parts(kind)]
+    resource |= {"shortNames": list(kind.short)} if kind.short else {}
+    resource |= {"categories": list(kind.categories)} if kind.categories else {}
+    return [resource, *_subresources(kind)]
 
 
 def _verbs(kind: Kind) -> tuple[str, ...]:
@@ -92,16 +89,18 @@ def _verbs(kind: Kind) -> tuple[str, ...]:
     return ("get", "list") if kind.group == METRICS else _ALL_VERBS
 
 
-def _parts(kind: Kind) -> list[Object]:
-    head = {"singularName": "", "namespaced": kind.namespaced}
-    found = (
-        [head | {"name": f"{kind.plural}/status", "kind": kind.name, "verbs": list(_PART_VERBS)}] if kind.status else []
+def _subresources(kind: Kind) -> list[Object]:
+    common = {"singularName": "", "namespaced": kind.namespaced}
+    subresources = (
+        [common | {"name": f"{kind.plural}/status", "kind": kind.name, "verbs": list(_SUBRESOURCE_VERBS)}]
+        if kind.status
+        else []
     )
-    if kind.scaled:
+    if kind.has_scale:
         scale = {"name": f"{kind.plural}/scale", "group": "autoscaling", "version": "v1", "kind": "Scale"}
-        found.append(head | scale | {"verbs": list(_PART_VERBS)})
-    for name, part, (group, version), verbs in _PARTS:
+        subresources.append(common | scale | {"verbs": list(_SUBRESOURCE_VERBS)})
+    for name, kind_name, (group, version), verbs in _SUBRESOURCES:
         if name.partition("/")[0] == kind.plural and not kind.group:
-            other = {"group": group, "version": version} if group else {}
-            found.append(head | other | {"name": name, "kind": part, "verbs": list(verbs)})
-    return found
+            group_version = {"group": group, "version": version} if group else {}
+            subresources.append(common | group_version | {"name": name, "kind": kind_name, "verbs": list(verbs)})
+    return subresources

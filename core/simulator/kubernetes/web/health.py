@@ -2,21 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from aiohttp import web
 
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.web.backend import Backend
-
-Object = dict[str, Any]
-
-CHECKS = ("healthz", "livez", "readyz")
 
 
 def health(backend: Backend, request: web.Request, path: str) -> web.Response:
     """The text "ok", or the failed checks; `verbose` lists every check."""
     name = path.split("/", maxsplit=1)[0]
-    error = backend.settings.obstacle()
+    error = backend.settings.outage()
     lines = ["[+]ping ok", "[+]etcd ok" if error is None else "[-]etcd failed: reason withheld"]
     if error is not None:
         return web.Response(status=500, text="\n".join([*lines, f"{name} check failed", ""]))

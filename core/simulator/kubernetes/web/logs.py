@@ -4,17 +4,15 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator
 from datetime import UTC, datetime, timedelta
-from typing import Any
 
 from aiohttp import web
 
 from core.simulator.kubernetes.errors import bad_request, not_found
 from core.simulator.kubernetes.hooks import LogOptions
 from core.simulator.kubernetes.kinds import Kind
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.target import Target, flag, number
-
-Object = dict[str, Any]
 
 
 async def log(backend: Backend, request: web.Request, kind: Kind, target: Target) -> web.StreamResponse:
@@ -37,15 +35,19 @@ async def log(backend: Backend, request: web.Request, kind: Kind, target: Target
     return response
 
 
-def container_of(pod: Object, wanted: str) -> str:
+def container_of(pod: Object, requested: str) -> str:
     """The requested container, or the only one. ApiError 400 if it is unknown or ambiguous."""
     name, spec = pod["metadata"]["name"], pod["spec"]
-    main = [each["name"] for each in spec.get("containers") or ()]
-    initial = [each["name"] for each in spec.get("initContainers") or ()]
-    if wanted:
-        if wanted not in (*main, *initial, *(each["name"] for each in spec.get("ephemeralContainers") or ())):
-            raise bad_request(f"container {wanted} is not valid for pod {name}")
-        return wanted
+    main = [container["name"] for container in spec.get("containers") or ()]
+    initial = [container["name"] for container in spec.get("initContainers") or ()]
+    if requested:
+        if requested not in (
+            *main,
+            *initial,
+            *(container["name"] for container in spec.get("ephemeralContainers") or ()),
+        ):
+            raise bad_request(f"container {requested} is not valid for pod {name}")
+        return requested
     if len(main) == 1:
         return str(main[0])
     extra = f" or one of the init containers: [{' '.join(initial)}]" if initial else ""
@@ -77,10 +79,10 @@ def _since(seconds: int | None, text: str) -> datetime | None:
     if not text:
         return None
     try:
-        found = datetime.fromisoformat(text)
+        parsed = datetime.fromisoformat(text)
     except ValueError:
         raise bad_request(f"PodLogOptions is invalid: sinceTime: {text!r} is not a time") from None
-    return found if found.tzinfo is not None else found.replace(tzinfo=UTC)
+    return parsed if parsed.tzinfo is not None else parsed.replace(tzinfo=UTC)
 
 
 async def _format_log(pieces: AsyncIterator[bytes], options: LogOptions) -> AsyncIterator[bytes]:

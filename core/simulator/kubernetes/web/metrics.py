@@ -8,7 +8,6 @@ from __future__ import annotations
 import hashlib
 import time
 from collections.abc import Iterable
-from typing import Any
 
 from aiohttp import web
 
@@ -16,11 +15,10 @@ from core.simulator.kubernetes.errors import not_allowed, not_found
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import now
 from core.simulator.kubernetes.selectors import Selection
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.web.answers import json_response, object_response
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.target import Target
-
-Object = dict[str, Any]
 
 GROUP = "metrics.k8s.io"
 _WINDOW = 15
@@ -35,25 +33,25 @@ async def usage(backend: Backend, request: web.Request, kind: Kind, target: Targ
         raise not_allowed()
     labels = request.query.get("labelSelector", "")
     selection = Selection(target.plural, target.namespace, labels)
-    found = [
+    selected = [
         obj
         for key, raw in backend.objects.items(target.plural, target.namespace)
         if selection.matches(key, raw) and (obj := backend.objects.get(target.plural, *key)) is not None
     ]
-    pods = found if target.plural == "pods" else backend.objects.list("pods")
+    pods = selected if target.plural == "pods" else backend.objects.list("pods")
     measured = [_pod(pod) for pod in pods if _is_running(pod)]
-    items = measured if target.plural == "pods" else [_node(node, pods) for node in found]
+    items = measured if target.plural == "pods" else [_node(node, pods) for node in selected]
     if target.verb == "get":
         return object_response(request, kind, _find_item(items, target))
-    head = {"kind": f"{kind.name}List", "apiVersion": kind.api_version, "metadata": {}}
-    return json_response(head | {"items": items})
+    envelope = {"kind": f"{kind.name}List", "apiVersion": kind.api_version, "metadata": {}}
+    return json_response(envelope | {"items": items})
 
 
 def _find_item(items: Iterable[Object], target: Target) -> Object:
-    found = next((each for each in items if each["metadata"]["name"] == target.name), None)
-    if found is None:
+    metrics = next((candidate for candidate in items if candidate["metadata"]["name"] == target.name), None)
+    if metrics is None:
         raise not_found(target.resource, target.name)
-    return found
+    return metrics
 
 
 def _is_running(pod: Object) -> bool:
@@ -62,8 +60,8 @@ def _is_running(pod: Object) -> bool:
 
 def _pod(pod: Object) -> Object:
     containers = [
-        {"name": each["name"], "usage": _format_usage(*_usage_of(pod, each["name"]))}
-        for each in pod["spec"]["containers"]
+        {"name": container["name"], "usage": _format_usage(*_usage_of(pod, container["name"]))}
+        for container in pod["spec"]["containers"]
     ]
     return _new_metrics("PodMetrics", pod) | {"containers": containers}
 
@@ -80,8 +78,8 @@ def _node(node: Object, pods: Iterable[Object]) -> Object:
 
 def _new_metrics(kind: str, obj: Object) -> Object:
     metadata = {key: obj["metadata"][key] for key in ("name", "namespace", "labels") if key in obj["metadata"]}
-    head = {"kind": kind, "apiVersion": f"{GROUP}/v1beta1", "metadata": metadata | {"creationTimestamp": now()}}
-    return head | {"timestamp": now(), "window": f"{_WINDOW}s"}
+    envelope = {"kind": kind, "apiVersion": f"{GROUP}/v1beta1", "metadata": metadata | {"creationTimestamp": now()}}
+    return envelope | {"timestamp": now(), "window": f"{_WINDOW}s"}
 
 
 def _usage_of(pod: Object, container: str) -> tuple[int, int]:

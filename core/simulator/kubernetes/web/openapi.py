@@ -7,15 +7,11 @@ Source of the field numbers: github.com/google/gnostic-models/openapiv2/OpenAPIv
 
 from __future__ import annotations
 
-from typing import Any
-
 from aiohttp import web
 
 from core.simulator.kubernetes.errors import no_such_path
 from core.simulator.kubernetes.web.answers import json_response
 from core.simulator.kubernetes.web.backend import Backend
-
-Object = dict[str, Any]
 
 PROTOBUF = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf"
 _OLD_PROTOBUF = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"

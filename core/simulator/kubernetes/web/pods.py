@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from aiohttp import web
 
 from core.simulator.kubernetes import budgets
 from core.simulator.kubernetes.errors import ApiError, bad_request, conflict, not_allowed, not_found
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import now
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.web.admission import check_namespace
 from core.simulator.kubernetes.web.answers import json_response
 from core.simulator.kubernetes.web.backend import Backend
@@ -17,8 +16,6 @@ from core.simulator.kubernetes.web.bodies import body_of
 from core.simulator.kubernetes.web.deleting import check_options, delete_object
 from core.simulator.kubernetes.web.target import Target
 from core.simulator.kubernetes.web.writing import is_dry_run
-
-Object = dict[str, Any]
 
 _BUDGETS = "poddisruptionbudgets.policy"
 _DONE = {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}
@@ -39,7 +36,9 @@ async def bind(backend: Backend, request: web.Request, kind: Kind, target: Targe
     with backend.objects.dry_run(is_dry_run(request)):
         bound = backend.objects.update("pods", pod | {"spec": pod["spec"] | {"nodeName": node}})
         scheduled = {"type": "PodScheduled", "status": "True", "lastTransitionTime": now()}
-        rest = [each for each in bound["status"].get("conditions") or () if each["type"] != "PodScheduled"]
+        rest = [
+            condition for condition in bound["status"].get("conditions") or () if condition["type"] != "PodScheduled"
+        ]
         status = bound["status"] | {"conditions": [*rest, scheduled]}
         backend.objects.update_status("pods", target.namespace, target.name, status)
     return json_response(_DONE, 201)
@@ -75,11 +74,11 @@ def _pod(backend: Backend, target: Target) -> Object:
 def _check_budget(backend: Backend, pod: Object) -> None:
     """Raise ApiError 429 if the pod's budget allows no disruption now."""
     namespace = pod["metadata"]["namespace"]
-    found = [each for each in backend.objects.list(_BUDGETS, namespace) if budgets.covers(each, pod)]
-    if len(found) > 1:
+    covering = [budget for budget in backend.objects.list(_BUDGETS, namespace) if budgets.covers(budget, pod)]
+    if len(covering) > 1:
         text = "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support."
         raise ApiError(500, "InternalError", text)
-    for budget in found:
+    for budget in covering:
         status = budgets.budget_status(budget, backend.objects.list("pods", namespace))
         if not status.allowed:
             raise _blocked(budget, status)

@@ -10,15 +10,14 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from core.simulator.kubernetes.errors import bad_request
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.web.messages import MESSAGES
-
-Object = dict[str, Any]
 
 MEDIA = "application/vnd.kubernetes.protobuf"
 _MAGIC = b"k8s\x00"
 _VARINT, _LENGTH = 0, 2
 _LIST, _MAP = "*", "map "
-_LONGEST_VARINT = 64
+_VARINT_BITS = 64
 
 
 def decode(body: bytes) -> Object:
@@ -31,37 +30,37 @@ def decode(body: bytes) -> Object:
         raise bad_request("provided data does not appear to be a protobuf message, expected prefix 6b 38 73 00")
     try:
         envelope = _message("Unknown", body[len(_MAGIC) :])
-        head: Object = envelope.get("typeMeta", {})
-        return head | _message(head.get("kind", ""), base64.b64decode(envelope.get("raw", "")))
+        type_meta: Object = envelope.get("typeMeta", {})
+        return type_meta | _message(type_meta.get("kind", ""), base64.b64decode(envelope.get("raw", "")))
     except (IndexError, UnicodeDecodeError):
-        raise bad_request("the protobuf message ends too soon, or has a text that is none") from None
+        raise bad_request("the protobuf message ends too soon, or has a string that is not valid UTF-8") from None
 
 
 def _message(name: str, content: bytes) -> Object:
     table = MESSAGES.get(name)
     if table is None:
         raise bad_request(f"the simulated API server does not support {name or 'this message'} in protobuf: send JSON")
-    found: Object = {}
+    message: Object = {}
     for number, value in _fields(content):
         if number not in table:
             raise bad_request(
                 f"the simulated API server does not support field {number} of {name} in protobuf: send JSON"
             )
         key, kind = table[number]
-        _take(found, key, kind, value)
-    return found
+        _add_field(message, key, kind, value)
+    return message
 
 
-def _take(found: Object, key: str, kind: str, value: bytes | int) -> None:
+def _add_field(message: Object, key: str, kind: str, value: bytes | int) -> None:
     if kind.startswith(_LIST):
-        found.setdefault(key, []).append(_value(kind[1:], value))
+        message.setdefault(key, []).append(_value(kind[1:], value))
     elif kind.startswith(_MAP):
         entry = dict(_fields(_bytes(value)))
         name = _bytes(entry.get(1, b"")).decode()
-        found.setdefault(key, {})[name] = _value(kind.removeprefix(_MAP), entry.get(2, b""))
+        message.setdefault(key, {})[name] = _value(kind.removeprefix(_MAP), entry.get(2, b""))
     elif kind != "ignored" and (read := _value(kind, value)) not in ("", {}):
         # Empty values count as absent: typed clients also write empty strings.
-        found[key] = read
+        message[key] = read
 
 
 def _value(kind: str, value: bytes | int) -> Any:
@@ -69,20 +68,20 @@ def _value(kind: str, value: bytes | int) -> Any:
     return plain(value) if plain else _message(kind, _bytes(value))
 
 
-def _either(value: bytes | int) -> int | str:
-    found = _message("IntOrString", _bytes(value))
-    return str(found.get("text", "")) if found.get("type") else int(found.get("number", 0))
+def _int_or_string(value: bytes | int) -> int | str:
+    message = _message("IntOrString", _bytes(value))
+    return str(message.get("text", "")) if message.get("type") else int(message.get("number", 0))
 
 
 def _number(value: bytes | int) -> int:
     """A signed number; negative ones are encoded as very large unsigned ones."""
-    found = value if isinstance(value, int) else 0
-    return found - (1 << _LONGEST_VARINT) if found >> (_LONGEST_VARINT - 1) else found
+    unsigned = value if isinstance(value, int) else 0
+    return unsigned - (1 << _VARINT_BITS) if unsigned >> (_VARINT_BITS - 1) else unsigned
 
 
 def _bytes(value: bytes | int) -> bytes:
     if isinstance(value, int):
-        raise bad_request("the protobuf message has a number where it should have something else")
+        raise bad_request("the protobuf message has a number where bytes are expected")
     return value
 
 
@@ -91,7 +90,7 @@ _PLAIN: dict[str, Callable[[bytes | int], Any]] = {
     "bytes": lambda value: base64.b64encode(_bytes(value)).decode(),
     "number": _number,
     "flag": bool,
-    "either": _either,
+    "either": _int_or_string,
 }
 
 
@@ -111,12 +110,12 @@ def _fields(content: bytes) -> Iterator[tuple[int, bytes | int]]:
 
 
 def _varint(content: bytes, position: int) -> tuple[int, int]:
-    found = shift = 0
+    number = shift = 0
     while True:
         byte = content[position]
-        found |= (byte & 0x7F) << shift
+        number |= (byte & 0x7F) << shift
         position, shift = position + 1, shift + 7
         if not byte & 0x80:
-            return found, position
-        if shift > _LONGEST_VARINT:
+            return number, position
+        if shift > _VARINT_BITS:
             raise bad_request("the protobuf message has a number that is too long")

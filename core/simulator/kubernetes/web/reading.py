@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import binascii
-from typing import Any
 
 import msgspec
 from aiohttp import web
@@ -13,11 +12,10 @@ from core.simulator.kubernetes.errors import ApiError, bad_request, not_found
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.selectors import Selection
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.web.answers import list_response, object_response, raw_response, requested_format
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.target import Target, number
-
-Object = dict[str, Any]
 
 
 class _Token(msgspec.Struct):
@@ -50,16 +48,18 @@ async def list_objects(backend: Backend, request: web.Request, kind: Kind, targe
     """
     selection = selection_of(request, target)
     limit, token = number(request.query, "limit"), _token(request.query.get("continue", ""), backend.objects)
-    found = [each for each in backend.objects.items(target.resource, target.namespace) if selection.matches(*each)]
+    selected = [
+        entry for entry in backend.objects.items(target.resource, target.namespace) if selection.matches(*entry)
+    ]
     if token is not None:
-        found = [each for each in found if each[0] >= (token.namespace, token.name)]
+        selected = [entry for entry in selected if entry[0] >= (token.namespace, token.name)]
     meta: Object = {"resourceVersion": str(backend.objects.version if token is None else token.v)}
-    if limit and limit > 0 and len(found) > limit:
-        meta["continue"] = _continue(int(meta["resourceVersion"]), found[limit][0])
+    if limit and limit > 0 and len(selected) > limit:
+        meta["continue"] = _continue(int(meta["resourceVersion"]), selected[limit][0])
         if not (selection.labels or selection.fields):
-            meta["remainingItemCount"] = len(found) - limit
-        found = found[:limit]
-    return list_response(request, kind, [raw for _, raw in found], meta)
+            meta["remainingItemCount"] = len(selected) - limit
+        selected = selected[:limit]
+    return list_response(request, kind, [raw for _, raw in selected], meta)
 
 
 def _continue(version: int, key: tuple[str, str]) -> str:

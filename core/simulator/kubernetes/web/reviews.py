@@ -7,23 +7,21 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
-from typing import Any
 
 from aiohttp import web
 
-from core.simulator.kubernetes.access.rules import Attempt
+from core.simulator.kubernetes.access.rules import AccessRequest
 from core.simulator.kubernetes.access.users import User
 from core.simulator.kubernetes.errors import ApiError, bad_request, not_allowed, not_found
 from core.simulator.kubernetes.kinds import Kind
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.web.answers import json_response
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.bodies import body_of
 from core.simulator.kubernetes.web.target import Target
 
-Object = dict[str, Any]
-
 _AUTHORIZATION, _AUTHENTICATION = "authorization.k8s.io", "authentication.k8s.io"
-_SHORTEST, _LONGEST = 600, 1 << 32
+_MIN_TOKEN_SECONDS, _MAX_TOKEN_SECONDS = 600, 1 << 32
 
 REVIEWS: dict[tuple[str, str], Kind] = {
     (kind.group, kind.plural): kind
@@ -50,11 +48,11 @@ async def review(backend: Backend, request: web.Request, user: User, target: Tar
     if target.namespace and isinstance(spec.get("resourceAttributes"), dict):
         spec["resourceAttributes"].setdefault("namespace", target.namespace)
     try:
-        status = _ANSWERS[target.plural](backend, user, spec)
+        status = _REVIEWERS[target.plural](backend, user, spec)
     except (AttributeError, TypeError, KeyError):
         raise bad_request(f"{kind.name} cannot be handled: its spec has parts of another type") from None
-    head = {"kind": kind.name, "apiVersion": kind.api_version, "metadata": body.get("metadata") or {}}
-    return json_response(head | {"spec": spec, "status": status}, 201)
+    envelope = {"kind": kind.name, "apiVersion": kind.api_version, "metadata": body.get("metadata") or {}}
+    return json_response(envelope | {"spec": spec, "status": status}, 201)
 
 
 async def request_token(backend: Backend, request: web.Request, kind: Kind, target: Target) -> web.StreamResponse:
@@ -69,34 +67,34 @@ async def request_token(backend: Backend, request: web.Request, kind: Kind, targ
         raise ApiError(500, "InternalError", "this API server has no key to sign tokens with")
     spec = body.get("spec") or {}
     seconds, audiences = spec.get("expirationSeconds") or 3600, spec.get("audiences") or []
-    if not isinstance(seconds, int) or not _SHORTEST <= seconds <= _LONGEST or not isinstance(audiences, list):
+    if (
+        not isinstance(seconds, int)
+        or not _MIN_TOKEN_SECONDS <= seconds <= _MAX_TOKEN_SECONDS
+        or not isinstance(audiences, list)
+    ):
         raise bad_request(
             "TokenRequest is invalid: spec.expirationSeconds: may not specify a duration less than 10 minutes"
         )
     token = backend.tokens.issue(account, audiences, seconds)
     end = (datetime.now(UTC) + timedelta(seconds=seconds)).strftime("%Y-%m-%dT%H:%M:%SZ")
-    head = {"kind": "TokenRequest", "apiVersion": f"{_AUTHENTICATION}/v1", "metadata": {"name": target.name}}
+    envelope = {"kind": "TokenRequest", "apiVersion": f"{_AUTHENTICATION}/v1", "metadata": {"name": target.name}}
     spec = {"audiences": audiences or [backend.settings.issuer], "expirationSeconds": seconds}
-    return json_response(head | {"spec": spec, "status": {"token": token, "expirationTimestamp": end}}, 201)
+    return json_response(envelope | {"spec": spec, "status": {"token": token, "expirationTimestamp": end}}, 201)
 
 
-def attempt_of(spec: Object) -> Attempt:
-    """The attempt that a review asks about."""
+def access_request_of(spec: Object) -> AccessRequest:
+    """The access that a review asks about."""
     if path := spec.get("nonResourceAttributes"):
-        return Attempt(path.get("verb", ""), path=path.get("path", ""))
-    asked = spec.get("resourceAttributes") or {}
+        return AccessRequest(path.get("verb", ""), path=path.get("path", ""))
+    attributes = spec.get("resourceAttributes") or {}
     names = ("verb", "group", "resource", "subresource", "namespace", "name")
-    verb, group, resource, part, namespace, name = (str(asked.get(key) or "") for key in names)
-    return Attempt(verb, group, resource, part, namespace, name)
+    verb, group, resource, subresource, namespace, name = (str(attributes.get(key) or "") for key in names)
+    return AccessRequest(verb, group, resource, subresource, namespace, name)
 
 
 def _verdict(backend: Backend, user: User, spec: Object) -> Object:
-    allowed = backend.authorizer.allows(user, attempt_of(spec))
+    allowed = backend.authorizer.allows(user, access_request_of(spec))
     return {"allowed": True} if allowed else {"allowed": False, "reason": ""}
-
-
-def _own_access(backend: Backend, user: User, spec: Object) -> Object:
-    return _verdict(backend, user, spec)
 
 
 def _access(backend: Backend, _: User, spec: Object) -> Object:
@@ -126,9 +124,9 @@ def _as_object(user: User) -> Object:
     return {"username": user.name, "groups": list(user.groups)}
 
 
-_ANSWERS: dict[str, Callable[[Backend, User, Object], Object]] = {
+_REVIEWERS: dict[str, Callable[[Backend, User, Object], Object]] = {
     "localsubjectaccessreviews": _access,
-    "selfsubjectaccessreviews": _own_access,
+    "selfsubjectaccessreviews": _verdict,
     "selfsubjectreviews": _self,
     "selfsubjectrulesreviews": _own_rules,
     "subjectaccessreviews": _access,

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from aiohttp import web
 
 from core.simulator.kubernetes.errors import bad_request, invalid, modified, no_such_path, not_allowed, not_found
 from core.simulator.kubernetes.kinds import BY_RESOURCE, Kind
 from core.simulator.kubernetes.patching.patch import APPLY_PATCH, MERGE_PATCH, apply_patch
-from core.simulator.kubernetes.rules.shapes import check_shape
+from core.simulator.kubernetes.rules.shapes import check_schema
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.tables.column import labels, selector
 from core.simulator.kubernetes.web.answers import json_response
 from core.simulator.kubernetes.web.backend import Backend
@@ -17,15 +16,13 @@ from core.simulator.kubernetes.web.bodies import body_of, content
 from core.simulator.kubernetes.web.target import Target
 from core.simulator.kubernetes.web.writing import is_dry_run
 
-Object = dict[str, Any]
-
 _SCALE = Kind("autoscaling", "v1", "scales", "Scale")
 
 
 async def scale(backend: Backend, request: web.Request, kind: Kind, target: Target) -> web.StreamResponse:
     """Read, replace or patch the scale of an object."""
     live = backend.objects.get(target.resource, target.namespace, target.name)
-    if not kind.scaled:
+    if not kind.has_scale:
         raise no_such_path()
     if live is None:
         raise not_found(target.resource, target.name)
@@ -33,21 +30,21 @@ async def scale(backend: Backend, request: web.Request, kind: Kind, target: Targ
         return json_response(_scale_of(live))
     desired = await _read_desired_scale(request, _scale_of(live), target)
     _check(kind, live, desired)
-    fresh = live | {"spec": live.get("spec", {}) | {"replicas": desired["spec"]["replicas"]}}
+    updated = live | {"spec": live.get("spec", {}) | {"replicas": desired["spec"]["replicas"]}}
     with backend.objects.dry_run(is_dry_run(request)):
-        return json_response(_scale_of(backend.objects.update(kind.resource, fresh)))
+        return json_response(_scale_of(backend.objects.update(kind.resource, updated)))
 
 
-async def _read_desired_scale(request: web.Request, present: Object, target: Target) -> Object:
+async def _read_desired_scale(request: web.Request, current: Object, target: Target) -> Object:
     if target.verb == "update":
-        found = await body_of(request)
+        desired = await body_of(request)
     elif target.verb == "patch":
         media = MERGE_PATCH if request.content_type == APPLY_PATCH else request.content_type
-        found = apply_patch(_SCALE, present, media, await content(request))
+        desired = apply_patch(_SCALE, current, media, await content(request))
     else:
         raise not_allowed()
-    found = check_shape(_SCALE, found | {"metadata": found.get("metadata") or {}})
-    return found | {"spec": found.get("spec", {})}
+    desired = check_schema(_SCALE, desired | {"metadata": desired.get("metadata") or {}})
+    return desired | {"spec": desired.get("spec", {})}
 
 
 def _check(kind: Kind, live: Object, desired: Object) -> None:
@@ -64,18 +61,18 @@ def _check(kind: Kind, live: Object, desired: Object) -> None:
 
 def _scale_of(obj: Object) -> Object:
     metadata, spec, status = obj["metadata"], obj.get("spec", {}), obj.get("status", {})
-    kept = ("name", "namespace", "uid", "resourceVersion", "creationTimestamp")
+    identity_fields = ("name", "namespace", "uid", "resourceVersion", "creationTimestamp")
     return {
         "kind": "Scale",
         "apiVersion": "autoscaling/v1",
-        "metadata": {key: metadata[key] for key in kept if key in metadata},
+        "metadata": {key: metadata[key] for key in identity_fields if key in metadata},
         "spec": {"replicas": spec.get("replicas", 0)},
         "status": {"replicas": status.get("replicas", 0), "selector": _selector(obj)},
     }
 
 
 def _selector(obj: Object) -> str:
-    found = obj.get("spec", {}).get("selector") or {}
-    if not isinstance(found, dict):
+    declared = obj.get("spec", {}).get("selector") or {}
+    if not isinstance(declared, dict):
         return ""
-    return labels(found) if obj["kind"] == BY_RESOURCE["replicationcontrollers"].name else selector(found)
+    return labels(declared) if obj["kind"] == BY_RESOURCE["replicationcontrollers"].name else selector(declared)

@@ -11,7 +11,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from typing import Any
 
 import msgspec
 from aiohttp import WSMsgType, web
@@ -19,11 +18,10 @@ from aiohttp import WSMsgType, web
 from core.simulator.kubernetes.errors import ApiError, bad_request, not_allowed, not_found
 from core.simulator.kubernetes.hooks import Streams
 from core.simulator.kubernetes.kinds import Kind
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.logs import container_of
 from core.simulator.kubernetes.web.target import Target, flag
-
-Object = dict[str, Any]
 
 _STDIN, _STDOUT, _STDERR, _RESULT, _CLOSE = 0, 1, 2, 3, 255
 _PROTOCOLS = ("v5.channel.k8s.io", "v4.channel.k8s.io")
@@ -153,10 +151,10 @@ def _no_websocket(upgrade: str, no_spdy: str) -> str:
 async def _stream(request: web.Request, run: Callable[[Streams], Awaitable[int]]) -> web.StreamResponse:
     socket = web.WebSocketResponse(protocols=_PROTOCOLS)
     await socket.prepare(request)
-    given = _Input(socket, wanted=flag(request.query, "stdin"))
-    streams = Streams(given.pieces(), _sender(socket, _STDOUT), _sender(socket, _STDERR), flag(request.query, "tty"))
+    stdin = _Input(socket, enabled=flag(request.query, "stdin"))
+    streams = Streams(stdin.pieces(), _sender(socket, _STDOUT), _sender(socket, _STDERR), flag(request.query, "tty"))
     async with asyncio.TaskGroup() as tasks:
-        reading = tasks.create_task(given.read())
+        reading = tasks.create_task(stdin.read())
         working = tasks.create_task(_result(run, streams))
         await asyncio.wait({reading, working}, return_when=asyncio.FIRST_COMPLETED)
         if not working.done():
@@ -172,10 +170,10 @@ async def _stream(request: web.Request, run: Callable[[Streams], Awaitable[int]]
 class _Input:
     """The client's input on channel 0, until it closes the channel or disconnects."""
 
-    def __init__(self, socket: web.WebSocketResponse, *, wanted: bool) -> None:
+    def __init__(self, socket: web.WebSocketResponse, *, enabled: bool) -> None:
         self._socket = socket
         self._queue: asyncio.Queue[bytes] = asyncio.Queue()
-        if not wanted:
+        if not enabled:
             self._queue.put_nowait(b"")
 
     async def read(self) -> None:

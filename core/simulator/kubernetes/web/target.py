@@ -9,18 +9,18 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from core.simulator.kubernetes.access.rules import Attempt
+from core.simulator.kubernetes.access.rules import AccessRequest
 from core.simulator.kubernetes.errors import bad_request, no_such_path, not_allowed
 
 _ITEM_VERBS = {"GET": "get", "POST": "create", "PUT": "update", "PATCH": "patch", "DELETE": "delete"}
 _LIST_VERBS = {"GET": "list", "POST": "create", "DELETE": "deletecollection"}
 # Subresources of a namespace, as opposed to resources in it.
-_NAMESPACE_PARTS = ("status", "finalize")
+_NAMESPACE_SUBRESOURCES = ("status", "finalize")
 
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """A verb on a collection, an object, or a subresource (`part`, for example "log"); `plural` is the kind's."""
+    """A verb on a collection, an object, or a `subresource` such as "log"; `plural` is the kind's."""
 
     verb: str
     group: str
@@ -28,7 +28,7 @@ class Target:
     plural: str
     namespace: str = ""
     name: str = ""
-    part: str = ""
+    subresource: str = ""
     selected: str = ""
     """The one name to which a list or watch is limited; rules with `resourceNames` apply to it."""
 
@@ -38,9 +38,11 @@ class Target:
         return f"{self.plural}.{self.group}" if self.group else self.plural
 
     @property
-    def attempt(self) -> Attempt:
-        """The attempt that the user must be permitted."""
-        return Attempt(self.verb, self.group, self.plural, self.part, self.namespace, self.name or self.selected)
+    def access_request(self) -> AccessRequest:
+        """The access that the user must be authorized for."""
+        return AccessRequest(
+            self.verb, self.group, self.plural, self.subresource, self.namespace, self.name or self.selected
+        )
 
 
 def target_of(method: str, path: str, query: Mapping[str, str]) -> Target | None:
@@ -49,7 +51,7 @@ def target_of(method: str, path: str, query: Mapping[str, str]) -> Target | None
     Raises:
         ApiError: 404 if the path is too long, 405 if the method is not supported there.
     """
-    parts = [part for part in path.split("/") if part]
+    parts = [segment for segment in path.split("/") if segment]
     if parts[:1] == ["api"] and len(parts) > 2:
         group, version, rest = "", parts[1], parts[2:]
     elif parts[:1] == ["apis"] and len(parts) > 3:
@@ -57,23 +59,30 @@ def target_of(method: str, path: str, query: Mapping[str, str]) -> Target | None
     else:
         return None
     namespace = ""
-    if rest[0] == "namespaces" and len(rest) > 2 and rest[2] not in _NAMESPACE_PARTS:
+    if rest[0] == "namespaces" and len(rest) > 2 and rest[2] not in _NAMESPACE_SUBRESOURCES:
         namespace, rest = rest[1], rest[2:]
-    plural, name, part = [*rest, "", ""][:3]
+    plural, name, subresource = [*rest, "", ""][:3]
     if len(rest) > 3:
         raise no_such_path()
     only = re.fullmatch(r"metadata\.name=([^,=]+)", query.get("fieldSelector", "")) if method == "GET" else None
     return Target(
-        _verb(method, name, part, query), group, version, plural, namespace, name, part, only[1] if only else ""
+        _verb(method, name, subresource, query),
+        group,
+        version,
+        plural,
+        namespace,
+        name,
+        subresource,
+        only[1] if only else "",
     )
 
 
-def _verb(method: str, name: str, part: str, query: Mapping[str, str]) -> str:
+def _verb(method: str, name: str, subresource: str, query: Mapping[str, str]) -> str:
     verbs = _ITEM_VERBS if name else _LIST_VERBS
     verb = verbs.get(method)
-    if verb is None or (method == "POST" and name and not part):
+    if verb is None or (method == "POST" and name and not subresource):
         raise not_allowed()
-    is_watch = method == "GET" and not part and flag(query, "watch")
+    is_watch = method == "GET" and not subresource and flag(query, "watch")
     return "watch" if is_watch else verb
 
 

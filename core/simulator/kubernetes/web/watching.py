@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable
-from typing import Any
 
 import msgspec
 from aiohttp import web
@@ -14,15 +13,14 @@ from core.simulator.kubernetes.history import Event
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import Subscription
 from core.simulator.kubernetes.selectors import Selection
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.web.answers import format_object, requested_format
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.reading import selection_of
 from core.simulator.kubernetes.web.target import Target, flag, number
 
-Object = dict[str, Any]
-
 _INITIAL_END = "k8s.io/initial-events-end"
-_ONE = "metadata.name="
+_NAME_SELECTOR = "metadata.name="
 
 
 async def watch(backend: Backend, request: web.Request, kind: Kind, target: Target) -> web.StreamResponse:
@@ -32,7 +30,7 @@ async def watch(backend: Backend, request: web.Request, kind: Kind, target: Targ
     """
     selection = selection_of(request, target)
     if target.name:
-        selection = Selection(target.resource, target.namespace, selection.labels, f"{_ONE}{target.name}")
+        selection = Selection(target.resource, target.namespace, selection.labels, f"{_NAME_SELECTOR}{target.name}")
     requested_format(request)
     response = web.StreamResponse(headers={"Content-Type": "application/json", "Cache-Control": "no-cache, private"})
     try:
@@ -61,9 +59,9 @@ class _Watch:
         self._selection = selection
         self._plain = not requested_format(request)
         self._bookmarks = flag(request.query, "allowWatchBookmarks")
-        given = request.query.get("resourceVersion", "")
-        self._initial = given in ("", "0") or flag(request.query, "sendInitialEvents")
-        since = None if self._initial else self._since(given)
+        version = request.query.get("resourceVersion", "")
+        self._initial = version in ("", "0") or flag(request.query, "sendInitialEvents")
+        since = None if self._initial else self._since(version)
         self._events: Subscription = backend.objects.subscribe(selection.resource, since=since)
         backend.watches.add(self._events)
 
@@ -84,18 +82,18 @@ class _Watch:
     async def run(self, response: web.StreamResponse) -> None:
         """Send events until the timeout or the end of the subscription."""
         if self._initial:
-            await self._send_present(response)
-        wanted = number(self._request.query, "timeoutSeconds")
-        longest = self._backend.settings.longest_watch
+            await self._send_initial_events(response)
+        timeout = number(self._request.query, "timeoutSeconds")
+        max_seconds = self._backend.settings.longest_watch
         clock = asyncio.get_running_loop().time
-        end = clock() + (min(wanted, longest) if wanted and wanted > 0 else longest)
-        while (left := end - clock()) > 0:
-            if not await self._send_next(response, min(left, self._backend.settings.bookmarks)):
+        end = clock() + (min(timeout, max_seconds) if timeout and timeout > 0 else max_seconds)
+        while (remaining := end - clock()) > 0:
+            if not await self._send_next(response, min(remaining, self._backend.settings.bookmarks)):
                 return
 
-    async def _send_next(self, response: web.StreamResponse, patience: float) -> bool:
+    async def _send_next(self, response: web.StreamResponse, timeout: float) -> bool:
         try:
-            async with asyncio.timeout(patience):
+            async with asyncio.timeout(timeout):
                 batch = await self._events.batch()
         except TimeoutError:
             await self._send_bookmark(response)
@@ -111,23 +109,23 @@ class _Watch:
 
     def _lines(self, batch: Iterable[Event]) -> Iterable[bytes]:
         for event in batch:
-            shown = self._selection.event_type(event)
-            if shown is None:
+            event_type = self._selection.event_type(event)
+            if event_type is None:
                 continue
-            if self._plain and shown == event.type:
+            if self._plain and event_type == event.type:
                 yield event.line
             else:
-                yield _line(shown, format_object(self._request, self._kind, event.object))
+                yield _line(event_type, format_object(self._request, self._kind, event.object))
 
-    async def _send_present(self, response: web.StreamResponse) -> None:
+    async def _send_initial_events(self, response: web.StreamResponse) -> None:
         version = self._backend.objects.version
         items = self._backend.objects.items(self._selection.resource, self._selection.namespace)
-        found = [raw for key, raw in items if self._selection.matches(key, raw)]
+        selected = [raw for key, raw in items if self._selection.matches(key, raw)]
         if self._plain:
-            lines = [b'{"type":"ADDED","object":%s}\n' % raw for raw in found]
+            lines = [b'{"type":"ADDED","object":%s}\n' % raw for raw in selected]
         else:
             lines = [
-                _line("ADDED", format_object(self._request, self._kind, msgspec.json.decode(raw))) for raw in found
+                _line("ADDED", format_object(self._request, self._kind, msgspec.json.decode(raw))) for raw in selected
             ]
         if lines:
             await response.write(b"".join(lines))
@@ -135,7 +133,7 @@ class _Watch:
             await response.write(self._bookmark(version, {_INITIAL_END: "true"}))
 
     async def _send_bookmark(self, response: web.StreamResponse) -> None:
-        if self._bookmarks and not self._events.waiting:
+        if self._bookmarks and not self._events.pending:
             await response.write(self._bookmark(self._backend.objects.version))
 
     def _bookmark(self, version: int, annotations: Object | None = None) -> bytes:

@@ -2,27 +2,31 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from aiohttp import web
 
-from core.simulator.kubernetes.defaults import complete
+from core.simulator.kubernetes.defaults import with_defaults
 from core.simulator.kubernetes.errors import bad_request, modified, not_allowed, not_found
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import now
 from core.simulator.kubernetes.patching.apply import apply_manifest
 from core.simulator.kubernetes.patching.patch import APPLY_PATCH, apply_patch
 from core.simulator.kubernetes.rules.rules import validate
-from core.simulator.kubernetes.rules.shapes import check_shape, without_nulls
+from core.simulator.kubernetes.rules.shapes import check_schema, without_nulls
+from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.web.admission import admit
 from core.simulator.kubernetes.web.answers import object_response
 from core.simulator.kubernetes.web.backend import Backend
-from core.simulator.kubernetes.web.bodies import body_of, check_head, content, parse_object
+from core.simulator.kubernetes.web.bodies import body_of, check_identity, content, parse_object
 from core.simulator.kubernetes.web.target import Target, flag
 
-Object = dict[str, Any]
-
-_OURS = ("uid", "creationTimestamp", "generation", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink")
+_SERVER_FIELDS = (
+    "uid",
+    "creationTimestamp",
+    "generation",
+    "deletionTimestamp",
+    "deletionGracePeriodSeconds",
+    "selfLink",
+)
 STATUS = "status"
 
 
@@ -31,15 +35,15 @@ async def create(backend: Backend, request: web.Request, kind: Kind, target: Tar
     if kind.namespaced and not target.namespace:
         raise not_allowed()
     obj = await body_of(request)
-    check_head(kind, target, obj)
-    made = create_object(backend, kind, target, obj, dry_run=is_dry_run(request))
-    return object_response(request, kind, made, 201)
+    check_identity(kind, target, obj)
+    created = create_object(backend, kind, target, obj, dry_run=is_dry_run(request))
+    return object_response(request, kind, created, 201)
 
 
 def create_object(backend: Backend, kind: Kind, target: Target, obj: Object, *, dry_run: bool) -> Object:
     """Validate, admit and store a new object."""
-    fresh = check_shape(kind, obj)
-    metadata = {key: value for key, value in fresh["metadata"].items() if key not in _OURS}
+    fresh = check_schema(kind, obj)
+    metadata = {key: value for key, value in fresh["metadata"].items() if key not in _SERVER_FIELDS}
     if metadata.pop("resourceVersion", ""):
         raise bad_request("resourceVersion should not be set on objects to be created")
     if kind.namespaced:
@@ -47,18 +51,18 @@ def create_object(backend: Backend, kind: Kind, target: Target, obj: Object, *, 
     fresh["metadata"] = metadata
     if kind.status:
         fresh.pop(STATUS, None)
-    fresh = complete(kind, fresh)
+    fresh = with_defaults(kind, fresh)
     validate(kind, fresh)
     admit(backend, kind, fresh, None)
     with backend.objects.dry_run(dry_run):
-        return _sealed(backend, kind, backend.objects.create(kind.resource, fresh))
+        return _encrypted(backend, kind, backend.objects.create(kind.resource, fresh))
 
 
 async def replace(backend: Backend, request: web.Request, kind: Kind, target: Target) -> web.StreamResponse:
     """Replace an object or, at its subresource, its status. ApiError 409 if it has changed in the meantime."""
     obj = await body_of(request)
-    check_head(kind, target, obj)
-    _same_name(target, obj)
+    check_identity(kind, target, obj)
+    _check_name(target, obj)
     live = _live(backend, target)
     saved = _save(backend, kind, target, obj, live, dry_run=is_dry_run(request))
     return object_response(request, kind, saved)
@@ -71,7 +75,7 @@ async def patch(backend: Backend, request: web.Request, kind: Kind, target: Targ
         return _apply(backend, request, kind, target, parse_object(sent, lenient=True))
     live = _live(backend, target)
     fresh = apply_patch(kind, live, request.content_type, sent)
-    check_head(kind, target, fresh)
+    check_identity(kind, target, fresh)
     return object_response(request, kind, _save(backend, kind, target, fresh, live, dry_run=dry_run))
 
 
@@ -81,26 +85,26 @@ def _apply(backend: Backend, request: web.Request, kind: Kind, target: Target, m
         raise bad_request(
             "PatchOptions.meta.k8s.io is invalid: fieldManager: Required value: is required for apply patch"
         )
-    check_head(kind, target, manifest)
-    _same_name(target, manifest)
-    wanted = without_nulls(manifest)
-    if wanted["metadata"].get("managedFields"):
+    check_identity(kind, target, manifest)
+    _check_name(target, manifest)
+    applied = without_nulls(manifest)
+    if applied["metadata"].get("managedFields"):
         raise bad_request("metadata.managedFields must be nil")
     live = backend.objects.get(target.resource, target.namespace, target.name)
-    if live is None and target.part:
+    if live is None and target.subresource:
         raise not_found(target.resource, target.name)
-    fresh = apply_manifest(live, wanted, manager=manager, force=flag(request.query, "force"), at=now())
+    fresh = apply_manifest(live, applied, manager=manager, force=flag(request.query, "force"), at=now())
     if live is None:
         # The version is dropped for a new object (k8s.io/apiserver, registry/generic/registry/store.go, Update).
         fresh["metadata"].pop("resourceVersion", None)
-        made = create_object(backend, kind, target, fresh, dry_run=dry_run)
-        return object_response(request, kind, made, 201)
+        created = create_object(backend, kind, target, fresh, dry_run=dry_run)
+        return object_response(request, kind, created, 201)
     return object_response(request, kind, _save(backend, kind, target, fresh, live, dry_run=dry_run))
 
 
 def _save(backend: Backend, kind: Kind, target: Target, obj: Object, live: Object, *, dry_run: bool) -> Object:
-    _same_name(target, obj)
-    fresh = check_shape(kind, obj)
+    _check_name(target, obj)
+    fresh = check_schema(kind, obj)
     metadata = fresh["metadata"]
     if kind.namespaced:
         metadata["namespace"] = target.namespace
@@ -108,15 +112,15 @@ def _save(backend: Backend, kind: Kind, target: Target, obj: Object, live: Objec
     if expected not in ("", live["metadata"]["resourceVersion"]):
         raise modified(target.resource, target.name)
     with backend.objects.dry_run(dry_run):
-        if target.part == STATUS:
+        if target.subresource == STATUS:
             status = fresh.get(STATUS) or {}
             return backend.objects.update_status(target.resource, target.namespace, target.name, status)
-        identity = {key: live["metadata"][key] for key in _OURS if key in live["metadata"]}
-        fresh = complete(kind, fresh | {"metadata": metadata | identity})
+        identity = {key: live["metadata"][key] for key in _SERVER_FIELDS if key in live["metadata"]}
+        fresh = with_defaults(kind, fresh | {"metadata": metadata | identity})
         admit(backend, kind, fresh, live)
         validate(kind, fresh, live)
         saved = backend.objects.update(target.resource, fresh | {"metadata": metadata}, expected=expected)
-        return _sealed(backend, kind, saved, unchanged=saved == live)
+        return _encrypted(backend, kind, saved, unchanged=saved == live)
 
 
 def _live(backend: Backend, target: Target) -> Object:
@@ -126,7 +130,7 @@ def _live(backend: Backend, target: Target) -> Object:
     return live
 
 
-def _same_name(target: Target, obj: Object) -> None:
+def _check_name(target: Target, obj: Object) -> None:
     name = obj["metadata"].setdefault("name", target.name)
     if name != target.name:
         text = f"the name of the object ({name}) does not match the name on the URL ({target.name})"
@@ -135,14 +139,14 @@ def _same_name(target: Target, obj: Object) -> None:
 
 def is_dry_run(request: web.Request) -> bool:
     """Whether the request is a dry run. ApiError 400 for an unsupported value."""
-    wanted = request.query.getall("dryRun", [])
-    if wanted and wanted != ["All"]:
-        raise bad_request(f'Invalid value: "dryRun": Unsupported value: "{wanted[0]}": supported values: "All"')
-    return bool(wanted)
+    modes = request.query.getall("dryRun", [])
+    if modes and modes != ["All"]:
+        raise bad_request(f'Invalid value: "dryRun": Unsupported value: "{modes[0]}": supported values: "All"')
+    return bool(modes)
 
 
-def _sealed(backend: Backend, kind: Kind, saved: Object, *, unchanged: bool = False) -> Object:
+def _encrypted(backend: Backend, kind: Kind, saved: Object, *, unchanged: bool = False) -> Object:
     """A Secret gets the first key, also if nothing else changes (k8s.io/apiserver, etcd3/store.go, `stale`)."""
     if kind.resource != "secrets" or not backend.settings.keys:
         return saved
-    return backend.objects.seal(saved, backend.settings.keys[0], unchanged=unchanged)
+    return backend.objects.record_encryption_key(saved, backend.settings.keys[0], unchanged=unchanged)

@@ -9,7 +9,7 @@ import pytest
 
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, SetStatus
 from core.simulator.kubernetes.controllers.workloads import cronjob, job
-from core.simulator.kubernetes.shape import Object, stamp
+from core.simulator.kubernetes.shape import Object, format_time
 from tests.simulator.kubernetes.made import NOW, meta, pod, row, template
 
 
@@ -54,7 +54,7 @@ def test_job_retries_failures_below_the_backoff_limit() -> None:
 
 
 def test_job_fails_at_its_active_deadline() -> None:
-    late = a_job(activeDeadlineSeconds=10) | {"status": {"startTime": stamp(NOW - 11)}}
+    late = a_job(activeDeadlineSeconds=10) | {"status": {"startTime": format_time(NOW - 11)}}
     assert conditions(changes(late, pod("a")))["Failed"] == "DeadlineExceeded"
 
 
@@ -68,7 +68,7 @@ def test_without_completions_one_success_is_enough_once_the_others_have_ended() 
 
 def test_finished_job_is_deleted_after_its_ttl() -> None:
     ended = a_job(ttlSecondsAfterFinished=60)
-    ended["status"] = {"conditions": [{"type": "Complete", "status": "True", "lastTransitionTime": stamp(NOW)}]}
+    ended["status"] = {"conditions": [{"type": "Complete", "status": "True", "lastTransitionTime": format_time(NOW)}]}
     assert not any(isinstance(one, Delete) for one in changes(ended))
     assert any(isinstance(one, Delete) for one in changes(ended, now=NOW + 61))
 

@@ -9,19 +9,24 @@ import pytest
 from core.simulator.kubernetes.controllers import node_lifecycle
 from core.simulator.kubernetes.controllers.changes import Change, Delete, Emit, RequeueAfter, SetStatus, Update
 from core.simulator.kubernetes.controllers.node_lifecycle import Heartbeats
-from core.simulator.kubernetes.shape import Object, stamp
+from core.simulator.kubernetes.shape import Object, format_time
 from tests.simulator.kubernetes.made import NOW, pod, row
 
 
 def node(status: str = "True", taints: list[Object] | None = None, **spec: Any) -> Object:
-    ready = {"type": "Ready", "status": status, "lastHeartbeatTime": stamp(NOW), "lastTransitionTime": stamp(NOW)}
+    ready = {
+        "type": "Ready",
+        "status": status,
+        "lastHeartbeatTime": format_time(NOW),
+        "lastTransitionTime": format_time(NOW),
+    }
     spec |= {"taints": taints} if taints else {}
     return {"metadata": {"name": "kube-2"}, "spec": spec, "status": {"conditions": [ready]}}
 
 
 def changes(thing: Object, *pods: Object, silent: bool = False, now: float = NOW) -> list[Change]:
     rows = [row(one) for one in pods]
-    found = node_lifecycle.reconcile(thing, rows, silent=silent, grace=5, waiting=1, now=now)
+    found = node_lifecycle.reconcile(thing, rows, silent=silent, grace=5, time_scale=1, now=now)
     return [one for one in found if not isinstance(one, RequeueAfter)]
 
 
@@ -45,7 +50,7 @@ def test_node_that_reports_not_ready_is_tainted() -> None:
 
 def test_recovered_node_loses_only_the_controllers_taints() -> None:
     mine = {"key": "mine", "effect": "NoSchedule"}
-    ours = {"key": node_lifecycle.UNREACHABLE, "effect": "NoExecute", "timeAdded": stamp(NOW)}
+    ours = {"key": node_lifecycle.UNREACHABLE, "effect": "NoExecute", "timeAdded": format_time(NOW)}
     assert taints(changes(node(taints=[mine, ours]))) == {("mine", "NoSchedule")}
 
 
@@ -58,7 +63,7 @@ def test_unchanged_node_causes_no_changes() -> None:
 
 
 def unreachable(since: float) -> Object:
-    taint = {"key": node_lifecycle.UNREACHABLE, "timeAdded": stamp(since)}
+    taint = {"key": node_lifecycle.UNREACHABLE, "timeAdded": format_time(since)}
     return node("Unknown", [{**taint, "effect": "NoSchedule"}, {**taint, "effect": "NoExecute"}])
 
 

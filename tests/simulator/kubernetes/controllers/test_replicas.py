@@ -5,7 +5,7 @@ from __future__ import annotations
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, Emit, RequeueAfter, SetStatus
 from core.simulator.kubernetes.controllers.workloads import replicas
 from core.simulator.kubernetes.pods import PodRow
-from core.simulator.kubernetes.shape import Object, stamp
+from core.simulator.kubernetes.shape import Object, format_time
 from tests.simulator.kubernetes.made import NOW, meta, pod, row, template
 
 SETS = "replicasets.apps"
@@ -82,7 +82,7 @@ def test_replication_controller_does_not_count_terminating_pods() -> None:
 
 
 def test_available_means_ready_for_long_enough() -> None:
-    found = changes(owner(1, minReadySeconds=30), pod("a", since=stamp(NOW - 10)))
+    found = changes(owner(1, minReadySeconds=30), pod("a", since=format_time(NOW - 10)))
     status = next(one.status for one in found if isinstance(one, SetStatus))
     assert (status["readyReplicas"], status.get("availableReplicas", 0)) == (1, 0)
     assert [one.seconds for one in found if isinstance(one, RequeueAfter)] == [20]

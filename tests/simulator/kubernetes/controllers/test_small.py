@@ -75,10 +75,10 @@ def test_namespace_gets_its_default_objects_once() -> None:
 def test_terminating_namespace_is_deleted_when_empty() -> None:
     leaving = {"metadata": {"name": "shop", "deletionTimestamp": LONG_AGO}}
     ref = ("pods", ("shop", "a"))
-    assert list(namespace.finalize(leaving, [ref], left=True)) == [Delete(*ref)]
-    assert list(namespace.finalize(leaving, [], left=True)) == []
-    assert list(namespace.finalize(leaving, [], left=False)) == [Delete("namespaces", ("", "shop"), now=True)]
-    assert list(namespace.finalize({"metadata": {"name": "shop"}}, [ref], left=True)) == []
+    assert list(namespace.finalize(leaving, [ref], has_content=True)) == [Delete(*ref)]
+    assert list(namespace.finalize(leaving, [], has_content=True)) == []
+    assert list(namespace.finalize(leaving, [], has_content=False)) == [Delete("namespaces", ("", "shop"), now=True)]
+    assert list(namespace.finalize({"metadata": {"name": "shop"}}, [ref], has_content=True)) == []
 
 
 @pytest.mark.parametrize(

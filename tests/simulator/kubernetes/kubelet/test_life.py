@@ -29,7 +29,7 @@ class Node:
     def has_image(self, image: str) -> bool:
         return image in self.images
 
-    def keep_image(self, image: str) -> None:
+    def add_image(self, image: str) -> None:
         self.images.add(image)
 
     def crash(self, pod: Key) -> int | None:

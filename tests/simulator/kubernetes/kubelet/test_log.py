@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from core.kube.logs.lines import parse_stamp
-from core.simulator.kubernetes.kubelet.log import KEPT, RunLog, nano_stamp
+from core.simulator.kubernetes.kubelet.log import MAX_LINES, RunLog, format_nano_time
 from core.simulator.kubernetes.kubelet.log_style import log_style_of
 from tests.simulator.kubernetes.made import NOW
 
@@ -47,8 +47,8 @@ def test_two_runs_have_different_logs() -> None:
 
 
 def test_only_the_latest_lines_are_kept() -> None:
-    moment = NOW + 10 * KEPT
-    assert log().count(moment) - log().oldest(moment) == KEPT
+    moment = NOW + 10 * MAX_LINES
+    assert log().count(moment) - log().oldest(moment) == MAX_LINES
 
 
 def test_reading_starts_at_the_requested_time() -> None:
@@ -86,4 +86,4 @@ def test_a_quiet_program_writes_nothing() -> None:
 
 
 def test_times_have_nanoseconds() -> None:
-    assert parse_stamp(nano_stamp(NOW + 0.25)) == int(NOW) * 10**9 + 250_000_000
+    assert parse_stamp(format_nano_time(NOW + 0.25)) == int(NOW) * 10**9 + 250_000_000

@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator, Sequence
 
 from core.kube.streams.terminal import SHELL
 from core.simulator.kubernetes.hooks import Streams
-from core.simulator.kubernetes.kubelet.shell import Box, serve
+from core.simulator.kubernetes.kubelet.shell import ContainerContext, serve
 from core.simulator.kubernetes.objects import Objects
 
 POD = {"metadata": {"name": "web-1", "namespace": "default"}, "spec": {}}
@@ -23,7 +23,7 @@ async def _run_command(command: Sequence[str], *typed: bytes) -> tuple[int, str]
     async def write(data: bytes) -> None:
         written.append(data)
 
-    box = Box(POD, {"name": "site", "image": "nginx:1.29"}, "10.0.0.7", Objects(), lambda: 0.0)
+    box = ContainerContext(POD, {"name": "site", "image": "nginx:1.29"}, "10.0.0.7", Objects(), lambda: 0.0)
     status = await serve(box, command, Streams(keys(), write, write, tty=True))
     return status, b"".join(written).decode()
 

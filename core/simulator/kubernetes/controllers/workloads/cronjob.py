@@ -13,14 +13,14 @@ from core.simulator.kubernetes.controllers.workloads.job import RESOURCE as JOBS
 from core.simulator.kubernetes.controllers.workloads.job import is_finished
 from core.simulator.kubernetes.shape import (
     Object,
+    format_time,
     has_condition,
     is_terminating,
     key_of,
-    moment_of,
     new_object,
     owner_reference,
+    parse_time,
     reference,
-    stamp,
     uid_of,
 )
 
@@ -45,11 +45,11 @@ def reconcile(cron: Object, jobs: Sequence[Object], now: float) -> Iterator[Chan
     last = (cron.get("status") or {}).get("lastScheduleTime")
     minute = now - now % 60
     starts = not cron["spec"].get("suspend") and is_due(cron["spec"]["schedule"], minute)
-    if starts and (last is None or moment_of(last) < minute):
+    if starts and (last is None or parse_time(last) < minute):
         yield from _delete_active(cron, active)
         if not active or cron["spec"].get("concurrencyPolicy") != "Forbid":
             yield from _create_job(cron, minute)
-            last = stamp(minute)
+            last = format_time(minute)
     yield from _delete_old_jobs(cron, jobs)
     yield from _update_status(cron, jobs, last)
     yield RequeueAfter(minute + 60 - now)
@@ -60,22 +60,22 @@ def is_due(schedule: str, moment: float) -> bool:
     fields = _SHORTHANDS.get(schedule, schedule).split()
     when = datetime.fromtimestamp(moment, UTC)
     values = (when.minute, when.hour, when.day, when.month, when.isoweekday() % 7)
-    named = [
+    matches = [
         value in _expand_field(field, *limits) for field, value, limits in zip(fields, values, _RANGES, strict=True)
     ]
-    days = named[2] or named[4] if "*" not in (fields[2][0], fields[4][0]) else named[2] and named[4]
-    return named[0] and named[1] and named[3] and days
+    days = matches[2] or matches[4] if "*" not in (fields[2][0], fields[4][0]) else matches[2] and matches[4]
+    return matches[0] and matches[1] and matches[3] and days
 
 
 def _expand_field(field: str, low: int, high: int) -> set[int]:
-    found: set[int] = set()
+    values: set[int] = set()
     for part in field.split(","):
         span, _, step = part.partition("/")
         first, _, last = span.partition("-")
         start = low if first == "*" else int(first) % 7 if (low, high) == (0, 6) else int(first)
         end = int(last) if last else high if first == "*" or step else start
-        found |= set(range(start, end + 1, int(step or 1)))
-    return found
+        values |= set(range(start, end + 1, int(step or 1)))
+    return values
 
 
 def _delete_active(cron: Object, active: Sequence[Object]) -> Iterator[Change]:
@@ -112,7 +112,7 @@ def _update_status(cron: Object, jobs: Sequence[Object], last: str | None) -> It
     if last:
         status["lastScheduleTime"] = last
     ends = [job["status"]["completionTime"] for job in jobs if "completionTime" in (job.get("status") or {})]
-    if known := max([*ends, old.get("lastSuccessfulTime", "")]):
-        status["lastSuccessfulTime"] = known
+    if last_success := max([*ends, old.get("lastSuccessfulTime", "")]):
+        status["lastSuccessfulTime"] = last_success
     if status != old:
         yield SetStatus(RESOURCE, key_of(cron), status)

@@ -42,40 +42,42 @@ _TOLERATED_TAINTS = (
 _TOLERATIONS = [{"key": key, "operator": "Exists", "effect": effect} for key, effect in _TOLERATED_TAINTS]
 
 
-def reconcile(daemons: Object, nodes: Sequence[NodeRow], pods: Sequence[PodRow], now: float) -> Iterator[Change]:
+def reconcile(daemon_set: Object, nodes: Sequence[NodeRow], pods: Sequence[PodRow], now: float) -> Iterator[Change]:
     """`pods` are the pods that the DaemonSet controls."""
     pods_by_node: dict[str, list[PodRow]] = defaultdict(list)
     for pod in pods:
         pods_by_node[pod.node or pod.required_node].append(pod)
-    wanted = [node.name for node in nodes if _is_suitable(daemons, node, stays=node.name in pods_by_node)]
-    if not is_terminating(daemons):
-        yield from _place_pods(daemons, wanted, pods_by_node, now)
-        yield from _replace_outdated(daemons, wanted, pods_by_node)
-    yield from _update_status(daemons, wanted, pods_by_node)
+    desired_nodes = [node.name for node in nodes if _is_suitable(daemon_set, node, stays=node.name in pods_by_node)]
+    if not is_terminating(daemon_set):
+        yield from _place_pods(daemon_set, desired_nodes, pods_by_node, now)
+        yield from _replace_outdated(daemon_set, desired_nodes, pods_by_node)
+    yield from _update_status(daemon_set, desired_nodes, pods_by_node)
 
 
-def revision(daemons: Object) -> str:
+def revision(daemon_set: Object) -> str:
     """The hash of the template, which is also a label of its pods."""
-    return safe_hash(msgspec.json.encode(daemons["spec"]["template"], order="sorted").decode(), 10)
+    return safe_hash(msgspec.json.encode(daemon_set["spec"]["template"], order="sorted").decode(), 10)
 
 
 def _place_pods(
-    daemons: Object, wanted: Sequence[str], pods_by_node: dict[str, list[PodRow]], now: float
+    daemon_set: Object, desired_nodes: Sequence[str], pods_by_node: dict[str, list[PodRow]], now: float
 ) -> Iterator[Change]:
-    for node in wanted:
+    for node in desired_nodes:
         if not any(pod.active for pod in pods_by_node.get(node, ())) and not any(
             pod.terminating for pod in pods_by_node.get(node, ())
         ):
-            new_pod_object = _build_pod(daemons, node, now)
+            new_pod_object = _build_pod(daemon_set, node, now)
             yield Create("pods", new_pod_object)
             yield Emit(
-                reference(RESOURCE, daemons), "SuccessfulCreate", f"Created pod: {new_pod_object['metadata']['name']}"
+                reference(RESOURCE, daemon_set),
+                "SuccessfulCreate",
+                f"Created pod: {new_pod_object['metadata']['name']}",
             )
-    for node, found in pods_by_node.items():
-        for pod in found:
-            if not pod.terminating and (node not in wanted or pod.finished):
+    for node, node_pods in pods_by_node.items():
+        for pod in node_pods:
+            if not pod.terminating and (node not in desired_nodes or pod.finished):
                 yield _delete_pod(pod)
-                yield Emit(reference(RESOURCE, daemons), "SuccessfulDelete", f"Deleted pod: {pod.name}")
+                yield Emit(reference(RESOURCE, daemon_set), "SuccessfulDelete", f"Deleted pod: {pod.name}")
 
 
 def _delete_pod(pod: PodRow) -> Delete:
@@ -83,25 +85,25 @@ def _delete_pod(pod: PodRow) -> Delete:
 
 
 def _replace_outdated(
-    daemons: Object, wanted: Sequence[str], pods_by_node: dict[str, list[PodRow]]
+    daemon_set: Object, desired_nodes: Sequence[str], pods_by_node: dict[str, list[PodRow]]
 ) -> Iterator[Change]:
     """Delete pods of an older template, within the limit of unavailable pods."""
-    strategy = daemons["spec"].get("updateStrategy") or {}
+    strategy = daemon_set["spec"].get("updateStrategy") or {}
     if strategy.get("type") == "OnDelete":
         return
-    room = int((strategy.get("rollingUpdate") or {}).get("maxUnavailable", 1))
-    room -= sum(not any(pod.ready and pod.active for pod in pods_by_node.get(node, ())) for node in wanted)
-    fresh = revision(daemons)
-    for node in wanted:
+    budget = int((strategy.get("rollingUpdate") or {}).get("maxUnavailable", 1))
+    budget -= sum(not any(pod.ready and pod.active for pod in pods_by_node.get(node, ())) for node in desired_nodes)
+    current_hash = revision(daemon_set)
+    for node in desired_nodes:
         for pod in pods_by_node.get(node, ()):
-            if pod.active and pod.labels.get(HASH) != fresh and (room > 0 or not pod.ready):
-                room -= pod.ready
+            if pod.active and pod.labels.get(HASH) != current_hash and (budget > 0 or not pod.ready):
+                budget -= pod.ready
                 yield _delete_pod(pod)
 
 
-def _is_suitable(daemons: Object, node: NodeRow, *, stays: bool = False) -> bool:
+def _is_suitable(daemon_set: Object, node: NodeRow, *, stays: bool = False) -> bool:
     """Whether a node is suitable for a new pod or, with `stays`, for the pod that it already has."""
-    spec = daemons["spec"]["template"]["spec"]
+    spec = daemon_set["spec"]["template"]["spec"]
     if not selects({"matchLabels": spec.get("nodeSelector") or {}}, node.labels):
         return False
     tolerations = msgspec.convert([*(spec.get("tolerations") or ()), *_TOLERATIONS], list[TolerationRow])
@@ -109,33 +111,39 @@ def _is_suitable(daemons: Object, node: NodeRow, *, stays: bool = False) -> bool
     return all(tolerates(tolerations, taint) for taint in node.spec.taints if taint.effect in effects)
 
 
-def _build_pod(daemons: Object, node: str, now: float) -> Object:
-    spec = daemons["spec"]["template"]["spec"]
+def _build_pod(daemon_set: Object, node: str, now: float) -> Object:
+    spec = daemon_set["spec"]["template"]["spec"]
     fields = [{"key": "metadata.name", "operator": "In", "values": [node]}]
     terms = {"nodeSelectorTerms": [{"matchFields": fields}]}
     affinity = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}}
     extra = {"affinity": affinity, "tolerations": [*(spec.get("tolerations") or ()), *_TOLERATIONS]}
-    labelled = {"metadata": {"labels": {HASH: revision(daemons)}}, "spec": extra}
-    ending = safe_hash(f"{uid_of(daemons)}/{node}/{now}", 5)
-    template = with_fields(daemons["spec"]["template"], labelled)
-    return new_pod(RESOURCE, daemons, template, f"{daemons['metadata']['name']}-{ending}")
+    labelled = {"metadata": {"labels": {HASH: revision(daemon_set)}}, "spec": extra}
+    suffix = safe_hash(f"{uid_of(daemon_set)}/{node}/{now}", 5)
+    template = with_fields(daemon_set["spec"]["template"], labelled)
+    return new_pod(RESOURCE, daemon_set, template, f"{daemon_set['metadata']['name']}-{suffix}")
 
 
-def _update_status(daemons: Object, wanted: Sequence[str], pods_by_node: dict[str, list[PodRow]]) -> Iterator[Change]:
-    active = {node: [pod for pod in pods_by_node.get(node, ()) if pod.active] for node in wanted}
-    ready = sum(any(pod.ready for pod in found) for found in active.values())
-    fresh = revision(daemons)
+def _update_status(
+    daemon_set: Object, desired_nodes: Sequence[str], pods_by_node: dict[str, list[PodRow]]
+) -> Iterator[Change]:
+    active = {node: [pod for pod in pods_by_node.get(node, ()) if pod.active] for node in desired_nodes}
+    ready = sum(any(pod.ready for pod in node_pods) for node_pods in active.values())
+    current_hash = revision(daemon_set)
     status = {
-        "currentNumberScheduled": sum(bool(found) for found in active.values()),
-        "desiredNumberScheduled": len(wanted),
+        "currentNumberScheduled": sum(bool(node_pods) for node_pods in active.values()),
+        "desiredNumberScheduled": len(desired_nodes),
         "numberAvailable": ready,
-        "numberMisscheduled": sum(bool(found) for node, found in pods_by_node.items() if node not in wanted),
+        "numberMisscheduled": sum(
+            bool(node_pods) for node, node_pods in pods_by_node.items() if node not in desired_nodes
+        ),
         "numberReady": ready,
-        "numberUnavailable": len(wanted) - ready,
-        "observedGeneration": daemons["metadata"].get("generation", 1),
-        "updatedNumberScheduled": sum(any(pod.labels.get(HASH) == fresh for pod in found) for found in active.values()),
+        "numberUnavailable": len(desired_nodes) - ready,
+        "observedGeneration": daemon_set["metadata"].get("generation", 1),
+        "updatedNumberScheduled": sum(
+            any(pod.labels.get(HASH) == current_hash for pod in node_pods) for node_pods in active.values()
+        ),
     }
     optional = ("numberAvailable", "numberUnavailable", "updatedNumberScheduled")
     status = {name: count for name, count in status.items() if count or name not in optional}
-    if status != daemons.get("status"):
-        yield SetStatus(RESOURCE, key_of(daemons), status)
+    if status != daemon_set.get("status"):
+        yield SetStatus(RESOURCE, key_of(daemon_set), status)

@@ -70,13 +70,13 @@ def template_hash(template: Object) -> str:
     return safe_hash(msgspec.json.encode(template, order="sorted").decode(), 10)
 
 
-def revision_of(thing: Object) -> int:
+def revision_of(obj: Object) -> int:
     """The revision in the annotations; 0 without one."""
-    return int(annotations_of(thing).get(REVISION, 0))
+    return int(annotations_of(obj).get(REVISION, 0))
 
 
-def _age(thing: Object) -> tuple[str, str]:
-    return str(thing["metadata"].get("creationTimestamp", "")), thing["metadata"]["name"]
+def _age(obj: Object) -> tuple[str, str]:
+    return str(obj["metadata"].get("creationTimestamp", "")), obj["metadata"]["name"]
 
 
 def _original_template(replica_set: Object) -> Object:
@@ -88,8 +88,8 @@ def _original_template(replica_set: Object) -> Object:
 def _create_set(deployment: Object, old: Sequence[Object]) -> Iterator[Change]:
     """Create the new ReplicaSet with as many replicas as the rollout allows at once."""
     revision = str(max(map(revision_of, old), default=0) + 1)
-    wanted = replicas_of(deployment)
-    size = wanted if not old else _initial_size(deployment, old)
+    desired = replicas_of(deployment)
+    size = desired if not old else _initial_size(deployment, old)
     replica_set = _build_set(deployment, size, revision)
     yield Create(SETS, replica_set)
     if size:
@@ -100,8 +100,8 @@ def _create_set(deployment: Object, old: Sequence[Object]) -> Iterator[Change]:
 
 
 def _initial_size(deployment: Object, old: Sequence[Object]) -> int:
-    nothing: Object = {"metadata": {"name": ""}, "spec": {"replicas": 0}}
-    return _next_sizes(deployment, nothing, old).get("", 0)
+    empty_set: Object = {"metadata": {"name": ""}, "spec": {"replicas": 0}}
+    return _next_sizes(deployment, empty_set, old).get("", 0)
 
 
 def _build_set(deployment: Object, size: int, revision: str) -> Object:
@@ -128,8 +128,8 @@ def _inherited_annotations(deployment: Object) -> dict[str, str]:
 
 
 def _size_annotations(deployment: Object) -> dict[str, str]:
-    wanted = replicas_of(deployment)
-    return {DESIRED: str(wanted), MAXIMUM: str(wanted + max_surge(deployment))}
+    desired = replicas_of(deployment)
+    return {DESIRED: str(desired), MAXIMUM: str(desired + max_surge(deployment))}
 
 
 def _update_revision(deployment: Object, current: Object, old: Sequence[Object]) -> Iterator[Change]:
@@ -162,25 +162,31 @@ def _next_sizes(deployment: Object, current: Object | None, old: Sequence[Object
 
 def _was_rescaled(deployment: Object, sets: Sequence[Object]) -> bool:
     """Whether the desired number of replicas has changed since the ReplicaSets were last resized."""
-    wanted = str(replicas_of(deployment))
-    living = [replica_set for replica_set in sets if replica_set["spec"]["replicas"]]
-    return any(annotations_of(replica_set).get(DESIRED, wanted) != wanted for replica_set in living)
+    desired = str(replicas_of(deployment))
+    active = [replica_set for replica_set in sets if replica_set["spec"]["replicas"]]
+    return any(annotations_of(replica_set).get(DESIRED, desired) != desired for replica_set in active)
 
 
 def _resize_sets(deployment: Object, current: Object | None, old: Sequence[Object]) -> Iterator[Change]:
-    sizes, marks = _next_sizes(deployment, current, old), _size_annotations(deployment)
+    sizes, size_annotations = _next_sizes(deployment, current, old), _size_annotations(deployment)
     for replica_set in [*old, current] if current is not None else old:
         name, before = replica_set["metadata"]["name"], replica_set["spec"]["replicas"]
         size = sizes.get(name, before)
-        known = annotations_of(replica_set)
-        stale = (replica_set is current or before) and any(known.get(mark) != value for mark, value in marks.items())
+        annotations = annotations_of(replica_set)
+        stale = (replica_set is current or before) and any(
+            annotations.get(mark) != value for mark, value in size_annotations.items()
+        )
         if size != before or stale:
             yield Update(
-                SETS, with_fields(replica_set, {"spec": {"replicas": size}, "metadata": {"annotations": known | marks}})
+                SETS,
+                with_fields(
+                    replica_set,
+                    {"spec": {"replicas": size}, "metadata": {"annotations": annotations | size_annotations}},
+                ),
             )
         if size != before:
-            way = "up" if size > before else "down"
-            text = f"Scaled {way} replica set {name} from {before} to {size}"
+            direction = "up" if size > before else "down"
+            text = f"Scaled {direction} replica set {name} from {before} to {size}"
             yield Emit(reference(RESOURCE, deployment), "ScalingReplicaSet", text)
 
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 
 from core.simulator.kubernetes.controllers.changes import Change, RequeueAfter, SetStatus
 from core.simulator.kubernetes.controllers.workloads.rolling import max_unavailable
-from core.simulator.kubernetes.shape import Object, condition, key_of, moment_of, replicas_of, stamp
+from core.simulator.kubernetes.shape import Object, condition, format_time, key_of, parse_time, replicas_of
 
 _DEADLINE = 600
 _NO_DEADLINE = 2**31 - 1
@@ -19,12 +19,15 @@ _COUNTS = ("replicas", "readyReplicas", "availableReplicas", "terminatingReplica
 def status_changes(deployment: Object, current: Object | None, sets: Sequence[Object], now: float) -> Iterator[Change]:
     """Update the status, and reconcile again at the progress deadline."""
     status = _count_replicas(deployment, current, sets)
-    listed = [
-        found
-        for found in (_available_condition(deployment, status), _progress_condition(deployment, current, status, now))
-        if found
+    conditions = [
+        computed
+        for computed in (
+            _available_condition(deployment, status),
+            _progress_condition(deployment, current, status, now),
+        )
+        if computed
     ]
-    status["conditions"] = [_with_timestamps(deployment, found, now) for found in listed]
+    status["conditions"] = [_with_timestamps(deployment, computed, now) for computed in conditions]
     if status != deployment.get("status"):
         yield SetStatus("deployments.apps", key_of(deployment), status)
     yield from _check_deadline(deployment, status, now)
@@ -32,9 +35,9 @@ def status_changes(deployment: Object, current: Object | None, sets: Sequence[Ob
 
 def is_complete(deployment: Object, status: Object) -> bool:
     """Whether all desired replicas are updated and available, and no old ones remain."""
-    wanted = replicas_of(deployment)
+    desired = replicas_of(deployment)
     names = ("updatedReplicas", "replicas", "availableReplicas")
-    return all(status.get(name, 0) == wanted for name in names)
+    return all(status.get(name, 0) == desired for name in names)
 
 
 def _count_replicas(deployment: Object, current: Object | None, sets: Sequence[Object]) -> Object:
@@ -96,7 +99,7 @@ def _is_outdated(deployment: Object, old: Object, name: str) -> bool:
 def _is_overdue(deployment: Object, old: Object, now: float) -> bool:
     if old["reason"] == "NewReplicaSetAvailable":
         return False
-    return now >= moment_of(old["lastUpdateTime"]) + _deadline_seconds(deployment)
+    return now >= parse_time(old["lastUpdateTime"]) + _deadline_seconds(deployment)
 
 
 def _deadline_seconds(deployment: Object) -> int:
@@ -104,11 +107,11 @@ def _deadline_seconds(deployment: Object) -> int:
 
 
 def _check_deadline(deployment: Object, status: Object, now: float) -> Iterator[Change]:
-    progressing = next((each for each in status["conditions"] if each["type"] == "Progressing"), None)
+    progressing = next((candidate for candidate in status["conditions"] if candidate["type"] == "Progressing"), None)
     if progressing is None or progressing["status"] != "True" or progressing["reason"] == "NewReplicaSetAvailable":
         return
     if _deadline_seconds(deployment) < _NO_DEADLINE:
-        yield RequeueAfter(max(0.1, moment_of(progressing["lastUpdateTime"]) + _deadline_seconds(deployment) - now))
+        yield RequeueAfter(max(0.1, parse_time(progressing["lastUpdateTime"]) + _deadline_seconds(deployment) - now))
 
 
 def _condition(kind: str, status: str, reason: str, message: str) -> Object:
@@ -122,5 +125,5 @@ def _with_timestamps(deployment: Object, new: Object, now: float) -> Object:
     moved = new["type"] == "Progressing" and new["reason"] == "ReplicaSetUpdated" and "lastUpdateTime" not in new
     if old is not None and same and not moved:
         return old
-    since = old["lastTransitionTime"] if old and old["status"] == new["status"] else stamp(now)
-    return {**new, "lastUpdateTime": stamp(now), "lastTransitionTime": since}
+    since = old["lastTransitionTime"] if old and old["status"] == new["status"] else format_time(now)
+    return {**new, "lastUpdateTime": format_time(now), "lastTransitionTime": since}

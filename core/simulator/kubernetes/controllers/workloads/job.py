@@ -12,13 +12,13 @@ from core.simulator.kubernetes.controllers.workloads.template import new_pod
 from core.simulator.kubernetes.pods import PodRow
 from core.simulator.kubernetes.shape import (
     Object,
+    format_time,
     has_condition,
     is_terminating,
     key_of,
-    moment_of,
+    parse_time,
     reference,
     safe_hash,
-    stamp,
     uid_of,
 )
 
@@ -32,14 +32,14 @@ def reconcile(job: Object, pods: Sequence[PodRow], now: float) -> Iterator[Chang
         return
     if is_terminating(job):
         return
-    living = [pod for pod in pods if pod.active]
+    active = [pod for pod in pods if pod.active]
     failure = _find_failure(job, pods, now)
     enough = _count_succeeded(pods) >= _count_required(job, pods)
     if failure or enough or job["spec"].get("suspend"):
-        for pod in living:
+        for pod in active:
             yield Delete("pods", pod.key, pod.uid)
     else:
-        yield from _create_pods(job, pods, living, now)
+        yield from _create_pods(job, pods, active, now)
         yield from _check_deadline(job, now)
     ended = ("Failed", *failure) if failure else ("Complete", "CompletionsReached", "") if enough else None
     yield from _update_status(job, pods, ended, now)
@@ -59,8 +59,8 @@ def _count_required(job: Object, pods: Sequence[PodRow]) -> int:
     completions = job["spec"].get("completions")
     if completions is not None:
         return int(completions)
-    done = _count_succeeded(pods)
-    return done if done and not any(pod.active for pod in pods) else done + 1
+    succeeded = _count_succeeded(pods)
+    return succeeded if succeeded and not any(pod.active for pod in pods) else succeeded + 1
 
 
 def _find_failure(job: Object, pods: Sequence[PodRow], now: float) -> tuple[str, str] | None:
@@ -75,7 +75,7 @@ def _find_failure(job: Object, pods: Sequence[PodRow], now: float) -> tuple[str,
 
 def _start_time(job: Object, now: float) -> float:
     start = (job.get("status") or {}).get("startTime")
-    return moment_of(start) if start else now
+    return parse_time(start) if start else now
 
 
 def _check_deadline(job: Object, now: float) -> Iterator[Change]:
@@ -83,13 +83,13 @@ def _check_deadline(job: Object, now: float) -> Iterator[Change]:
         yield RequeueAfter(max(0.1, _start_time(job, now) + limit - now))
 
 
-def _create_pods(job: Object, pods: Sequence[PodRow], living: Sequence[PodRow], now: float) -> Iterator[Change]:
+def _create_pods(job: Object, pods: Sequence[PodRow], active: Sequence[PodRow], now: float) -> Iterator[Change]:
     parallel, completions = job["spec"].get("parallelism", 1), job["spec"].get("completions")
     if completions is not None:
         parallel = min(parallel, completions - _count_succeeded(pods))
     elif _count_succeeded(pods):
         return
-    for number in range(parallel - len(living)):
+    for number in range(parallel - len(active)):
         name = f"{job['metadata']['name']}-{safe_hash(f'{uid_of(job)}/{now}/{number}', 5)}"
         yield Create("pods", new_pod(RESOURCE, job, job["spec"]["template"], name))
         yield Emit(reference(RESOURCE, job), "SuccessfulCreate", f"Created pod: {name}")
@@ -106,11 +106,11 @@ def _update_status(
         "succeeded": _count_succeeded(pods),
     }
     status: Object = {name: count for name, count in counts.items() if count or name == "ready"}
-    status["startTime"] = old.get("startTime") or stamp(now)
+    status["startTime"] = old.get("startTime") or format_time(now)
     if ended is not None:
         status |= {"conditions": _conditions(ended, now)}
         if ended[0] == "Complete":
-            status["completionTime"] = stamp(now)
+            status["completionTime"] = format_time(now)
         yield Emit(reference(RESOURCE, job), *_final_event(ended))
     if status != old:
         yield SetStatus(RESOURCE, key_of(job), status)
@@ -118,9 +118,11 @@ def _update_status(
 
 def _conditions(ended: tuple[str, str, str], now: float) -> list[Object]:
     kind, reason, message = ended
-    fields = {"status": "True", "reason": reason, "message": message, "lastProbeTime": stamp(now)}
+    fields = {"status": "True", "reason": reason, "message": message, "lastProbeTime": format_time(now)}
     before = "SuccessCriteriaMet" if kind == "Complete" else "FailureTarget"
-    return [{"type": condition_type, **fields, "lastTransitionTime": stamp(now)} for condition_type in (before, kind)]
+    return [
+        {"type": condition_type, **fields, "lastTransitionTime": format_time(now)} for condition_type in (before, kind)
+    ]
 
 
 def _final_event(ended: tuple[str, str, str]) -> tuple[str, str, str]:
@@ -130,11 +132,11 @@ def _final_event(ended: tuple[str, str, str]) -> tuple[str, str, str]:
 
 def _delete_expired(job: Object, now: float) -> Iterator[Change]:
     """Delete a finished Job after `ttlSecondsAfterFinished`."""
-    kept = job["spec"].get("ttlSecondsAfterFinished")
-    if kept is None or is_terminating(job):
+    ttl = job["spec"].get("ttlSecondsAfterFinished")
+    if ttl is None or is_terminating(job):
         return
-    ends = [moment_of(condition["lastTransitionTime"]) for condition in job["status"]["conditions"]]
-    if now >= max(ends) + kept:
+    ends = [parse_time(condition["lastTransitionTime"]) for condition in job["status"]["conditions"]]
+    if now >= max(ends) + ttl:
         yield Delete(RESOURCE, key_of(job), uid_of(job))
     else:
-        yield RequeueAfter(max(ends) + kept - now)
+        yield RequeueAfter(max(ends) + ttl - now)

@@ -19,9 +19,9 @@ def bounds(deployment: Object) -> tuple[int, int]:
     strategy = spec.get("strategy") or {}
     if strategy.get("type") == "Recreate":
         return 0, 0
-    rolling, wanted = strategy.get("rollingUpdate") or {}, spec.get("replicas", 1)
-    surge = resolve(rolling.get("maxSurge", "25%"), wanted, math.ceil)
-    unavailable = resolve(rolling.get("maxUnavailable", "25%"), wanted, math.floor)
+    rolling, desired = strategy.get("rollingUpdate") or {}, spec.get("replicas", 1)
+    surge = resolve(rolling.get("maxSurge", "25%"), desired, math.ceil)
+    unavailable = resolve(rolling.get("maxUnavailable", "25%"), desired, math.floor)
     return (surge, unavailable) if surge or unavailable else (0, 1)
 
 
@@ -61,15 +61,15 @@ def recreate(deployment: Object, current: Object, old: Sequence[Object]) -> Size
 
 def scale_proportionally(deployment: Object, current: Object | None, old: Sequence[Object]) -> Sizes:
     """Distribute a changed number of replicas in proportion to size; the largest ReplicaSet gets the remainder."""
-    wanted = replicas_of(deployment)
+    desired = replicas_of(deployment)
     sets = [replica_set for replica_set in [*old, current] if replica_set is not None and size(replica_set)]
     if len(sets) <= 1:
         latest = sets[0] if sets else current
-        return {latest["metadata"]["name"]: wanted} if latest is not None else {}
-    if current is not None and size(current) == _count(current, "availableReplicas") == wanted:
+        return {latest["metadata"]["name"]: desired} if latest is not None else {}
+    if current is not None and size(current) == _count(current, "availableReplicas") == desired:
         return {replica_set["metadata"]["name"]: 0 for replica_set in old if size(replica_set)}
     total = sum(map(size, sets))
-    allowed = wanted + max_surge(deployment) if wanted else 0
+    allowed = desired + max_surge(deployment) if desired else 0
     return _distribute(sorted(sets, key=size, reverse=True), total, allowed)
 
 
@@ -79,18 +79,18 @@ def size(replica_set: Object) -> int:
 
 
 def _distribute(sets: Sequence[Object], total: int, allowed: int) -> Sizes:
-    found = {replica_set["metadata"]["name"]: round(size(replica_set) * allowed / total) for replica_set in sets}
+    sizes = {replica_set["metadata"]["name"]: round(size(replica_set) * allowed / total) for replica_set in sets}
     largest = sets[0]["metadata"]["name"]
-    found[largest] = max(0, found[largest] + allowed - sum(found.values()))
-    return found
+    sizes[largest] = max(0, sizes[largest] + allowed - sum(sizes.values()))
+    return sizes
 
 
 def _grow_current(deployment: Object, current: Object, old: Sequence[Object]) -> int:
-    wanted, before = replicas_of(deployment), size(current)
-    if before >= wanted:
-        return wanted
-    room = wanted + max_surge(deployment) - before - sum(map(size, old))
-    return before + max(0, min(room, wanted - before))
+    desired, before = replicas_of(deployment), size(current)
+    if before >= desired:
+        return desired
+    headroom = desired + max_surge(deployment) - before - sum(map(size, old))
+    return before + max(0, min(headroom, desired - before))
 
 
 def _shrink_old(deployment: Object, current: Object, old: Sequence[Object]) -> Sizes:
@@ -100,25 +100,25 @@ def _shrink_old(deployment: Object, current: Object, old: Sequence[Object]) -> S
     if spare <= 0:
         return {}
     sizes = {replica_set["metadata"]["name"]: size(replica_set) for replica_set in old}
-    _take_unhealthy(sizes, old, spare)
+    _scale_down_unhealthy(sizes, old, spare)
     available = sum(_count(replica_set, "availableReplicas") for replica_set in [*old, current])
-    _take(sizes, old, available - needed)
+    _scale_down(sizes, old, available - needed)
     return sizes
 
 
-def _take_unhealthy(sizes: Sizes, old: Sequence[Object], spare: int) -> None:
+def _scale_down_unhealthy(sizes: Sizes, old: Sequence[Object], spare: int) -> None:
     """Remove unavailable pods first: this does not reduce availability."""
     for replica_set in old:
-        taken = max(0, min(spare, size(replica_set) - _count(replica_set, "availableReplicas")))
-        sizes[replica_set["metadata"]["name"]] -= taken
-        spare -= taken
+        removed = max(0, min(spare, size(replica_set) - _count(replica_set, "availableReplicas")))
+        sizes[replica_set["metadata"]["name"]] -= removed
+        spare -= removed
 
 
-def _take(sizes: Sizes, old: Sequence[Object], spare: int) -> None:
+def _scale_down(sizes: Sizes, old: Sequence[Object], spare: int) -> None:
     for replica_set in old:
-        taken = max(0, min(spare, sizes[replica_set["metadata"]["name"]]))
-        sizes[replica_set["metadata"]["name"]] -= taken
-        spare -= taken
+        removed = max(0, min(spare, sizes[replica_set["metadata"]["name"]]))
+        sizes[replica_set["metadata"]["name"]] -= removed
+        spare -= removed
 
 
 def _count(replica_set: Object, name: str) -> int:

@@ -34,86 +34,86 @@ _POD = "statefulset.kubernetes.io/pod-name"
 
 
 def reconcile(
-    stateful: Object, pods: Sequence[PodRow], claims: Sequence[str], revisions: Sequence[Object]
+    stateful_set: Object, pods: Sequence[PodRow], claims: Sequence[str], revisions: Sequence[Object]
 ) -> Iterator[Change]:
     """The StatefulSet controls `pods` and `revisions`; `claims` are the names of all claims in its namespace."""
-    update_revision = revision(stateful)
-    if not any(known["metadata"]["name"] == update_revision for known in revisions):
+    update_revision = revision(stateful_set)
+    if not any(existing["metadata"]["name"] == update_revision for existing in revisions):
         yield _create_revision(
-            stateful, update_revision, 1 + max((known["revision"] for known in revisions), default=0)
+            stateful_set, update_revision, 1 + max((existing["revision"] for existing in revisions), default=0)
         )
-    if not is_terminating(stateful):
-        yield from _update_pods(stateful, {_ordinal(pod.name): pod for pod in pods}, claims)
-    yield from _update_status(stateful, pods, revisions, update_revision)
+    if not is_terminating(stateful_set):
+        yield from _update_pods(stateful_set, {_ordinal(pod.name): pod for pod in pods}, claims)
+    yield from _update_status(stateful_set, pods, revisions, update_revision)
 
 
-def revision(stateful: Object) -> str:
+def revision(stateful_set: Object) -> str:
     """The name of the template's revision, which is also a label of its pods."""
-    text = msgspec.json.encode(stateful["spec"]["template"], order="sorted").decode()
-    return f"{stateful['metadata']['name']}-{safe_hash(text, 10)}"
+    text = msgspec.json.encode(stateful_set["spec"]["template"], order="sorted").decode()
+    return f"{stateful_set['metadata']['name']}-{safe_hash(text, 10)}"
 
 
 def _ordinal(name: str) -> int:
     return int(name.rpartition("-")[2])
 
 
-def _update_pods(stateful: Object, pods: dict[int, PodRow], claims: Sequence[str]) -> Iterator[Change]:
+def _update_pods(stateful_set: Object, pods: dict[int, PodRow], claims: Sequence[str]) -> Iterator[Change]:
     """Create, delete or replace the next pod; with `Parallel`, create or delete all at once."""
-    parallel = stateful["spec"].get("podManagementPolicy") == "Parallel"
-    wanted = range(replicas_of(stateful))
-    for ordinal in wanted:
+    parallel = stateful_set["spec"].get("podManagementPolicy") == "Parallel"
+    ordinals = range(replicas_of(stateful_set))
+    for ordinal in ordinals:
         pod = pods.get(ordinal)
         if pod is None:
-            yield from _create_pod(stateful, ordinal, claims)
+            yield from _create_pod(stateful_set, ordinal, claims)
         elif pod.finished and not pod.terminating:
             yield Delete("pods", pod.key, pod.uid)
         if not parallel and (pod is None or not pod.ready or pod.terminating):
             return
-    surplus = sorted((ordinal for ordinal in pods if ordinal not in wanted), reverse=True)
+    surplus = sorted((ordinal for ordinal in pods if ordinal not in ordinals), reverse=True)
     if surplus:
-        yield from _delete_surplus(stateful, [pods[ordinal] for ordinal in surplus], parallel)
+        yield from _delete_surplus(stateful_set, [pods[ordinal] for ordinal in surplus], parallel)
     else:
-        yield from _replace_outdated(stateful, pods)
+        yield from _replace_outdated(stateful_set, pods)
 
 
-def _create_pod(stateful: Object, ordinal: int, claims: Sequence[str]) -> Iterator[Change]:
-    name = f"{stateful['metadata']['name']}-{ordinal}"
+def _create_pod(stateful_set: Object, ordinal: int, claims: Sequence[str]) -> Iterator[Change]:
+    name = f"{stateful_set['metadata']['name']}-{ordinal}"
     mounted = []
-    for template in stateful["spec"].get("volumeClaimTemplates") or ():
+    for template in stateful_set["spec"].get("volumeClaimTemplates") or ():
         claim = f"{template['metadata']['name']}-{name}"
         mounted.append({"name": template["metadata"]["name"], "persistentVolumeClaim": {"claimName": claim}})
         if claim not in claims:
-            metadata = {"name": claim, "namespace": stateful["metadata"]["namespace"]}
+            metadata = {"name": claim, "namespace": stateful_set["metadata"]["namespace"]}
             yield Create(CLAIMS, new_object(CLAIMS, metadata, spec=template["spec"]))
-    yield Create("pods", _build_pod(stateful, name, ordinal, mounted))
-    text = f"create Pod {name} in StatefulSet {stateful['metadata']['name']} successful"
-    yield Emit(reference(RESOURCE, stateful), "SuccessfulCreate", text)
+    yield Create("pods", _build_pod(stateful_set, name, ordinal, mounted))
+    text = f"create Pod {name} in StatefulSet {stateful_set['metadata']['name']} successful"
+    yield Emit(reference(RESOURCE, stateful_set), "SuccessfulCreate", text)
 
 
-def _build_pod(stateful: Object, name: str, ordinal: int, mounted: Sequence[Object]) -> Object:
-    template = stateful["spec"]["template"]
+def _build_pod(stateful_set: Object, name: str, ordinal: int, mounted: Sequence[Object]) -> Object:
+    template = stateful_set["spec"]["template"]
     volumes = [*(template["spec"].get("volumes") or ()), *mounted]
-    spec = {"hostname": name, "subdomain": stateful["spec"].get("serviceName", ""), "volumes": volumes or None}
-    labels = {REVISION: revision(stateful), _POD: name, _INDEX: str(ordinal)}
-    return new_pod(RESOURCE, stateful, with_fields(template, {"metadata": {"labels": labels}, "spec": spec}), name)
+    spec = {"hostname": name, "subdomain": stateful_set["spec"].get("serviceName", ""), "volumes": volumes or None}
+    labels = {REVISION: revision(stateful_set), _POD: name, _INDEX: str(ordinal)}
+    return new_pod(RESOURCE, stateful_set, with_fields(template, {"metadata": {"labels": labels}, "spec": spec}), name)
 
 
-def _delete_surplus(stateful: Object, surplus: Sequence[PodRow], parallel: bool) -> Iterator[Change]:
+def _delete_surplus(stateful_set: Object, surplus: Sequence[PodRow], parallel: bool) -> Iterator[Change]:
     if not parallel and any(pod.terminating for pod in surplus):
         return
     for pod in surplus if parallel else surplus[:1]:
         if not pod.terminating:
             yield Delete("pods", pod.key, pod.uid)
-            text = f"delete Pod {pod.name} in StatefulSet {stateful['metadata']['name']} successful"
-            yield Emit(reference(RESOURCE, stateful), "SuccessfulDelete", text)
+            text = f"delete Pod {pod.name} in StatefulSet {stateful_set['metadata']['name']} successful"
+            yield Emit(reference(RESOURCE, stateful_set), "SuccessfulDelete", text)
 
 
-def _replace_outdated(stateful: Object, pods: dict[int, PodRow]) -> Iterator[Change]:
+def _replace_outdated(stateful_set: Object, pods: dict[int, PodRow]) -> Iterator[Change]:
     """Replace pods from the highest ordinal down, each once those above it are ready; pods below the partition stay."""
-    strategy = stateful["spec"].get("updateStrategy") or {}
+    strategy = stateful_set["spec"].get("updateStrategy") or {}
     if strategy.get("type") == "OnDelete":
         return
-    partition, update_revision = (strategy.get("rollingUpdate") or {}).get("partition", 0), revision(stateful)
+    partition, update_revision = (strategy.get("rollingUpdate") or {}).get("partition", 0), revision(stateful_set)
     for ordinal in sorted(pods, reverse=True):
         pod = pods[ordinal]
         if ordinal >= partition and pod.labels.get(REVISION) != update_revision:
@@ -124,38 +124,38 @@ def _replace_outdated(stateful: Object, pods: dict[int, PodRow]) -> Iterator[Cha
             return
 
 
-def _create_revision(stateful: Object, name: str, number: int) -> Create:
+def _create_revision(stateful_set: Object, name: str, number: int) -> Create:
     metadata = {
         "name": name,
-        "namespace": stateful["metadata"]["namespace"],
-        "labels": {**stateful["spec"]["template"]["metadata"].get("labels", {}), REVISION: name},
-        "ownerReferences": [owner_reference(RESOURCE, stateful)],
+        "namespace": stateful_set["metadata"]["namespace"],
+        "labels": {**stateful_set["spec"]["template"]["metadata"].get("labels", {}), REVISION: name},
+        "ownerReferences": [owner_reference(RESOURCE, stateful_set)],
     }
-    data = {"spec": {"template": {**stateful["spec"]["template"], "$patch": "replace"}}}
+    data = {"spec": {"template": {**stateful_set["spec"]["template"], "$patch": "replace"}}}
     return Create(REVISIONS, new_object(REVISIONS, metadata, data=data, revision=number))
 
 
 def _update_status(
-    stateful: Object, pods: Sequence[PodRow], revisions: Sequence[Object], update_revision: str
+    stateful_set: Object, pods: Sequence[PodRow], revisions: Sequence[Object], update_revision: str
 ) -> Iterator[Change]:
-    wanted, old = replicas_of(stateful), stateful.get("status") or {}
-    living = [pod for pod in pods if pod.active]
-    renewed = sum(pod.labels.get(REVISION) == update_revision for pod in living)
-    ready = sum(pod.ready for pod in living)
-    done = renewed == len(living) == wanted == ready
-    current = update_revision if done or not old.get("currentRevision") else old["currentRevision"]
+    desired, old = replicas_of(stateful_set), stateful_set.get("status") or {}
+    active = [pod for pod in pods if pod.active]
+    updated = sum(pod.labels.get(REVISION) == update_revision for pod in active)
+    ready = sum(pod.ready for pod in active)
+    complete = updated == len(active) == desired == ready
+    current = update_revision if complete or not old.get("currentRevision") else old["currentRevision"]
     status = {
         "availableReplicas": ready,
         "collisionCount": 0,
-        "currentReplicas": sum(pod.labels.get(REVISION) == current for pod in living),
+        "currentReplicas": sum(pod.labels.get(REVISION) == current for pod in active),
         "currentRevision": current,
-        "observedGeneration": stateful["metadata"].get("generation", 1),
+        "observedGeneration": stateful_set["metadata"].get("generation", 1),
         "readyReplicas": ready,
-        "replicas": len(living),
+        "replicas": len(active),
         "updateRevision": update_revision,
-        "updatedReplicas": renewed,
+        "updatedReplicas": updated,
     }
     optional = ("currentReplicas", "readyReplicas", "updatedReplicas")
     status = {name: value for name, value in status.items() if value or name not in optional}
     if status != old:
-        yield SetStatus(RESOURCE, key_of(stateful), status)
+        yield SetStatus(RESOURCE, key_of(stateful_set), status)
