@@ -1,1 +1,4 @@
-"""The simulator: machines with SSH, etcd and Kubernetes, reachable only through real sockets."""
+"""The simulator: machines with SSH, etcd, Kubernetes and Docker, reachable only through real sockets.
+
+Nothing here imports the product's code for machines or clusters, so the simulator can test it from outside.
+"""

@@ -16,15 +16,15 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 import psutil  # type: ignore[import-untyped]
 
+from core.simulator.cloud import Cloud, Failed, Refused
 from core.simulator.errors import MachineError
 from core.simulator.faults import UnknownFault
 from core.simulator.messages import MAX_LINE_BYTES, Request, Response, SimulatorStatus, control_socket, edition
-from core.simulator.supply import Cloud, Failed, Refused
 from core.simulator.world import World
 from core.store.home import socket_address
 
 if TYPE_CHECKING:
-    from core.simulator.loading import LoadGenerator
+    from core.simulator.load_generator import LoadGenerator
 
 Handler = Callable[..., Awaitable[Any]]
 
@@ -161,7 +161,7 @@ class Control:
     @cached_property
     def _load_generator(self) -> LoadGenerator:
         """Created on first use, because its import of the simulated Kubernetes would delay the start of the daemon."""
-        from core.simulator.loading import LoadGenerator
+        from core.simulator.load_generator import LoadGenerator
 
         return LoadGenerator(self._world)
 

@@ -13,12 +13,12 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import msgspec
 
 from core.simulator import addresses
-from core.simulator.etcd.clusters import load_clusters, prune
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
+from core.simulator.etcd_clusters import load_clusters, prune
 from core.simulator.faults import Faults
 from core.simulator.machine.machine import Machine, MachineSpec, Record
-from core.simulator.machine.ports import LOOPBACK, Handler
-from core.simulator.programs.base import load_programs
+from core.simulator.machine.program import load_programs
+from core.simulator.ports import LOOPBACK, Handler
 from core.simulator.shell.calls import load_commands
 from core.simulator.storage import Storage
 from core.simulator.usage import Usage

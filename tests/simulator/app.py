@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from core.simulator.machine.machine import Machine
-from core.simulator.programs.base import Context, ProgramFailed, program
+from core.simulator.machine.program import Context, ProgramFailed, program
 
 RUNNING: dict[str, list[App]] = {}
 """The running programs by unit."""

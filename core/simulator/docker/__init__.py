@@ -1,1 +1,4 @@
-"""The Docker engine of a simulated host, with its API on a socket, and containers whose published ports listen."""
+"""The Docker engine of a simulated host: containers, images, networks, volumes and published ports.
+
+Only `web` knows HTTP, and no process is ever started for a container.
+"""

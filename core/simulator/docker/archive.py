@@ -10,7 +10,7 @@ import tarfile
 from core.simulator.docker.engine import Engine
 from core.simulator.docker.errors import EngineError
 from core.simulator.docker.records import Container
-from core.simulator.machine.files import Entry
+from core.simulator.filesystem import Entry
 
 _DIRECTORY = 0x80000000
 """Go's mode bit for a directory."""

@@ -11,11 +11,11 @@ from core.simulator.docker.images import Images
 from core.simulator.docker.lifecycle import Lifecycle
 from core.simulator.docker.limits import check_limits
 from core.simulator.docker.networks import Networks
-from core.simulator.docker.published import listener_of
+from core.simulator.docker.published_ports import listener_of
 from core.simulator.docker.records import Body, Container, Endpoint, Resources, Volume, new_id
 from core.simulator.docker.store import Store, volume_directory
 from core.simulator.kubernetes.kubelet.mounts import Mount
-from core.simulator.machine.ports import Handler
+from core.simulator.ports import Handler
 
 if TYPE_CHECKING:
     from core.simulator.machine.machine import Machine

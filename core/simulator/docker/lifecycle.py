@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from core.simulator.docker.errors import EngineError
 from core.simulator.docker.events import Events
 from core.simulator.docker.output import program_of
-from core.simulator.docker.published import PublishedPorts
+from core.simulator.docker.published_ports import PublishedPorts
 from core.simulator.docker.records import KILLED, TERMINATED, Container, Run
 from core.simulator.kubernetes.kubelet.images import FOREVER, behaviour, lifetime
 

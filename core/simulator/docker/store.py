@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from core.simulator.docker.records import Container, Resources
-from core.simulator.machine.files import Files
+from core.simulator.filesystem import Files
 
 ROOT = "/var/lib/docker"
 _CONTAINERS = f"{ROOT}/containers"

@@ -1,1 +1,4 @@
-"""Simulated etcd: membership, leadership, stored keys and `etcdctl`."""
+"""Simulated etcd: membership, leadership, access control, keys, snapshots and `etcdctl`.
+
+Nothing here opens a socket or imports the simulated machines.
+"""

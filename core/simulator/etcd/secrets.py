@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.keys import KeyValue
-from core.simulator.kubernetes.sealing import EncryptionKey
+from core.simulator.kubernetes.encryption import EncryptionKey
 
 SECRETS = "/registry/secrets/"
 

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 
 import msgspec
 
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.errors import EtcdError
 from core.simulator.etcd.member import Member, cluster_id, member_id
 from core.simulator.etcd.secrets import secret_pairs, stored_form

@@ -7,7 +7,7 @@ from dataclasses import asdict
 from typing import Any
 
 from core.simulator.etcd.access import Access, Permission
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.keys import KeyValue, Range
 from core.simulator.etcd.member import Member
 

@@ -12,11 +12,11 @@ from typing import TYPE_CHECKING, Any
 from urllib.parse import urlsplit
 
 from core.simulator.addresses import SSH_PORT, host_of, socket_url
+from core.simulator.api_connection import api_server_behind
 from core.simulator.gateway.datagrams import Datagrams
 from core.simulator.gateway.rules import Publication, agent_sources, load_rules
 from core.simulator.gateway.watching import WatchedCollection, client_context
-from core.simulator.kubernetes.connection import api_server_behind
-from core.simulator.programs.base import Context, ProgramFailed, program
+from core.simulator.machine.program import Context, ProgramFailed, program
 
 if TYPE_CHECKING:
     from aiohttp import ClientSession

@@ -6,8 +6,8 @@ import asyncio
 from typing import Any, cast
 
 from core.simulator.addresses import host_of
+from core.simulator.machine.program import Context
 from core.simulator.network.routes import PodRoute
-from core.simulator.programs.base import Context
 
 Target = tuple[str, int]
 

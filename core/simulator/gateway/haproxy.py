@@ -15,8 +15,8 @@ from pathlib import Path
 
 from core.simulator.addresses import host_of
 from core.simulator.gateway.statistics import Counter, Proxy, Server, answer_commands
-from core.simulator.machine.ports import Handler, Reader, Writer
-from core.simulator.programs.base import Context, ProgramFailed, program
+from core.simulator.machine.program import Context, ProgramFailed, program
+from core.simulator.ports import Handler, Reader, Writer
 
 ADMIN = "/run/haproxy/admin.sock"
 """The path of the statistics socket."""

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any, Protocol, cast
 
-from core.simulator.machine.files import Files, parent
+from core.simulator.filesystem import Files, parent
 
 
 class Publication(Protocol):

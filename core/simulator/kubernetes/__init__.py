@@ -1,1 +1,4 @@
-"""The simulated Kubernetes API: a cluster's objects and the API server."""
+"""Simulated Kubernetes: the object store, the API server, the controllers, the scheduler and the kubelets.
+
+Nothing here knows of etcd, systemd units or the world; `programs` connects these components to machines.
+"""

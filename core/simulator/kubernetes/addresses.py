@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from core.simulator.kubernetes.errors import ApiError, invalid
 from core.simulator.kubernetes.objects import Objects
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 NODE_PORTS = range(30000, 32768)
 # The start of the range is for addresses requested by users (kubernetes.io, "Service ClusterIP allocation").

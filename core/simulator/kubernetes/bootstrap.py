@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from core.simulator.kubernetes.access import builtin
+from core.simulator.kubernetes.auth import default_roles
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.pod_defaults import PRIORITIES
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 _NAMESPACES = ("default", "kube-system", "kube-public", "kube-node-lease")
 _RBAC = "rbac.authorization.k8s.io"
@@ -18,9 +18,9 @@ def bootstrap(objects: Objects, service_address: str) -> None:
     for name in _NAMESPACES:
         _ensure(objects, "namespaces", {"metadata": {"name": name}})
         ensure_account(objects, name)
-    for role in builtin.roles():
+    for role in default_roles.roles():
         _ensure(objects, f"clusterroles.{_RBAC}", role)
-    for binding in builtin.bindings():
+    for binding in default_roles.bindings():
         _ensure(objects, f"clusterrolebindings.{_RBAC}", binding)
     for name, value in PRIORITIES.items():
         _ensure(objects, "priorityclasses.scheduling.k8s.io", {"metadata": {"name": name}, "value": value})

@@ -12,7 +12,7 @@ import msgspec
 
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.pod_defaults import fill_pod, fill_template
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 
 def with_defaults(kind: Kind, obj: Object) -> Object:

@@ -16,7 +16,7 @@ from core.simulator.kubernetes.kubelet.runs import ContainerRun, PodRun
 from core.simulator.kubernetes.kubelet.status import pod_status
 from core.simulator.kubernetes.objects import ApiError, Objects
 from core.simulator.kubernetes.pods import PodRow, pod_row
-from core.simulator.kubernetes.shape import Key, Object, key_of, new_object, uid_of, with_condition, with_fields
+from core.simulator.kubernetes.unstructured import Key, Object, key_of, new_object, uid_of, with_condition, with_fields
 
 REPLICAS = 10
 """The number of pods per Deployment."""

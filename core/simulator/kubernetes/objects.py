@@ -13,13 +13,13 @@ from typing import TypeVar
 import msgspec
 
 from core.simulator.kubernetes import errors
-from core.simulator.kubernetes.catalogue import KindRegistry
 from core.simulator.kubernetes.defaults import with_defaults
+from core.simulator.kubernetes.encryption import EncryptionKey
 from core.simulator.kubernetes.errors import ApiError
 from core.simulator.kubernetes.history import Event, EventType, History, Subscription
+from core.simulator.kubernetes.kind_registry import KindRegistry
 from core.simulator.kubernetes.kinds import Kind
-from core.simulator.kubernetes.sealing import EncryptionKey
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 __all__ = ["ApiError", "Event", "Objects", "Subscription", "now"]
 

@@ -6,7 +6,7 @@ DefaultTolerationSeconds and Priority for pods themselves.
 
 from __future__ import annotations
 
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 _POD_SPEC = {
     "restartPolicy": "Always",

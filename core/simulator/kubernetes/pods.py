@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import msgspec
 
-from core.simulator.kubernetes.shape import Key, Object, parse_time
+from core.simulator.kubernetes.unstructured import Key, Object, parse_time
 
 FINISHED = ("Succeeded", "Failed")
 

@@ -6,7 +6,7 @@ from collections import OrderedDict
 from collections.abc import Callable
 
 from core.simulator.kubernetes.objects import ApiError, Objects
-from core.simulator.kubernetes.shape import Object, format_time, new_object
+from core.simulator.kubernetes.unstructured import Object, format_time, new_object
 
 _MAX_CACHED = 2_000
 

@@ -14,7 +14,7 @@ import msgspec
 
 from core.simulator.kubernetes.errors import bad_request
 from core.simulator.kubernetes.history import Event, EventType, labels_of
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 Labels = Mapping[str, str]
 Test = Callable[[Labels], bool]

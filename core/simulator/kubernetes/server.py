@@ -10,15 +10,15 @@ from pathlib import Path
 
 from aiohttp import web
 
-from core.simulator.kubernetes.access.rules import AccessRequest, Authorizer
-from core.simulator.kubernetes.access.users import AUTHENTICATED, Tokens, User, from_certificate
 from core.simulator.kubernetes.addresses import ServiceAddresses
+from core.simulator.kubernetes.auth.authentication import AUTHENTICATED, Tokens, User, from_certificate
+from core.simulator.kubernetes.auth.authorization import AccessRequest, Authorizer
 from core.simulator.kubernetes.bootstrap import add_endpoint, bootstrap, remove_endpoint
+from core.simulator.kubernetes.encryption import require_key
 from core.simulator.kubernetes.errors import ApiError, bad_request, no_such_path, not_allowed, unauthorized
 from core.simulator.kubernetes.hooks import Hooks
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import Objects
-from core.simulator.kubernetes.sealing import require_key
 from core.simulator.kubernetes.settings import ServerSettings
 from core.simulator.kubernetes.web import (
     deleting,
@@ -36,9 +36,9 @@ from core.simulator.kubernetes.web import (
     watching,
     writing,
 )
-from core.simulator.kubernetes.web.answers import error_response, json_response
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.bodies import MAX_BODY_BYTES
+from core.simulator.kubernetes.web.responses import error_response, json_response
 from core.simulator.kubernetes.web.target import Target, target_of
 
 _log = logging.getLogger(__name__)

@@ -6,8 +6,8 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass
 
+from core.simulator.kubernetes.encryption import EncryptionKey
 from core.simulator.kubernetes.errors import ApiError
-from core.simulator.kubernetes.sealing import EncryptionKey
 
 
 def _ready() -> ApiError | None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 CLAIMS = "persistentvolumeclaims"
 VOLUMES = "persistentvolumes"

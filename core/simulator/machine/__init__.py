@@ -1,1 +1,4 @@
-"""A simulated machine: its files, units, journal, packages and kernel."""
+"""A simulated machine: its systemd units, journal, packages and kernel.
+
+Programs and commands are found by name at run time, and none is implemented here.
+"""

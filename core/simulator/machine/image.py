@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from core.simulator.machine.files import Files
+from core.simulator.filesystem import Files
 
 _DIRECTORIES = (
     "/boot", "/dev", "/etc/default", "/etc/modules-load.d", "/etc/ssh", "/etc/sysctl.d", "/etc/systemd/system",

@@ -11,14 +11,14 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 import msgspec
 
-from core.simulator.machine.files import Files
+from core.simulator.filesystem import Files
 from core.simulator.machine.image import install_image
 from core.simulator.machine.journal import Journal
 from core.simulator.machine.kernel import Kernel, KernelState
 from core.simulator.machine.packages import Packages
-from core.simulator.machine.ports import Ports
 from core.simulator.machine.runtime import Runtime
 from core.simulator.machine.units import Units
+from core.simulator.ports import Ports
 
 if TYPE_CHECKING:
     from core.simulator.world import World

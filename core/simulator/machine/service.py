@@ -10,9 +10,9 @@ import re
 from collections import deque
 from typing import TYPE_CHECKING, Any
 
+from core.simulator.machine.program import PROGRAMS, Context, Program, ProgramFailed, load_programs, program_name
 from core.simulator.machine.unit_files import Command, Definition, current_stamps, read_definition
 from core.simulator.machine.unit_state import UnitState, UnitStatus
-from core.simulator.programs.base import PROGRAMS, Context, Program, ProgramFailed, load_programs, program_name
 
 if TYPE_CHECKING:
     from core.simulator.machine.machine import Machine

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Literal
 
-from core.simulator.machine.files import Files
+from core.simulator.filesystem import Files
 
 FOLDERS = ("/etc/systemd/system", "/run/systemd/system", "/usr/lib/systemd/system")
 """The directories of unit files, in order of precedence."""

@@ -1,1 +1,4 @@
-"""The simulated pod networks, Calico and Flannel: their keys in etcd, and how pods and Services answer."""
+"""The simulated pod networks, Calico and Flannel: their keys in etcd, routes to pods and Services, and DNS.
+
+Nothing here opens a real socket.
+"""

@@ -6,8 +6,8 @@ import json
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from core.simulator.etcd.control.client import Machine, World
-from core.simulator.etcd.control.printing import Output
+from core.simulator.etcd.etcdctl.client import Machine, World
+from core.simulator.etcd.etcdctl.printing import Output
 from core.simulator.network.calico import access, delete_node, resource, resource_key
 from core.simulator.network.store import Store, StoreErrors
 

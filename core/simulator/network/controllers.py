@@ -10,7 +10,7 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.keys import KeyValue, Range
 from core.simulator.kubernetes.objects import ApiError
 from core.simulator.network.calico import RESOURCES, delete_node

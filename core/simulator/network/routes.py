@@ -7,12 +7,13 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from core.simulator.applications import Application, datagram, handler
 from core.simulator.kubernetes.kubelet.images import short_name
+from core.simulator.kubernetes.kubelet.listeners import Pod
 from core.simulator.kubernetes.objects import Objects
-from core.simulator.machine.ports import Handler
-from core.simulator.network.answers import Application, datagram, handler
-from core.simulator.network.names import ClusterDns, dns_handler
-from core.simulator.network.rows import Node, Pod, Service, Slice
+from core.simulator.network.cluster_dns import ClusterDns, dns_handler
+from core.simulator.network.rows import Node, Service, Slice
+from core.simulator.ports import Handler
 
 if TYPE_CHECKING:
     from core.simulator.machine.machine import Machine

@@ -6,9 +6,9 @@ import json
 from dataclasses import dataclass
 from typing import Any, Protocol
 
-from core.simulator.etcd.control.client import Client, Machine, World
-from core.simulator.etcd.control.options import Options, UsageError
 from core.simulator.etcd.errors import EtcdError
+from core.simulator.etcd.etcdctl.client import Client, Machine, World
+from core.simulator.etcd.etcdctl.options import Options, UsageError
 from core.simulator.etcd.keys import KeyValue, Range
 
 

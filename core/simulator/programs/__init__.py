@@ -1,1 +1,4 @@
-"""The programs that units of simulated machines run, one per module."""
+"""The programs that the systemd units of simulated machines run.
+
+Machines import every module here by name, and each registers its programs; the simulated logic lives in lower packages.
+"""

@@ -6,11 +6,11 @@ import asyncio
 import contextlib
 from collections.abc import Sequence
 
-from core.simulator.machine.ports import Reader, Writer
+from core.simulator.machine.program import Context, program
 from core.simulator.network.calico import access, register, tunnels_of_others
 from core.simulator.network.routes import open_pod_network
 from core.simulator.network.store import Store, StoreErrors
-from core.simulator.programs.base import Context, program
+from core.simulator.ports import Reader, Writer
 
 FELIX_PORT = 9099
 _POOL = "192.168.0.0/16"

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from core.simulator.etcd.ensemble import EtcdCluster
-from core.simulator.kubernetes.connection import ApiConnection
-from core.simulator.programs.base import Context
+from core.simulator.api_connection import ApiConnection
+from core.simulator.etcd.cluster import EtcdCluster
+from core.simulator.machine.program import Context
 
 _WAIT_INTERVAL = 0.05
 _CHECK_INTERVAL = 1.0

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from core.simulator.programs.base import Context, program
+from core.simulator.machine.program import Context, program
 
 READY_SECONDS = 0.02
 

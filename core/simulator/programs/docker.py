@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from core.simulator.docker.settings import settings_error
-from core.simulator.programs.base import Context, ProgramFailed, program
+from core.simulator.machine.program import Context, ProgramFailed, program
 
 if TYPE_CHECKING:
     from core.simulator.docker.engine import Engine

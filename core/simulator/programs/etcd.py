@@ -8,16 +8,16 @@ from collections.abc import Callable
 from core.simulator.certificates import is_trusted
 from core.simulator.errors import MachineError
 from core.simulator.etcd.bootstrap import Configuration, Identity, StartFailed, find_member
-from core.simulator.etcd.clusters import (
+from core.simulator.etcd.cluster import EtcdCluster
+from core.simulator.etcd.member import Member, Process
+from core.simulator.etcd_clusters import (
     create_cluster,
     has_data,
     read_identity,
     register_restored_cluster,
     write_identity,
 )
-from core.simulator.etcd.ensemble import EtcdCluster
-from core.simulator.etcd.member import Member, Process
-from core.simulator.programs.base import Context, ProgramFailed, program
+from core.simulator.machine.program import Context, ProgramFailed, program
 
 _REMOVED = "the member has been permanently removed from the cluster"
 _CHECK_INTERVAL = 0.5

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
+from core.simulator.machine.program import Context, ProgramFailed, program
 from core.simulator.network.flannel import PREFIX, Lease, is_leased, lease
 from core.simulator.network.routes import open_pod_network
 from core.simulator.network.store import Access, Store, StoreErrors
-from core.simulator.programs.base import Context, ProgramFailed, program
 
 SUBNET_FILE = "/run/flannel/subnet.env"
 _BRIDGED = "net/bridge/bridge-nf-call-iptables"

@@ -10,17 +10,17 @@ import ssl
 from collections.abc import AsyncIterator
 
 from core.simulator.addresses import API_PORT, host_of, port_of
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.keys import Range
+from core.simulator.kubernetes.encryption import configured_keys
 from core.simulator.kubernetes.errors import ApiError
 from core.simulator.kubernetes.hooks import Hooks, LogOptions, Streams
-from core.simulator.kubernetes.sealing import configured_keys
 from core.simulator.kubernetes.server import ApiServer
 from core.simulator.kubernetes.settings import ServerSettings
-from core.simulator.kubernetes.shape import Object
-from core.simulator.machine.ports import Reader, Writer
+from core.simulator.kubernetes.unstructured import Object
+from core.simulator.machine.program import Context, ProgramFailed, program
 from core.simulator.network.store import Access, Store, StoreErrors
-from core.simulator.programs.base import Context, ProgramFailed, program
+from core.simulator.ports import Reader, Writer
 
 _ETCD_TIMEOUT = 4.0
 _CHECK_INTERVAL = 0.1

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from functools import partial
 
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
+from core.simulator.filesystem import Files
 from core.simulator.kubernetes.controllers.lifecycle import Settings
 from core.simulator.kubernetes.controllers.manager import Controllers
 from core.simulator.kubernetes.kubelet.hooks import KubeletHooks
-from core.simulator.machine.files import Files
+from core.simulator.machine.program import program
 from core.simulator.network.controllers import CalicoControllers
-from core.simulator.programs.base import program
 from core.simulator.programs.component import Component
 from core.simulator.programs.kube_apiserver import kubelets_key
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
+from core.simulator.machine.program import Context, program
 from core.simulator.network.routes import ServiceRoute
-from core.simulator.programs.base import Context, program
 
 _READY = 0.02
 

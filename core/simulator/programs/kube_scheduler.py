@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import time
 
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.kubernetes.scheduler.scheduler import Scheduler
-from core.simulator.programs.base import program
+from core.simulator.machine.program import program
 from core.simulator.programs.component import Component
 
 

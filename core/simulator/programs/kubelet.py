@@ -9,17 +9,17 @@ from typing import Any
 
 import yaml
 
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.kubernetes.kubelet.addresses import PodNetwork
 from core.simulator.kubernetes.kubelet.fleet import Fleet
 from core.simulator.kubernetes.kubelet.hooks import KubeletHooks
 from core.simulator.kubernetes.kubelet.kubelet import Kubelet, NodeFaults, RunningContainer
 from core.simulator.kubernetes.kubelet.node import KUBERNETES, NodeFacts
 from core.simulator.kubernetes.kubelet.pace import Pace
+from core.simulator.machine.program import Context, ProgramFailed, program
 from core.simulator.machine.runtime import Container
 from core.simulator.network.calico import access, block_of
 from core.simulator.network.store import Store, StoreErrors
-from core.simulator.programs.base import Context, ProgramFailed, program
 from core.simulator.programs.component import Component
 from core.simulator.programs.flanneld import SUBNET_FILE
 from core.simulator.programs.kube_apiserver import kubelets_key

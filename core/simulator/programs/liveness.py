@@ -7,8 +7,8 @@ import socket
 from typing import Any
 
 from core.simulator.gateway.rules import load_rules
-from core.simulator.machine.ports import Handler
-from core.simulator.programs.base import Context, ProgramFailed, program
+from core.simulator.machine.program import Context, ProgramFailed, program
+from core.simulator.ports import Handler
 
 
 @program("liveness.py")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from core.simulator.programs.base import Context, ProgramFailed, program
+from core.simulator.machine.program import Context, ProgramFailed, program
 
 COPY_SECONDS = 0.02
 

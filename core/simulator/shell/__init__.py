@@ -1,1 +1,4 @@
-"""The commands that a simulated machine knows, grouped by module. All others are refused."""
+"""The shell of a simulated machine: its parser, its interpreter, and the registries of commands and scripts.
+
+No command is implemented here; those are in `commands`.
+"""

@@ -120,8 +120,8 @@ COMMANDS: dict[str, Command] = {}
 
 
 def command(*names: str) -> Callable[[CommandFunction], CommandFunction]:
-    """Register a function for commands with these names. Only modules of this package are imported automatically, so a
-    command that is implemented elsewhere needs a module here that registers it.
+    """Register a function for commands with these names. Only the modules of `commands` are imported automatically,
+    so a command that is implemented elsewhere needs a module there that registers it.
     """
 
     def register(run: CommandFunction) -> CommandFunction:
@@ -133,7 +133,7 @@ def command(*names: str) -> Callable[[CommandFunction], CommandFunction]:
 
 @cache
 def load_commands() -> None:
-    """Import all modules of this package, which registers their commands."""
-    package = importlib.import_module("core.simulator.shell")
+    """Import all modules of the package `commands`, which registers their commands."""
+    package = importlib.import_module("core.simulator.commands")
     for module in pkgutil.iter_modules(package.__path__):
-        importlib.import_module(f"core.simulator.shell.{module.name}")
+        importlib.import_module(f"core.simulator.commands.{module.name}")

@@ -6,9 +6,9 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import PurePosixPath
+from typing import TYPE_CHECKING
 
 from core.simulator.errors import MachineError
-from core.simulator.machine.machine import Machine
 from core.simulator.shell.calls import (
     COMMANDS,
     Call,
@@ -19,8 +19,11 @@ from core.simulator.shell.calls import (
     input_from,
     load_commands,
 )
+from core.simulator.shell.parser import SimpleCommand, Step, UnsupportedSyntax, Word, parse
 from core.simulator.shell.scripts import find_script
-from core.simulator.shell.words import SimpleCommand, Step, UnsupportedSyntax, Word, parse
+
+if TYPE_CHECKING:
+    from core.simulator.machine.machine import Machine
 
 UNKNOWN = 127
 """The status of a command that the simulator does not know."""

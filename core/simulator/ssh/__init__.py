@@ -1,1 +1,4 @@
-"""An SSH server for each simulated machine."""
+"""An SSH server for each simulated machine, with sessions and forwarded connections.
+
+Commands are passed to the shell; none is interpreted here.
+"""

@@ -9,8 +9,8 @@ from pathlib import Path
 from tempfile import mkdtemp
 
 from core.cluster.spec.pki import Leaf, Pki
-from core.simulator.etcd.control.command import run_etcdctl
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
+from core.simulator.etcd.etcdctl.command import run_etcdctl
 from core.simulator.etcd.member import Member, Process, member_id
 from core.support.programs import Completed
 

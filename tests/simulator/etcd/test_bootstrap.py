@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from core.simulator.etcd.bootstrap import Configuration, EtcdClusters, Identity, StartFailed, find_member
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.member import Member
 from tests.simulator.etcd.lab import World
 

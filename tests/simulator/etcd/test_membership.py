@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 
 from core.simulator.etcd import errors
-from core.simulator.etcd.ensemble import EtcdCluster, quorum
+from core.simulator.etcd.cluster import EtcdCluster, quorum
 from core.simulator.etcd.errors import EtcdError, TimedOut
 from core.simulator.etcd.member import Member, Process, member_id
 from core.simulator.etcd.storage import dump, load

@@ -7,9 +7,9 @@ from pathlib import Path
 
 from core.cluster.daemons.etcd import DATA, etcdctl, find_member, leader_endpoint, list_members
 from core.machines.ssh.connections import Connections
-from core.simulator.etcd.clusters import cluster_at
-from core.simulator.etcd.ensemble import CONTACT_SECONDS, SYNC_SECONDS
+from core.simulator.etcd.cluster import CONTACT_SECONDS, SYNC_SECONDS
 from core.simulator.etcd.keys import Range
+from core.simulator.etcd_clusters import cluster_at
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
 from tests.simulator.conftest import Maker

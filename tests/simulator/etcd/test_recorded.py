@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
 from core.support.programs import Completed
 from tests.simulator.etcd.lab import World
 from tests.simulator.etcd.record import RECORDED

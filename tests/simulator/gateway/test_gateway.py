@@ -15,7 +15,7 @@ import pytest
 from core.cluster.daemons.gateway import STATUS, addresses_object, gateway_rbac, gateway_state
 from core.cluster.spec.certificates import GATEWAYS
 from core.cluster.spec.pki import Leaf
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.member import Member
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.machine.machine import Machine

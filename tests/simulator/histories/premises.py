@@ -15,7 +15,7 @@ import yaml
 
 from core.engine.lock import acquire
 from core.simulator.client import Client
-from core.simulator.machine.files import Entry
+from core.simulator.filesystem import Entry
 from core.simulator.machine.machine import Record
 from core.store.own_draft import draft_of
 from core.store.store import Store

@@ -10,8 +10,8 @@ from pathlib import Path
 import msgspec
 
 from core.simulator.etcd.snapshots import read
+from core.simulator.kubernetes.encryption import EncryptionKey
 from core.simulator.kubernetes.objects import ENCRYPTION_KEYS
-from core.simulator.kubernetes.sealing import EncryptionKey
 
 _KEY = re.compile(rb"[A-Za-z0-9+/]{43}=")
 """32 bytes in base64."""

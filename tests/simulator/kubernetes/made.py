@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 
 from core.simulator.kubernetes.pods import PodRow, pod_row
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 NOW = 1_800_000_000.0
 LONG_AGO = "2026-01-01T00:00:00Z"

@@ -17,7 +17,7 @@ from core.simulator.kubernetes.kubelet.node import NodeFacts
 from core.simulator.kubernetes.kubelet.pace import Pace
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.scheduler.scheduler import Scheduler
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 QUICK = Pace(
     sandbox=0.005,

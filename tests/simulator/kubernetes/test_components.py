@@ -15,8 +15,8 @@ from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_ready
 from core.kube.streams.exec import execute
 from core.machines.ssh.connections import Connections
-from core.simulator.etcd.clusters import cluster_at
-from core.simulator.kubernetes.shape import Object
+from core.simulator.etcd_clusters import cluster_at
+from core.simulator.kubernetes.unstructured import Object
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
 from core.workloads.pods.actions import list_command, stop_command

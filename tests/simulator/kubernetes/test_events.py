@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from core.simulator.kubernetes.controllers.expiry import HOUR, EventExpiry
+from core.simulator.kubernetes.controllers.event_expiry import HOUR, EventExpiry
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.recorder import Recorder
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from tests.simulator.kubernetes.made import NOW
 
 

@@ -11,7 +11,7 @@ import pytest
 from core.simulator.kubernetes.errors import ApiError
 from core.simulator.kubernetes.hooks import Hooks, LogOptions, Streams
 from core.simulator.kubernetes.kubelet.hooks import KubeletHooks
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from tests.simulator.kubernetes.made import template
 from tests.simulator.kubernetes.running import Running, cluster
 

@@ -9,7 +9,7 @@ from core.simulator.kubernetes.kubelet.fleet import Fleet
 from core.simulator.kubernetes.kubelet.kubelet import Kubelet
 from core.simulator.kubernetes.load import churn, node_facts, populate
 from core.simulator.kubernetes.objects import Objects
-from core.simulator.kubernetes.shape import key_of
+from core.simulator.kubernetes.unstructured import key_of
 
 
 async def test_generated_pods_are_stable_and_kubelets_take_them_over() -> None:

@@ -14,8 +14,8 @@ from hypothesis import strategies as st
 
 from core.kube.client.http_client import open_client
 from core.simulator.kubernetes.patching.patch import APPLY_PATCH, JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH
-from core.simulator.kubernetes.rules.rules import validate
-from core.simulator.kubernetes.rules.shapes import check_schema
+from core.simulator.kubernetes.validation.rules import validate
+from core.simulator.kubernetes.validation.schemas import check_schema
 from tests.simulator.kubernetes.kubelets import run_pod
 from tests.simulator.kubernetes.serving import Served, serving
 from tests.simulator.kubernetes.test_product_client import deployment

@@ -8,7 +8,7 @@ import pytest
 
 from core.cluster.spec.pki import Pki
 from core.kube.client.errors import Busy
-from core.simulator.etcd.clusters import cluster_at
+from core.simulator.etcd_clusters import cluster_at
 from core.simulator.machine.machine import Machine
 from core.simulator.world import World
 from core.support.errors import Unreachable

@@ -9,8 +9,8 @@ import pytest
 from core.simulator.kubernetes.defaults import with_defaults
 from core.simulator.kubernetes.kinds import BY_RESOURCE, KINDS, Kind
 from core.simulator.kubernetes.objects import ApiError
-from core.simulator.kubernetes.rules.rules import validate
-from core.simulator.kubernetes.rules.shapes import check_schema
+from core.simulator.kubernetes.validation.rules import validate
+from core.simulator.kubernetes.validation.schemas import check_schema
 
 Object = dict[str, Any]
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from core.simulator.kubernetes.kubelet.kubelet import NodeFaults
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from tests.simulator.kubernetes.made import template
 from tests.simulator.kubernetes.running import Running, cluster, is_ready
 

@@ -10,7 +10,7 @@ from core.simulator.kubernetes.controllers import driver
 from core.simulator.kubernetes.controllers.rows import ObjectChange
 from core.simulator.kubernetes.controllers.view import View
 from core.simulator.kubernetes.objects import DEFINITIONS
-from core.simulator.kubernetes.shape import Key, Object
+from core.simulator.kubernetes.unstructured import Key, Object
 from tests.simulator.kubernetes.made import template
 from tests.simulator.kubernetes.running import Running, cluster, is_ready
 

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from core.kube.client.api import Cluster
+from core.simulator.kubernetes.encryption import EncryptionKey, configured_keys
 from core.simulator.kubernetes.objects import Objects
-from core.simulator.kubernetes.sealing import EncryptionKey, configured_keys
 from core.support.errors import Trouble
 from tests.simulator.kubernetes.serving import serving
 

@@ -133,14 +133,14 @@ async def test_retiring_a_machine_removes_its_daemons(link: Connection, machine:
 
 
 def test_the_simulator_removes_the_same_paths_as_the_retire_script() -> None:
-    from core.simulator.shell import retire
+    from core.simulator.commands import node_cleanup
 
     removed = re.search(r"rm -rf (.*?)\nsystemctl", RETIRE, re.DOTALL)
     units = re.search(r'units="(.*?)"', RETIRE, re.DOTALL)
     assert removed is not None
     assert units is not None
-    assert tuple(removed[1].replace("\\", "").split()) == retire._REMOVED_PATHS
-    assert tuple(units[1].split()) == retire._UNITS
+    assert tuple(removed[1].replace("\\", "").split()) == node_cleanup._REMOVED_PATHS
+    assert tuple(units[1].split()) == node_cleanup._UNITS
 
 
 async def test_all_packages_that_the_product_needs_can_be_installed() -> None:

@@ -13,7 +13,7 @@ from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.machines.ssh.errors import LoginRefused, WrongHostKey
 from core.simulator.machine.machine import Machine
-from core.simulator.machine.ports import Reader, Writer
+from core.simulator.ports import Reader, Writer
 from core.simulator.world import World
 from core.support.errors import Trouble, Unreachable
 from tests.simulator.conftest import Maker

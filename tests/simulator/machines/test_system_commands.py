@@ -9,10 +9,10 @@ from collections.abc import Sequence
 import pytest
 
 from core.machines.ssh.connection import Connection
+from core.simulator.commands.journalctl import parse_time
 from core.simulator.machine.machine import Machine
+from core.simulator.machine.program import program_name
 from core.simulator.machine.runtime import Container
-from core.simulator.programs.base import program_name
-from core.simulator.shell.journalctl import parse_time
 from core.support.errors import Trouble
 from core.workloads.pods.actions import list_command, stop_command
 from tests.simulator import app

@@ -8,9 +8,9 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.member import Member
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from core.simulator.network.calico import resource, resource_key
 from core.simulator.network.controllers import CalicoControllers
 

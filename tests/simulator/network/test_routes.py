@@ -9,13 +9,13 @@ import pytest
 
 from core.cluster.daemons.dns import query_dns
 from core.machines.ssh.connection import Connection
-from core.simulator.etcd.ensemble import EtcdCluster
+from core.simulator.etcd.cluster import EtcdCluster
 from core.simulator.etcd.member import Member
 from core.simulator.gateway.datagrams import Datagrams
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.machine.machine import Machine
+from core.simulator.machine.program import Context
 from core.simulator.network.routes import ServiceRoute, open_pod_network
-from core.simulator.programs.base import Context
 from core.support.errors import Unreachable
 
 

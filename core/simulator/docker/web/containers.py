@@ -6,9 +6,9 @@ import asyncio
 
 from aiohttp import web
 
+from core.simulator.docker.api_format import container_details, row
 from core.simulator.docker.errors import EngineError
 from core.simulator.docker.filters import CONTAINER, matches, read_filters
-from core.simulator.docker.shapes import container_details, row
 from core.simulator.docker.web.requests import body, container, engine, json_response, query_flag, query_number
 
 

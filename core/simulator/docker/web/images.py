@@ -7,8 +7,8 @@ import json
 
 from aiohttp import web
 
+from core.simulator.docker.api_format import image_details, image_row
 from core.simulator.docker.filters import IMAGE, matches, read_filters
-from core.simulator.docker.shapes import image_details, image_row
 from core.simulator.docker.web.requests import engine, json_response, query_flag
 
 _STEP = 0.005

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from aiohttp import web
 
+from core.simulator.docker.api_format import network
 from core.simulator.docker.engine import endpoint_of
 from core.simulator.docker.filters import NETWORK, matches, read_filters
-from core.simulator.docker.shapes import network
 from core.simulator.docker.web.requests import body, engine, json_response
 
 

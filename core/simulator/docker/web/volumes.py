@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from aiohttp import web
 
+from core.simulator.docker.api_format import volume
 from core.simulator.docker.filters import VOLUME, matches, read_filters
-from core.simulator.docker.shapes import volume
 from core.simulator.docker.web.requests import body, engine, json_response, query_flag
 
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from core.simulator.kubernetes.controllers import disruption, endpoints, endpointslice, garbage, orphans
+from core.simulator.kubernetes.controllers import disruption, endpoints, endpointslice, garbage_collector, pod_gc
 from core.simulator.kubernetes.controllers.adoption import adopt_and_release
 from core.simulator.kubernetes.controllers.changes import Change
 from core.simulator.kubernetes.controllers.view import ObjectRef, View
 from core.simulator.kubernetes.controllers.workloads import cronjob, daemonset, deployment, job, replicas, statefulset
 from core.simulator.kubernetes.pods import PodRow
 from core.simulator.kubernetes.scheduler.nodes import node_row
-from core.simulator.kubernetes.shape import Object, replicas_of, uid_of
+from core.simulator.kubernetes.unstructured import Object, replicas_of, uid_of
 
 
 def reconcile_deployment(view: View, ref: ObjectRef) -> Iterator[Change]:
@@ -81,15 +81,15 @@ def reconcile_budget(view: View, ref: ObjectRef) -> Iterator[Change]:
 def reconcile_orphans(view: View, ref: ObjectRef) -> Iterable[Change]:
     """Delete the pods of a node that no longer exists."""
     if view.row(*ref) is None:
-        yield from orphans.reconcile(view.pods_on(ref[1][1]))
+        yield from pod_gc.reconcile(view.pods_on(ref[1][1]))
 
 
 def reconcile_garbage(view: View, ref: ObjectRef) -> Iterator[Change]:
     """Collect garbage: check an object with its owners and its dependents."""
     if obj := view.get(*ref):
-        yield from garbage.collect(ref[0], obj, _owners(view, ref))
+        yield from garbage_collector.collect(ref[0], obj, _owners(view, ref))
         dependents = ((resource, view.get(resource, key)) for resource, key in view.dependents(uid_of(obj)))
-        yield from garbage.finalize_owner(
+        yield from garbage_collector.finalize_owner(
             ref[0], obj, [(kind, dependent) for kind, dependent in dependents if dependent is not None]
         )
 

@@ -9,7 +9,15 @@ from core.simulator.kubernetes.controllers.rows import Row
 from core.simulator.kubernetes.controllers.view import View
 from core.simulator.kubernetes.pods import PodRow
 from core.simulator.kubernetes.selectors import selects
-from core.simulator.kubernetes.shape import Key, Object, is_terminating, key_of, owner_reference, uid_of, with_fields
+from core.simulator.kubernetes.unstructured import (
+    Key,
+    Object,
+    is_terminating,
+    key_of,
+    owner_reference,
+    uid_of,
+    with_fields,
+)
 
 
 def adopt_and_release(

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from core.simulator.kubernetes.pods import PodRow
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 Ports = tuple[tuple[str, int, str], ...]
 """The name, number and protocol of each port."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from core.simulator.kubernetes.shape import Key, Object
+from core.simulator.kubernetes.unstructured import Key, Object
 
 
 @dataclass(frozen=True, slots=True)

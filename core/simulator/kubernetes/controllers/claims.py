@@ -8,8 +8,16 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from core.simulator.kubernetes.controllers.changes import Change, Emit, SetStatus, Update
-from core.simulator.kubernetes.shape import Object, is_terminating, key_of, quantity, reference, uid_of, with_fields
 from core.simulator.kubernetes.storage import CLAIMS, VOLUMES, annotation, phase
+from core.simulator.kubernetes.unstructured import (
+    Object,
+    is_terminating,
+    key_of,
+    quantity,
+    reference,
+    uid_of,
+    with_fields,
+)
 
 _BIND_COMPLETED = "pv.kubernetes.io/bind-completed"
 _DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"

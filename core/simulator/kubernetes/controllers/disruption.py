@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from core.simulator.kubernetes.budgets import status_of_counts
 from core.simulator.kubernetes.controllers.changes import Change, SetStatus
 from core.simulator.kubernetes.pods import PodRow
-from core.simulator.kubernetes.shape import Object, key_of, with_condition
+from core.simulator.kubernetes.unstructured import Object, key_of, with_condition
 
 RESOURCE = "poddisruptionbudgets.policy"
 

@@ -13,7 +13,7 @@ from core.simulator.kubernetes.controllers.rows import ObjectChange
 from core.simulator.kubernetes.controllers.view import ObjectRef, View
 from core.simulator.kubernetes.objects import ApiError, Objects
 from core.simulator.kubernetes.recorder import Recorder
-from core.simulator.kubernetes.shape import Key, key_of
+from core.simulator.kubernetes.unstructured import Key, key_of
 from core.simulator.kubernetes.work_loop import RETRY, run_work_loop
 
 Relation = Callable[[View, ObjectChange], Iterable[ObjectRef]]

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from core.simulator.kubernetes.controllers.backends import Backend, Ports, backends, by_ports, host_name, target
 from core.simulator.kubernetes.controllers.changes import Change, Create, Update
 from core.simulator.kubernetes.pods import PodRow
-from core.simulator.kubernetes.shape import Object, is_terminating, key_of, labels_of, new_object
+from core.simulator.kubernetes.unstructured import Object, is_terminating, key_of, labels_of, new_object
 
 _MANAGED = {"endpoints.kubernetes.io/managed-by": "endpoint-controller"}
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
+from core.simulator.filesystem import Files
 from core.simulator.kubernetes.controllers import namespace, node_lifecycle
 from core.simulator.kubernetes.controllers.changes import Change
 from core.simulator.kubernetes.controllers.view import ObjectRef, View
 from core.simulator.kubernetes.kubelet.node import LEASE_NAMESPACE, LEASES
-from core.simulator.kubernetes.shape import condition
-from core.simulator.machine.files import Files
+from core.simulator.kubernetes.unstructured import condition
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,9 +6,9 @@ import time
 from collections.abc import Callable
 
 from core.simulator.kubernetes.controllers.driver import Driver
-from core.simulator.kubernetes.controllers.expiry import EventExpiry
+from core.simulator.kubernetes.controllers.event_expiry import EventExpiry
 from core.simulator.kubernetes.controllers.lifecycle import Settings
-from core.simulator.kubernetes.controllers.table import controllers
+from core.simulator.kubernetes.controllers.registry import controllers
 from core.simulator.kubernetes.objects import Objects
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete
-from core.simulator.kubernetes.shape import Key, Object, is_terminating, new_object
+from core.simulator.kubernetes.unstructured import Key, Object, is_terminating, new_object
 
 ACCOUNT = "default"
 ROOT_CA = "kube-root-ca.crt"

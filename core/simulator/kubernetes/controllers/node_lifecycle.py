@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 
 from core.simulator.kubernetes.controllers.changes import Change, Delete, Emit, RequeueAfter, SetStatus, Update
 from core.simulator.kubernetes.pods import PodRow, TolerationRow
-from core.simulator.kubernetes.shape import (
+from core.simulator.kubernetes.unstructured import (
     Object,
     condition,
     format_time,

@@ -8,7 +8,7 @@ from typing import Any
 import msgspec
 
 from core.simulator.kubernetes.pods import MetaRow, PodRow, pod_row
-from core.simulator.kubernetes.shape import Key, Object
+from core.simulator.kubernetes.unstructured import Key, Object
 
 
 class ObjectRow(msgspec.Struct, frozen=True, gc=False):

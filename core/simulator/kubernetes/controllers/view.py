@@ -10,7 +10,7 @@ from core.simulator.kubernetes.controllers.rows import ObjectChange, Row, Select
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.pods import OwnerRow, PodRow
 from core.simulator.kubernetes.selectors import selects
-from core.simulator.kubernetes.shape import Key, Object
+from core.simulator.kubernetes.unstructured import Key, Object
 
 ObjectRef = tuple[str, Key]
 """The resource and key of an object."""

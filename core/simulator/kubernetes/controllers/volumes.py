@@ -12,12 +12,12 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from core.simulator.errors import MachineError
+from core.simulator.filesystem import Files
 from core.simulator.kubernetes.controllers import claims
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, RequeueAfter, Update
 from core.simulator.kubernetes.controllers.rows import ObjectChange
 from core.simulator.kubernetes.controllers.view import ObjectRef, View
 from core.simulator.kubernetes.pods import FINISHED
-from core.simulator.kubernetes.shape import Object, is_terminating, key_of, new_object, reference, uid_of, with_fields
 from core.simulator.kubernetes.storage import (
     CLAIMS,
     CLASSES,
@@ -29,7 +29,15 @@ from core.simulator.kubernetes.storage import (
     node_terms,
     phase,
 )
-from core.simulator.machine.files import Files
+from core.simulator.kubernetes.unstructured import (
+    Object,
+    is_terminating,
+    key_of,
+    new_object,
+    reference,
+    uid_of,
+    with_fields,
+)
 
 _PROVISIONED_BY = "pv.kubernetes.io/provisioned-by"
 _LOCAL_PATH = "/local-path"

@@ -16,7 +16,7 @@ from core.simulator.kubernetes.kubelet.pace import Pace
 from core.simulator.kubernetes.kubelet.runs import PodRun
 from core.simulator.kubernetes.objects import ApiError, Objects
 from core.simulator.kubernetes.pods import pod_row
-from core.simulator.kubernetes.shape import Key
+from core.simulator.kubernetes.unstructured import Key
 
 if TYPE_CHECKING:
     from core.simulator.kubernetes.kubelet.kubelet import Kubelet

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from core.simulator.kubernetes.kubelet.node import LEASE_NAMESPACE, LEASES, NodeFacts, lease, new_node, node_status
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.recorder import Recorder
-from core.simulator.kubernetes.shape import Object, has_condition
+from core.simulator.kubernetes.unstructured import Object, has_condition
 
 
 @dataclass(slots=True, eq=False)

@@ -9,11 +9,13 @@ from collections.abc import AsyncIterator
 
 import msgspec
 
+from core.simulator.applications import handler
 from core.simulator.kubernetes.errors import ApiError, bad_request
 from core.simulator.kubernetes.hooks import LogOptions, Streams, stream_output
 from core.simulator.kubernetes.kubelet import images
 from core.simulator.kubernetes.kubelet.fleet import Fleet
-from core.simulator.kubernetes.kubelet.life import spec_of
+from core.simulator.kubernetes.kubelet.lifecycle import spec_of
+from core.simulator.kubernetes.kubelet.listeners import Pod
 from core.simulator.kubernetes.kubelet.log import RunLog
 from core.simulator.kubernetes.kubelet.log_style import log_style_of
 from core.simulator.kubernetes.kubelet.mounts import Mounts
@@ -21,10 +23,8 @@ from core.simulator.kubernetes.kubelet.runs import ContainerRun, Ended, PodRun
 from core.simulator.kubernetes.kubelet.shell import ContainerContext, serve
 from core.simulator.kubernetes.kubelet.variables import as_started
 from core.simulator.kubernetes.kubelet.volumes import mounts_of
-from core.simulator.kubernetes.shape import Object, key_of, uid_of
-from core.simulator.machine.ports import Handler
-from core.simulator.network.answers import handler
-from core.simulator.network.rows import Pod
+from core.simulator.kubernetes.unstructured import Object, key_of, uid_of
+from core.simulator.ports import Handler
 
 _CHUNK_LINES = 200
 _PULLING = ("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull")

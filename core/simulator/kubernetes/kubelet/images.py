@@ -13,7 +13,7 @@ from typing import Literal
 from pydantic import TypeAdapter, ValidationError
 
 from core.model.schema.image_reference import ImageReference
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 Style = Literal["web", "redis", "database", "json", "klog", "dns", "plain", "quiet"]
 """The format of an image's log."""

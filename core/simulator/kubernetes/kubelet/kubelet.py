@@ -6,9 +6,10 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from functools import partial
 
+from core.simulator.filesystem import Files
 from core.simulator.kubernetes.kubelet.fleet import Fleet
 from core.simulator.kubernetes.kubelet.heartbeat import Heartbeat
-from core.simulator.kubernetes.kubelet.life import (
+from core.simulator.kubernetes.kubelet.lifecycle import (
     PodEvent,
     add_ephemeral,
     advance,
@@ -27,8 +28,7 @@ from core.simulator.kubernetes.kubelet.volumes import set_up_volumes
 from core.simulator.kubernetes.objects import ApiError
 from core.simulator.kubernetes.pods import FINISHED
 from core.simulator.kubernetes.recorder import Recorder
-from core.simulator.kubernetes.shape import Key, Object, is_terminating, reference
-from core.simulator.machine.files import Files
+from core.simulator.kubernetes.unstructured import Key, Object, is_terminating, reference
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
 from core.simulator.kubernetes.kubelet.images import Style, behaviour
-from core.simulator.kubernetes.shape import Object, format_time
+from core.simulator.kubernetes.unstructured import Object, format_time
 
 Line = Callable[["LineRandom", float], str]
 """Generates a line from its random numbers and its time, in seconds since the epoch."""

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from core.simulator.errors import MachineError
-from core.simulator.machine.files import Files, canonical
+from core.simulator.filesystem import Files, canonical
 
 
 @dataclass(frozen=True, slots=True)

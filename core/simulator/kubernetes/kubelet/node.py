@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from core.simulator.kubernetes.kubelet.images import size_of
-from core.simulator.kubernetes.shape import Object, format_micro_time, format_time, new_object, with_condition
+from core.simulator.kubernetes.unstructured import Object, format_micro_time, format_time, new_object, with_condition
 
 KUBERNETES = "1.36.4"
 """The default version of a kubelet."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from core.simulator.kubernetes.kubelet.images import listens_on
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 _MISSING_PATH_MARKERS = ("does-not-exist", "no-such")
 _FAILING = (["false"], ["/bin/false"], ["sh", "-c", "false"], ["sh", "-c", "exit 1"])

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from core.simulator.kubernetes.kubelet import images
-from core.simulator.kubernetes.kubelet.life import NodeContext, add_ephemeral, begin, spec_of
+from core.simulator.kubernetes.kubelet.lifecycle import NodeContext, add_ephemeral, begin, spec_of
 from core.simulator.kubernetes.kubelet.probes import delay
 from core.simulator.kubernetes.kubelet.runs import NEVER, ContainerRun, Ended, PodRun
 from core.simulator.kubernetes.pods import FINISHED
-from core.simulator.kubernetes.shape import Object, parse_time
+from core.simulator.kubernetes.unstructured import Object, parse_time
 
 
 def resume(pod: Object, node: str, ip: str, context: NodeContext, *, rebooted: bool) -> PodRun:

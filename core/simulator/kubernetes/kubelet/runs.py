@@ -7,7 +7,7 @@ import math
 from dataclasses import dataclass, field
 from typing import Literal
 
-from core.simulator.kubernetes.shape import Key
+from core.simulator.kubernetes.unstructured import Key
 
 NEVER = math.inf
 

@@ -13,7 +13,7 @@ from core.simulator.kubernetes.hooks import Streams
 from core.simulator.kubernetes.kubelet.images import has_shell, short_name
 from core.simulator.kubernetes.kubelet.mounts import Mounts
 from core.simulator.kubernetes.objects import Objects
-from core.simulator.kubernetes.shape import Object, format_time
+from core.simulator.kubernetes.unstructured import Object, format_time
 
 _SHELLS = ("sh", "bash", "ash", "dash")
 _DIRECTORIES = (

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from core.simulator.kubernetes.kubelet.images import image_id
-from core.simulator.kubernetes.kubelet.life import spec_of
+from core.simulator.kubernetes.kubelet.lifecycle import spec_of
 from core.simulator.kubernetes.kubelet.runs import ContainerRun, Ended, PodRun, container_id
-from core.simulator.kubernetes.shape import Object, format_time, with_condition
+from core.simulator.kubernetes.unstructured import Object, format_time, with_condition
 
 
 def pod_status(run: PodRun, pod: Object, node_address: str, now: float) -> Object:

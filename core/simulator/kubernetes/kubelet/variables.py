@@ -10,7 +10,7 @@ import base64
 from collections.abc import Iterator, Mapping
 
 from core.simulator.kubernetes.objects import Objects
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 _SOURCES = {"configMap": "configmaps", "secret": "secrets"}
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from core.simulator.errors import MachineError
+from core.simulator.filesystem import Files
 from core.simulator.kubernetes.kubelet.mounts import Mount
 from core.simulator.kubernetes.objects import Objects
-from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.storage import CLAIMS, VOLUMES, claims_of, directory_of
-from core.simulator.machine.files import Files
+from core.simulator.kubernetes.unstructured import Object
 
 
 def set_up_volumes(pod: Object, objects: Objects, disk: Files | None) -> str:

@@ -1,1 +1,4 @@
-"""JSON patch, merge patch, strategic merge patch and server-side apply, without side effects."""
+"""JSON patch, merge patch, strategic merge patch and server-side apply.
+
+All functions are pure: nothing here reads or writes the object store.
+"""

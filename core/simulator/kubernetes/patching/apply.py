@@ -22,7 +22,7 @@ from core.simulator.kubernetes.patching.field_sets import (
     without,
 )
 from core.simulator.kubernetes.patching.list_keys import SETS, apply_keys, key_value
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 _MISSING = object()
 

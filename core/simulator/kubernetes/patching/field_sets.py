@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from core.simulator.kubernetes.patching.list_keys import SETS, apply_keys, key_value
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 Fields = dict[str, Any]
 Path = tuple[str, ...]

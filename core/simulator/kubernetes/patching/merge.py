@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from core.simulator.kubernetes.errors import ApiError, bad_request
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 # The limit protects the server from excessive work (k8s.io/apiserver: maxJSONPatchOperations).
 _MAX_OPERATIONS = 10_000

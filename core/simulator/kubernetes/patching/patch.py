@@ -10,7 +10,7 @@ from core.simulator.kubernetes.errors import bad_request, unsupported
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.patching.merge import apply_json_patch, merge_patch
 from core.simulator.kubernetes.patching.strategic import apply_strategic_patch
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 JSON_PATCH = "application/json-patch+json"
 MERGE_PATCH = "application/merge-patch+json"

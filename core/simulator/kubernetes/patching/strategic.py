@@ -10,7 +10,7 @@ from typing import Any
 
 from core.simulator.kubernetes.errors import bad_request
 from core.simulator.kubernetes.patching.list_keys import SETS, merge_key
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 _DIRECTIVE = "$patch"
 _RETAIN = "$retainKeys"

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 import msgspec
 
 from core.simulator.kubernetes.pods import MetaRow, PodRow
-from core.simulator.kubernetes.shape import Key, quantity
+from core.simulator.kubernetes.unstructured import Key, quantity
 
 _DEFAULT_PODS = 110
 

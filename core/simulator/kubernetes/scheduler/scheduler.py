@@ -10,12 +10,12 @@ from functools import partial
 from core.simulator.kubernetes.objects import ApiError, Objects
 from core.simulator.kubernetes.pods import PodRow, pod_row
 from core.simulator.kubernetes.recorder import Recorder
-from core.simulator.kubernetes.scheduler.choice import choose_node
-from core.simulator.kubernetes.scheduler.fit import Candidate
+from core.simulator.kubernetes.scheduler.filters import Candidate
 from core.simulator.kubernetes.scheduler.nodes import NodeInfo, node_row
+from core.simulator.kubernetes.scheduler.scoring import choose_node
 from core.simulator.kubernetes.scheduler.volumes import VolumeNeeds, volume_needs
-from core.simulator.kubernetes.shape import Key, Object, with_condition, with_fields
 from core.simulator.kubernetes.storage import CLAIMS, CLASSES, SELECTED_NODE, VOLUMES
+from core.simulator.kubernetes.unstructured import Key, Object, with_condition, with_fields
 from core.simulator.kubernetes.work_loop import run_work_loop
 
 NAME = "default-scheduler"

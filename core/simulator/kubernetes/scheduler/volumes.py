@@ -8,7 +8,6 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from core.simulator.kubernetes.objects import Objects
-from core.simulator.kubernetes.shape import Object, is_terminating
 from core.simulator.kubernetes.storage import (
     CLAIMS,
     CLASSES,
@@ -19,6 +18,7 @@ from core.simulator.kubernetes.storage import (
     node_terms,
     phase,
 )
+from core.simulator.kubernetes.unstructured import Object, is_terminating
 
 
 @dataclass(slots=True)

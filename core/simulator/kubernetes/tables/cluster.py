@@ -5,7 +5,6 @@ Source: k8s.io/kubernetes/pkg/printers/internalversion/printers.go.
 
 from __future__ import annotations
 
-from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.tables.column import (
     AGE,
     CREATED,
@@ -19,6 +18,7 @@ from core.simulator.kubernetes.tables.column import (
     metadata,
     since,
 )
+from core.simulator.kubernetes.unstructured import Object
 
 _ROLE = "node-role.kubernetes.io/"
 _OLD_ROLE = "kubernetes.io/role"

@@ -5,7 +5,6 @@ Source: k8s.io/kubernetes/pkg/printers/internalversion/printers.go.
 
 from __future__ import annotations
 
-from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.tables.column import (
     AGE,
     NAME,
@@ -17,6 +16,7 @@ from core.simulator.kubernetes.tables.column import (
     labels,
     selector,
 )
+from core.simulator.kubernetes.unstructured import Object
 
 _MAX_SHOWN = 3
 

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.tables.column import (
     AGE,
     NAME,
@@ -18,6 +17,7 @@ from core.simulator.kubernetes.tables.column import (
     duration,
     parse_timestamp,
 )
+from core.simulator.kubernetes.unstructured import Object
 
 
 def _statuses(pod: Object, part: str) -> list[Object]:

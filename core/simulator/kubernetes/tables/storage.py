@@ -5,8 +5,8 @@ Source: k8s.io/kubernetes/pkg/printers/internalversion/printers.go.
 
 from __future__ import annotations
 
-from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.tables.column import AGE, NAME, UNSET, TableColumn, at
+from core.simulator.kubernetes.unstructured import Object
 
 _MODES = {"ReadWriteOnce": "RWO", "ReadOnlyMany": "ROX", "ReadWriteMany": "RWX", "ReadWriteOncePod": "RWOP"}
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from core.simulator.kubernetes.kinds import Column, Kind
-from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.tables import cluster, network, pod, storage, workloads
 from core.simulator.kubernetes.tables.column import AGE, CREATED, NAME, TableColumn, at, since
+from core.simulator.kubernetes.unstructured import Object
 
 _COLUMNS: dict[str, tuple[TableColumn, ...]] = {
     "apiservices.apiregistration.k8s.io": cluster.API_SERVICE,

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.tables.column import (
     AGE,
     CONTAINERS,
@@ -26,6 +25,7 @@ from core.simulator.kubernetes.tables.column import (
     parse_timestamp,
     selector,
 )
+from core.simulator.kubernetes.unstructured import Object
 
 
 def _number(name: str, path: str) -> TableColumn:

@@ -1,1 +1,4 @@
-"""The Kubernetes API over HTTP: request parsing and handlers."""
+"""The Kubernetes API over HTTP: request parsing, admission and handlers.
+
+TLS, authentication and routing are not here, but in `server`.
+"""

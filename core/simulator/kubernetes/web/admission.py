@@ -9,7 +9,7 @@ from core.simulator.kubernetes.errors import ApiError, forbidden, not_found
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.pod_defaults import PRIORITIES
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from core.simulator.kubernetes.web.backend import Backend
 
 _CLASSES = "priorityclasses.scheduling.k8s.io"

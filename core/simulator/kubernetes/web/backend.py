@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from core.simulator.kubernetes.access.rules import Authorizer
-from core.simulator.kubernetes.access.users import Tokens
 from core.simulator.kubernetes.addresses import ServiceAddresses
+from core.simulator.kubernetes.auth.authentication import Tokens
+from core.simulator.kubernetes.auth.authorization import Authorizer
 from core.simulator.kubernetes.history import Subscription
 from core.simulator.kubernetes.hooks import Hooks
 from core.simulator.kubernetes.objects import Objects

@@ -10,7 +10,7 @@ from aiohttp import web
 
 from core.simulator.kubernetes.errors import ApiError, bad_request, unsupported
 from core.simulator.kubernetes.kinds import Kind
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from core.simulator.kubernetes.web import protobuf
 from core.simulator.kubernetes.web.target import Target
 

@@ -7,11 +7,11 @@ from aiohttp import web
 from core.simulator.kubernetes.errors import ApiError, bad_request, conflict, forbidden, invalid, not_found
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import Objects
-from core.simulator.kubernetes.shape import Object
-from core.simulator.kubernetes.web.answers import json_response, list_response, object_response
+from core.simulator.kubernetes.unstructured import Object
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.bodies import body_of
 from core.simulator.kubernetes.web.reading import selection_of
+from core.simulator.kubernetes.web.responses import json_response, list_response, object_response
 from core.simulator.kubernetes.web.target import Target
 from core.simulator.kubernetes.web.writing import is_dry_run
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from core.simulator.kubernetes.errors import no_such_path
 from core.simulator.kubernetes.kinds import Kind
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.metrics import GROUP as METRICS
 from core.simulator.kubernetes.web.reviews import REVIEWS

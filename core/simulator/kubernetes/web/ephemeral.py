@@ -12,11 +12,11 @@ from core.simulator.kubernetes.defaults import with_defaults
 from core.simulator.kubernetes.errors import invalid, not_allowed, not_found
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.patching.patch import apply_patch
-from core.simulator.kubernetes.rules.names import Cause
-from core.simulator.kubernetes.shape import Object
-from core.simulator.kubernetes.web.answers import object_response
+from core.simulator.kubernetes.unstructured import Object
+from core.simulator.kubernetes.validation.names import Cause
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.bodies import body_of, content
+from core.simulator.kubernetes.web.responses import object_response
 from core.simulator.kubernetes.web.target import Target
 from core.simulator.kubernetes.web.writing import is_dry_run
 

@@ -10,7 +10,7 @@ from aiohttp import web
 from core.simulator.kubernetes.errors import bad_request, not_found
 from core.simulator.kubernetes.hooks import LogOptions
 from core.simulator.kubernetes.kinds import Kind
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.target import Target, flag, number
 

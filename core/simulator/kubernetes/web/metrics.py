@@ -15,9 +15,9 @@ from core.simulator.kubernetes.errors import not_allowed, not_found
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import now
 from core.simulator.kubernetes.selectors import Selection
-from core.simulator.kubernetes.shape import Object
-from core.simulator.kubernetes.web.answers import json_response, object_response
+from core.simulator.kubernetes.unstructured import Object
 from core.simulator.kubernetes.web.backend import Backend
+from core.simulator.kubernetes.web.responses import json_response, object_response
 from core.simulator.kubernetes.web.target import Target
 
 GROUP = "metrics.k8s.io"

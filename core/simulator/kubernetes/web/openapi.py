@@ -10,11 +10,10 @@ from __future__ import annotations
 from aiohttp import web
 
 from core.simulator.kubernetes.errors import no_such_path
-from core.simulator.kubernetes.web.answers import json_response
 from core.simulator.kubernetes.web.backend import Backend
+from core.simulator.kubernetes.web.responses import json_response
 
-PROTOBUF = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf"
-_OLD_PROTOBUF = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
+_PROTOBUF = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 _TITLE = "Kubernetes"
 
 
@@ -22,7 +21,7 @@ def document(backend: Backend, request: web.Request) -> web.Response:
     """The OpenAPI v2 document, in JSON or protobuf."""
     version = f"v{backend.settings.version}"
     if "protobuf" in request.headers.get("Accept", ""):
-        return web.Response(body=_encode(version), headers={"Content-Type": _OLD_PROTOBUF})
+        return web.Response(body=_encode(version), headers={"Content-Type": _PROTOBUF})
     info = {"title": _TITLE, "version": version}
     return json_response({"swagger": "2.0", "info": info, "paths": {}, "definitions": {}})
 

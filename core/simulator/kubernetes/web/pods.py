@@ -8,12 +8,12 @@ from core.simulator.kubernetes import budgets
 from core.simulator.kubernetes.errors import ApiError, bad_request, conflict, not_allowed, not_found
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import now
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from core.simulator.kubernetes.web.admission import check_namespace
-from core.simulator.kubernetes.web.answers import json_response
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.bodies import body_of
 from core.simulator.kubernetes.web.deleting import check_options, delete_object
+from core.simulator.kubernetes.web.responses import json_response
 from core.simulator.kubernetes.web.target import Target
 from core.simulator.kubernetes.web.writing import is_dry_run
 

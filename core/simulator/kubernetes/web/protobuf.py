@@ -10,8 +10,8 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from core.simulator.kubernetes.errors import bad_request
-from core.simulator.kubernetes.shape import Object
-from core.simulator.kubernetes.web.messages import MESSAGES
+from core.simulator.kubernetes.unstructured import Object
+from core.simulator.kubernetes.web.protobuf_messages import MESSAGES
 
 MEDIA = "application/vnd.kubernetes.protobuf"
 _MAGIC = b"k8s\x00"

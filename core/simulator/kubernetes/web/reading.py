@@ -12,9 +12,9 @@ from core.simulator.kubernetes.errors import ApiError, bad_request, not_found
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.selectors import Selection
-from core.simulator.kubernetes.shape import Object
-from core.simulator.kubernetes.web.answers import list_response, object_response, raw_response, requested_format
+from core.simulator.kubernetes.unstructured import Object
 from core.simulator.kubernetes.web.backend import Backend
+from core.simulator.kubernetes.web.responses import list_response, object_response, raw_response, requested_format
 from core.simulator.kubernetes.web.target import Target, number
 
 

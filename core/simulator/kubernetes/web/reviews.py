@@ -10,14 +10,14 @@ from datetime import UTC, datetime, timedelta
 
 from aiohttp import web
 
-from core.simulator.kubernetes.access.rules import AccessRequest
-from core.simulator.kubernetes.access.users import User
+from core.simulator.kubernetes.auth.authentication import User
+from core.simulator.kubernetes.auth.authorization import AccessRequest
 from core.simulator.kubernetes.errors import ApiError, bad_request, not_allowed, not_found
 from core.simulator.kubernetes.kinds import Kind
-from core.simulator.kubernetes.shape import Object
-from core.simulator.kubernetes.web.answers import json_response
+from core.simulator.kubernetes.unstructured import Object
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.bodies import body_of
+from core.simulator.kubernetes.web.responses import json_response
 from core.simulator.kubernetes.web.target import Target
 
 _AUTHORIZATION, _AUTHENTICATION = "authorization.k8s.io", "authentication.k8s.io"

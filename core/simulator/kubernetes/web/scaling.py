@@ -7,12 +7,12 @@ from aiohttp import web
 from core.simulator.kubernetes.errors import bad_request, invalid, modified, no_such_path, not_allowed, not_found
 from core.simulator.kubernetes.kinds import BY_RESOURCE, Kind
 from core.simulator.kubernetes.patching.patch import APPLY_PATCH, MERGE_PATCH, apply_patch
-from core.simulator.kubernetes.rules.shapes import check_schema
-from core.simulator.kubernetes.shape import Object
 from core.simulator.kubernetes.tables.column import labels, selector
-from core.simulator.kubernetes.web.answers import json_response
+from core.simulator.kubernetes.unstructured import Object
+from core.simulator.kubernetes.validation.schemas import check_schema
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.bodies import body_of, content
+from core.simulator.kubernetes.web.responses import json_response
 from core.simulator.kubernetes.web.target import Target
 from core.simulator.kubernetes.web.writing import is_dry_run
 

@@ -18,7 +18,7 @@ from aiohttp import WSMsgType, web
 from core.simulator.kubernetes.errors import ApiError, bad_request, not_allowed, not_found
 from core.simulator.kubernetes.hooks import Streams
 from core.simulator.kubernetes.kinds import Kind
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.logs import container_of
 from core.simulator.kubernetes.web.target import Target, flag

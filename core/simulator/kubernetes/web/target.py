@@ -9,7 +9,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from core.simulator.kubernetes.access.rules import AccessRequest
+from core.simulator.kubernetes.auth.authorization import AccessRequest
 from core.simulator.kubernetes.errors import bad_request, no_such_path, not_allowed
 
 _ITEM_VERBS = {"GET": "get", "POST": "create", "PUT": "update", "PATCH": "patch", "DELETE": "delete"}

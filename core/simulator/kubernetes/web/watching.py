@@ -13,10 +13,10 @@ from core.simulator.kubernetes.history import Event
 from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import Subscription
 from core.simulator.kubernetes.selectors import Selection
-from core.simulator.kubernetes.shape import Object
-from core.simulator.kubernetes.web.answers import format_object, requested_format
+from core.simulator.kubernetes.unstructured import Object
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.reading import selection_of
+from core.simulator.kubernetes.web.responses import format_object, requested_format
 from core.simulator.kubernetes.web.target import Target, flag, number
 
 _INITIAL_END = "k8s.io/initial-events-end"

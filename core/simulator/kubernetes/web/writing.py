@@ -10,13 +10,13 @@ from core.simulator.kubernetes.kinds import Kind
 from core.simulator.kubernetes.objects import now
 from core.simulator.kubernetes.patching.apply import apply_manifest
 from core.simulator.kubernetes.patching.patch import APPLY_PATCH, apply_patch
-from core.simulator.kubernetes.rules.rules import validate
-from core.simulator.kubernetes.rules.shapes import check_schema, without_nulls
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
+from core.simulator.kubernetes.validation.rules import validate
+from core.simulator.kubernetes.validation.schemas import check_schema, without_nulls
 from core.simulator.kubernetes.web.admission import admit
-from core.simulator.kubernetes.web.answers import object_response
 from core.simulator.kubernetes.web.backend import Backend
 from core.simulator.kubernetes.web.bodies import body_of, check_identity, content, parse_object
+from core.simulator.kubernetes.web.responses import object_response
 from core.simulator.kubernetes.web.target import Target, flag
 
 _SERVER_FIELDS = (

@@ -9,7 +9,7 @@ import pytest
 
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, SetStatus
 from core.simulator.kubernetes.controllers.workloads import cronjob, job
-from core.simulator.kubernetes.shape import Object, format_time
+from core.simulator.kubernetes.unstructured import Object, format_time
 from tests.simulator.kubernetes.made import NOW, meta, pod, row, template
 
 

@@ -9,7 +9,7 @@ import pytest
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, RequeueAfter, SetStatus, Update
 from core.simulator.kubernetes.controllers.workloads import deployment
 from core.simulator.kubernetes.controllers.workloads.rolling import bounds, recreate, roll_out, scale_proportionally
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from tests.simulator.kubernetes.made import LONG_AGO, NOW, meta, template
 
 

@@ -6,7 +6,7 @@ from typing import Any
 
 from core.simulator.kubernetes.controllers import endpoints, endpointslice
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, Update
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from tests.simulator.kubernetes.made import NOW, meta, pod, row
 
 

@@ -9,7 +9,7 @@ import pytest
 from core.simulator.kubernetes.controllers import node_lifecycle
 from core.simulator.kubernetes.controllers.changes import Change, Delete, Emit, RequeueAfter, SetStatus, Update
 from core.simulator.kubernetes.controllers.node_lifecycle import Heartbeats
-from core.simulator.kubernetes.shape import Object, format_time
+from core.simulator.kubernetes.unstructured import Object, format_time
 from tests.simulator.kubernetes.made import NOW, pod, row
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, Emit, RequeueAfter, SetStatus
 from core.simulator.kubernetes.controllers.workloads import replicas
 from core.simulator.kubernetes.pods import PodRow
-from core.simulator.kubernetes.shape import Object, format_time
+from core.simulator.kubernetes.unstructured import Object, format_time
 from tests.simulator.kubernetes.made import NOW, meta, pod, row, template
 
 SETS = "replicasets.apps"

@@ -6,7 +6,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from core.simulator.kubernetes.controllers.workloads.rolling import bounds, roll_out
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 
 amounts = st.one_of(st.integers(0, 5), st.integers(0, 100).map("{}%".format))
 

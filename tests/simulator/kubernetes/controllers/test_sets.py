@@ -9,7 +9,7 @@ import msgspec
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, SetStatus
 from core.simulator.kubernetes.controllers.workloads import daemonset, statefulset
 from core.simulator.kubernetes.scheduler.nodes import NodeRow, node_row
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from tests.simulator.kubernetes.made import NOW, meta, node, pod, row, template
 
 

@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from core.simulator.kubernetes.controllers import claims, disruption, garbage, namespace, orphans
+from core.simulator.kubernetes.controllers import claims, disruption, garbage_collector, namespace, pod_gc
 from core.simulator.kubernetes.controllers.changes import Create, Delete, SetStatus, Update
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.unstructured import Object
 from tests.simulator.kubernetes.made import LONG_AGO, NOW, meta, pod, row
 
 
@@ -23,31 +23,39 @@ def owner(name: str, *finalizers: str) -> Object:
 
 
 def test_object_is_deleted_after_its_last_owner() -> None:
-    assert list(garbage.collect("pods", owned("a"), [None])) == [Delete("pods", ("default", "child"), "uid-child")]
+    assert list(garbage_collector.collect("pods", owned("a"), [None])) == [
+        Delete("pods", ("default", "child"), "uid-child")
+    ]
 
 
 def test_object_with_a_remaining_owner_is_kept() -> None:
-    found = list(garbage.collect("pods", owned("a", "b"), [None, owner("b")]))
+    found = list(garbage_collector.collect("pods", owned("a", "b"), [None, owner("b")]))
     assert isinstance(found[0], Update)
     assert [one["uid"] for one in found[0].object["metadata"]["ownerReferences"]] == ["uid-b"]
 
 
 def test_object_that_never_had_an_owner_is_kept() -> None:
-    assert list(garbage.collect("pods", {"metadata": meta("alone")}, [])) == []
+    assert list(garbage_collector.collect("pods", {"metadata": meta("alone")}, [])) == []
 
 
 def test_owner_in_foreground_deletion_counts_as_deleted() -> None:
-    assert list(garbage.collect("pods", owned("a"), [owner("a", garbage.FOREGROUND)]))
+    assert list(garbage_collector.collect("pods", owned("a"), [owner("a", garbage_collector.FOREGROUND)]))
 
 
 def test_a_foreground_deletion_is_handed_on() -> None:
-    marked, deleted = garbage.collect("replicasets.apps", owned("a"), [owner("a", garbage.FOREGROUND)])
+    marked, deleted = garbage_collector.collect(
+        "replicasets.apps", owned("a"), [owner("a", garbage_collector.FOREGROUND)]
+    )
     assert isinstance(marked, Update) and isinstance(deleted, Delete)
-    assert marked.object["metadata"]["finalizers"] == [garbage.FOREGROUND]
+    assert marked.object["metadata"]["finalizers"] == [garbage_collector.FOREGROUND]
 
 
 def test_dependents_are_orphaned_before_the_owner_is_deleted() -> None:
-    found = list(garbage.finalize_owner("replicasets.apps", owner("a", garbage.ORPHAN), [("pods", owned("a"))]))
+    found = list(
+        garbage_collector.finalize_owner(
+            "replicasets.apps", owner("a", garbage_collector.ORPHAN), [("pods", owned("a"))]
+        )
+    )
     assert [one.resource for one in found if isinstance(one, Update)] == ["pods", "replicasets.apps"]
     assert all(isinstance(one, Update) for one in found)
     child, parent = (one.object for one in found if isinstance(one, Update))
@@ -56,9 +64,9 @@ def test_dependents_are_orphaned_before_the_owner_is_deleted() -> None:
 
 
 def test_foreground_deletion_waits_for_blocking_dependents() -> None:
-    waiting = owner("a", garbage.FOREGROUND)
-    assert list(garbage.finalize_owner("replicasets.apps", waiting, [("pods", owned("a"))])) == []
-    assert list(garbage.finalize_owner("replicasets.apps", waiting, [("pods", owned("a", blocking=False))]))
+    waiting = owner("a", garbage_collector.FOREGROUND)
+    assert list(garbage_collector.finalize_owner("replicasets.apps", waiting, [("pods", owned("a"))])) == []
+    assert list(garbage_collector.finalize_owner("replicasets.apps", waiting, [("pods", owned("a", blocking=False))]))
 
 
 def test_namespace_gets_its_default_objects_once() -> None:
@@ -121,4 +129,4 @@ def test_claim_without_its_volume_is_lost_until_the_volume_is_back() -> None:
 
 
 def test_pods_of_a_deleted_node_are_removed_immediately() -> None:
-    assert list(orphans.reconcile([row(pod("a"))])) == [Delete("pods", ("default", "a"), "uid-a", now=True)]
+    assert list(pod_gc.reconcile([row(pod("a"))])) == [Delete("pods", ("default", "a"), "uid-a", now=True)]

@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from core.simulator.kubernetes.kubelet.life import PodEvent, advance, begin, kill, stop
+from core.simulator.kubernetes.kubelet.lifecycle import PodEvent, advance, begin, kill, stop
 from core.simulator.kubernetes.kubelet.pace import Pace
 from core.simulator.kubernetes.kubelet.resume import resume
 from core.simulator.kubernetes.kubelet.runs import NEVER, PodRun
 from core.simulator.kubernetes.kubelet.status import pod_status
-from core.simulator.kubernetes.shape import Key, Object, has_condition
+from core.simulator.kubernetes.unstructured import Key, Object, has_condition
 from tests.simulator.kubernetes.made import NOW, meta, template
 
 

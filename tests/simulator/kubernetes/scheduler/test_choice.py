@@ -8,10 +8,10 @@ import msgspec
 import pytest
 
 from core.simulator.kubernetes.pods import PodRow
-from core.simulator.kubernetes.scheduler.choice import choose_node
-from core.simulator.kubernetes.scheduler.fit import Candidate, tolerates
+from core.simulator.kubernetes.scheduler.filters import Candidate, tolerates
 from core.simulator.kubernetes.scheduler.nodes import NodeInfo, TaintRow, node_row
-from core.simulator.kubernetes.shape import Object
+from core.simulator.kubernetes.scheduler.scoring import choose_node
+from core.simulator.kubernetes.unstructured import Object
 from tests.simulator.kubernetes.made import node, pod, row
 
 GATEWAY = {"key": "gondolier.io/gateway", "effect": "NoSchedule"}

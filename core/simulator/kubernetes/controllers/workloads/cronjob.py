@@ -11,7 +11,7 @@ from datetime import UTC, datetime
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, Emit, RequeueAfter, SetStatus
 from core.simulator.kubernetes.controllers.workloads.job import RESOURCE as JOBS
 from core.simulator.kubernetes.controllers.workloads.job import is_finished
-from core.simulator.kubernetes.shape import (
+from core.simulator.kubernetes.unstructured import (
     Object,
     format_time,
     has_condition,

@@ -13,10 +13,10 @@ import msgspec
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, Emit, SetStatus
 from core.simulator.kubernetes.controllers.workloads.template import new_pod
 from core.simulator.kubernetes.pods import PodRow, TolerationRow
-from core.simulator.kubernetes.scheduler.fit import tolerates
+from core.simulator.kubernetes.scheduler.filters import tolerates
 from core.simulator.kubernetes.scheduler.nodes import NodeRow
 from core.simulator.kubernetes.selectors import selects
-from core.simulator.kubernetes.shape import (
+from core.simulator.kubernetes.unstructured import (
     Object,
     is_terminating,
     key_of,

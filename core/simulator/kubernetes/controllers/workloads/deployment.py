@@ -13,7 +13,7 @@ import msgspec
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, Emit, Update
 from core.simulator.kubernetes.controllers.workloads.deployment_status import status_changes
 from core.simulator.kubernetes.controllers.workloads.rolling import max_surge, recreate, roll_out, scale_proportionally
-from core.simulator.kubernetes.shape import (
+from core.simulator.kubernetes.unstructured import (
     Object,
     annotations_of,
     is_terminating,

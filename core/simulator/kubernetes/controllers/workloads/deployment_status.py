@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 
 from core.simulator.kubernetes.controllers.changes import Change, RequeueAfter, SetStatus
 from core.simulator.kubernetes.controllers.workloads.rolling import max_unavailable
-from core.simulator.kubernetes.shape import Object, condition, format_time, key_of, parse_time, replicas_of
+from core.simulator.kubernetes.unstructured import Object, condition, format_time, key_of, parse_time, replicas_of
 
 _DEADLINE = 600
 _NO_DEADLINE = 2**31 - 1

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, Emit, RequeueAfter, SetStatus
 from core.simulator.kubernetes.controllers.workloads.template import new_pod
 from core.simulator.kubernetes.pods import PodRow
-from core.simulator.kubernetes.shape import (
+from core.simulator.kubernetes.unstructured import (
     Object,
     format_time,
     has_condition,

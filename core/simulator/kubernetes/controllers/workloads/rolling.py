@@ -8,7 +8,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Sequence
 
-from core.simulator.kubernetes.shape import Object, replicas_of
+from core.simulator.kubernetes.unstructured import Object, replicas_of
 
 Sizes = dict[str, int]
 

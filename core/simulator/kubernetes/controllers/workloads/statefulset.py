@@ -12,7 +12,7 @@ import msgspec
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, Emit, SetStatus
 from core.simulator.kubernetes.controllers.workloads.template import new_pod
 from core.simulator.kubernetes.pods import PodRow
-from core.simulator.kubernetes.shape import (
+from core.simulator.kubernetes.unstructured import (
     Object,
     is_terminating,
     key_of,

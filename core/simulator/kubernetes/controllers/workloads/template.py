@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from core.simulator.kubernetes.shape import Object, new_object, owner_reference
+from core.simulator.kubernetes.unstructured import Object, new_object, owner_reference
 
 
 def new_pod(resource: str, owner: Object, template: Object, name: str) -> Object:

@@ -1,1 +1,0 @@
-"""The simulated `etcdctl`: flags, commands and output formats."""

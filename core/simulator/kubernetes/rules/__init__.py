@@ -1,1 +1,0 @@
-"""Validation of objects: schemas define the types of fields, rules check their values."""
