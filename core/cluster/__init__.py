@@ -1,4 +1,4 @@
-"""A Kubernetes cluster on machines: how a machine becomes a node, is kept up to date, and leaves again.
+"""A Kubernetes cluster on machines: how a machine becomes a node, is updated, and is removed.
 
-The modules here hold the context that all steps of a cluster share; `plan` puts the steps in order.
+Only what all of its steps share lives at this level (context, waiting, immutable options); start at `plan`.
 """

@@ -59,18 +59,18 @@ class ClusterContext(MachineContext):
         return recorded_versions(stored).get(component, self.blueprint.versions[component])
 
     def is_reachable(self, node: Node) -> bool:
-        """Whether a machine answered when the run looked at all of them; true if it has not looked yet."""
+        """Whether a machine answered when the run gathered facts; true before it has."""
         return not self.boot_ids or node.name in self.boot_ids
 
     @property
     def first_control_plane(self) -> Node:
-        """The control plane whose steps those of the whole cluster wait for: the first one that answered."""
-        planes = self.blueprint.layout.control_planes
-        return next((node for node in planes if self.is_reachable(node)), planes[0])
+        """The first reachable control plane, whose steps the cluster-wide steps wait for."""
+        control_planes = self.blueprint.layout.control_planes
+        return next((node for node in control_planes if self.is_reachable(node)), control_planes[0])
 
     @property
     def api_exists(self) -> bool:
-        """Whether the machine of any API server runs."""
+        """Whether the machine of any API server is running."""
         return any(self.exists(node) for node in self.blueprint.layout.api_servers)
 
     async def voter(self, *, exclude: str = "") -> Connection:
@@ -80,38 +80,38 @@ class ClusterContext(MachineContext):
             Trouble: no voter answers.
         """
 
-        async def itself(connection: Connection) -> Connection:
+        async def if_answering(connection: Connection) -> Connection:
             await etcdctl(connection, "member list")
             return connection
 
-        return await self._ask([node for node in self._running_voters() if node.name != exclude], itself)
+        return await self._ask([node for node in self._running_voters() if node.name != exclude], if_answering)
 
     async def ask_voter(
-        self, question: Callable[[Connection], Awaitable[Answer]], *, exclude: Collection[str] = ()
+        self, query: Callable[[Connection], Awaitable[Answer]], *, exclude: Collection[str] = ()
     ) -> Answer:
         """The first answer from any voter but those in `exclude`; the next one is asked when one fails or is slow.
 
         Raises:
             Trouble: no voter answers; this is the last one's error.
         """
-        return await self._ask([node for node in self._running_voters() if node.name not in exclude], question)
+        return await self._ask([node for node in self._running_voters() if node.name not in exclude], query)
 
-    async def ask_control_plane(self, question: Callable[[Connection], Awaitable[Answer]]) -> Answer:
-        """The first answer from any control plane, including those that leave.
+    async def ask_control_plane(self, query: Callable[[Connection], Awaitable[Answer]]) -> Answer:
+        """The first answer from any control plane, including those being removed.
 
         Raises:
             Trouble: none answers; this is the last one's error.
         """
-        planes = self.blueprint.layout.api_servers
-        return await self._ask([node for node in planes if self.exists(node)] or planes[:1], question)
+        control_planes = self.blueprint.layout.api_servers
+        return await self._ask([node for node in control_planes if self.exists(node)] or control_planes[:1], query)
 
-    async def _ask(self, nodes: Sequence[Node], question: Callable[[Connection], Awaitable[Answer]]) -> Answer:
+    async def _ask(self, nodes: Sequence[Node], query: Callable[[Connection], Awaitable[Answer]]) -> Answer:
         async def ask(node: Node) -> Answer:
-            return await question(await self.connect(node))
+            return await query(await self.connect(node))
 
-        # One that did not answer at the beginning of the run probably still does not.
-        questions = [partial(ask, node) for node in sorted(nodes, key=lambda node: not self.is_reachable(node))]
-        answer, winner, failures = await staggered_race(questions, _VOTER_DELAY)
+        # Machines that were unreachable at the start of the run probably still are.
+        queries = [partial(ask, node) for node in sorted(nodes, key=lambda node: not self.is_reachable(node))]
+        answer, winner, failures = await staggered_race(queries, _VOTER_DELAY)
         if winner is None:
             raise next((failure for failure in reversed(failures) if failure is not None), _no_voter(self.name))
         return cast("Answer", answer)

@@ -18,12 +18,12 @@ OPTIONS = "options"
 VERSION = "version"
 """Key in the store: the Kubernetes minor version of the control plane."""
 
-_FIXED = ("network", "pod_cidr", "service_cidr", "dns_domain", "node_pattern", "gateway_pattern")
+_IMMUTABLE = ("network", "pod_cidr", "service_cidr", "dns_domain", "node_pattern", "gateway_pattern")
 
 
 def immutable_options(cluster: KubernetesCluster) -> dict[str, str]:
     """The options on which running pods, addresses and names depend."""
-    return {name: str(getattr(cluster, name)) for name in _FIXED}
+    return {name: str(getattr(cluster, name)) for name in _IMMUTABLE}
 
 
 def with_service_range(
@@ -33,8 +33,8 @@ def with_service_range(
     if "service_cidr" in cluster.model_fields_set:
         return cluster
     options = stored.get(OPTIONS)
-    known = options.get("service_cidr") if isinstance(options, Mapping) else None
-    return cluster.model_copy(update={"service_cidr": known or service_network(cluster, provider)})
+    stored_range = options.get("service_cidr") if isinstance(options, Mapping) else None
+    return cluster.model_copy(update={"service_cidr": stored_range or service_network(cluster, provider)})
 
 
 def forbidden_changes(cluster: KubernetesCluster, stored: Mapping[str, object]) -> list[str]:
@@ -66,17 +66,17 @@ def version_step(context: ClusterContext, requires: Sequence[str]) -> Step:
 
 
 def _store_step(
-    context: ClusterContext, phase: str, title: str, wanted: Mapping[str, object], requires: Sequence[str]
+    context: ClusterContext, phase: str, title: str, desired: Mapping[str, object], requires: Sequence[str]
 ) -> Step:
     values = context.store.values
 
     async def probe() -> Sequence[Change]:
-        known = values.all(context.environment, context.name)
-        done = all(known.get(key) == value for key, value in wanted.items())
-        return [] if done else [Change("update", f"record of the cluster's {phase}")]
+        stored = values.all(context.environment, context.name)
+        is_current = all(stored.get(key) == value for key, value in desired.items())
+        return [] if is_current else [Change("update", f"record of the cluster's {phase}")]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        for key, value in wanted.items():
+        for key, value in desired.items():
             values.set(context.environment, context.name, key, value)
 
     return context.step(phase, title, probe, apply, requires=frozenset(requires))

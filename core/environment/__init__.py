@@ -1,4 +1,4 @@
-"""One environment as a whole: its context, its runs, its status and its backups.
+"""An environment as a whole: its context, runs, status, backups and restores.
 
-It puts the steps of providers, clusters and workloads together; `runs` is the way in.
+It combines the steps of providers, clusters and workloads, whose own logic does not belong here; start at `runs`.
 """

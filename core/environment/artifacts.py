@@ -28,7 +28,7 @@ def open_artifacts(settings: Settings, table: VersionTable, bundle: str | None =
 
 
 def _pin_key(name: str) -> tuple[str, str, str]:
-    words = name.split()
-    if len(words) != 3:
+    parts = name.split()
+    if len(parts) != 3:
         raise Refusal(f"the pin {name!r} does not name an artifact, a version and an architecture", where="settings")
-    return words[0], words[1], words[2]
+    return parts[0], parts[1], parts[2]

@@ -19,7 +19,7 @@ def with_network_step(context: EnvironmentContext, steps: Iterable[Step]) -> lis
     network = _network_step(context, cloud)
     needed = frozenset({network.id})
     return [
-        network, *(replace(one, requires=one.requires | needed) if one.phase == "create" else one for one in steps)
+        network, *(replace(step, requires=step.requires | needed) if step.phase == "create" else step for step in steps)
     ]  # fmt: skip
 
 
@@ -37,18 +37,18 @@ def _network_step(context: EnvironmentContext, cloud: ManagesNetwork) -> Step:
 
 
 def ports_steps(
-    context: EnvironmentContext, component: str, wanted: Callable[[], Sequence[OpenPort]], requires: Iterable[str]
+    context: EnvironmentContext, component: str, desired: Callable[[], Sequence[OpenPort]], requires: Iterable[str]
 ) -> list[Step]:
-    """The provider lets in exactly what a component publishes, which `wanted` says when it is asked."""
+    """Open exactly the ports that a component publishes; `desired` is called at each probe."""
     cloud = context.cloud
     if not isinstance(cloud, ManagesNetwork):
         return []
 
     async def probe() -> Sequence[Change]:
-        return await cloud.port_changes(component, wanted())
+        return await cloud.port_changes(component, desired())
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        await cloud.open_ports(component, wanted(), report)
+        await cloud.open_ports(component, desired(), report)
 
     title = f"open the published ports of {component}"
     return [
@@ -57,16 +57,16 @@ def ports_steps(
 
 
 def published_ports(
-    context: EnvironmentContext, pods: Iterable[str], further: Iterable[tuple[int, str]] = ()
+    context: EnvironmentContext, pods: Iterable[str], extra_ports: Iterable[tuple[int, str]] = ()
 ) -> list[OpenPort]:
-    """The published ports of these pods, each once with its widest scope, and `further` public ones."""
-    wide = dict.fromkeys(further, True)
+    """The published ports of these pods, each once with its widest scope, and the public `extra_ports`."""
+    is_public = dict.fromkeys(extra_ports, True)
     names = set(pods)
     for record in context.store.endpoints.list(context.name):
         if record.component in names and record.scope == str(Scope.CLOUD):
             key = record.port, record.protocol
-            wide[key] = wide.get(key, False) or record.port_scope == str(Scope.PUBLIC)
-    return [OpenPort(port, protocol, public) for (port, protocol), public in sorted(wide.items())]
+            is_public[key] = is_public.get(key, False) or record.port_scope == str(Scope.PUBLIC)
+    return [OpenPort(port, protocol, public) for (port, protocol), public in sorted(is_public.items())]
 
 
 def cleanup_steps(context: EnvironmentContext, component: str, requires: Iterable[str]) -> list[Step]:

@@ -62,7 +62,7 @@ class EnvironmentContext:
     `declared` is what the document says, `environment` the same with the catalogue's applications filled in.
     `clusters` and `hosts` hold a context for every declared cluster and Docker host, in the document's order;
     `existing` is the provider's cluster, if it has one. `taken` are names that a person typed to take machines over,
-    `facts` what the machines said that were met. `former` are the names of machines that an inventory no longer has.
+    `facts` those of the reachable machines. `former` are the names of machines that an inventory no longer has.
     For a plan, machines can be `assumed_gone` that are to be replaced. `as_installed` is set by `keep_as_installed`.
     `record_at_opening` lets a run find out that another one has deployed a document in the meantime.
     `replacing` is the machine that an action wants replaced, until its run has stored that.
@@ -124,7 +124,7 @@ class EnvironmentContext:
         self.facts = {}
         await asyncio.gather(
             *((asyncio.to_thread(load_aiohttp),) if self.clusters and self.machines else ()),
-            *(self._meet(part, nodes) for part, nodes in self.components_with_nodes()),
+            *(self._gather_facts(component, nodes) for component, nodes in self.components_with_nodes()),
         )
         leaving = {node.name for cluster in self.clusters.values() for node in cluster.blueprint.layout.leaving}
         # An inventory cannot tell that a machine is dead: one that was taken out of it and does not answer is.
@@ -145,23 +145,23 @@ class EnvironmentContext:
             self.machines.pop(name, None)
 
     def record(self, name: str) -> MachineRecord | None:
-        """A machine's record, with its present address."""
-        known = self.store.machines.get(self.name, name)
-        return known and self._present(known)
+        """A machine's record, with its current address."""
+        record = self.store.machines.get(self.name, name)
+        return record and self._with_current_address(record)
 
-    def _present(self, record: MachineRecord) -> MachineRecord:
+    def _with_current_address(self, record: MachineRecord) -> MachineRecord:
         """The record with what the document now says of an inventory's machine."""
-        now = self.machines.get(record.name)
-        if now is None or not self.cloud.keeps_machines:
+        machine = self.machines.get(record.name)
+        if machine is None or not self.cloud.keeps_machines:
             return record
         return replace(
             record,
-            address=now.address,
-            floating=now.floating,
-            user=now.user,
-            port=now.port,
-            cloud_id=now.id,
-            jump=now.jump,
+            address=machine.address,
+            floating=machine.floating,
+            user=machine.user,
+            port=machine.port,
+            cloud_id=machine.id,
+            jump=machine.jump,
         )
 
     def components_with_nodes(self) -> Iterator[tuple[MachineContext, Sequence[Node]]]:
@@ -223,16 +223,16 @@ class EnvironmentContext:
 
         async def opened() -> Cluster:
             blueprint = self.clusters[cluster].blueprint
-            servers = {node.name: self._outer_address(cluster, node) for node in self._api_nodes(cluster)}
+            servers = {node.name: self._direct_api_url(cluster, node) for node in self._api_nodes(cluster)}
             # A run may renew the certificate or the authority that it began with.
             access = servers, blueprint.pair("super-admin").certificate, blueprint.authority("ca")
-            known = self._apis.get(cluster)
-            if known is None or known[0] != access:
+            cached = self._apis.get(cluster)
+            if cached is None or cached[0] != access:
                 kubeconfig = yaml.safe_load(blueprint.kubeconfig("super-admin", next(iter(servers.values()))))
-                ways = {name: partial(self._api_server, name, url) for name, url in servers.items()}
-                self._apis[cluster] = access, Cluster(kubeconfig, cluster, servers=ways)
-                if known is not None:
-                    await known[1].close()
+                resolvers = {name: partial(self._api_server, name, url) for name, url in servers.items()}
+                self._apis[cluster] = access, Cluster(kubeconfig, cluster, servers=resolvers)
+                if cached is not None:
+                    await cached[1].close()
             return self._apis[cluster][1]
 
         return opened
@@ -240,22 +240,22 @@ class EnvironmentContext:
     async def api_address(self, cluster: str) -> str:
         """The API's URL for users who reach the control planes directly: that of one that is ready."""
         name = await (await self.api(cluster)()).server()
-        return self._outer_address(cluster, self.clusters[cluster].blueprint.layout.node(name))
+        return self._direct_api_url(cluster, self.clusters[cluster].blueprint.layout.node(name))
 
     def _api_nodes(self, cluster: str) -> Sequence[Node]:
         """The control planes whose address is known, else the first one, whose absence is then the error."""
         blueprint = self.clusters[cluster].blueprint
-        planes = blueprint.layout.api_servers
-        return [node for node in planes if node.name in blueprint.addresses] or planes[:1]
+        control_planes = blueprint.layout.api_servers
+        return [node for node in control_planes if node.name in blueprint.addresses] or control_planes[:1]
 
-    def _outer_address(self, cluster: str, node: Node) -> str:
+    def _direct_api_url(self, cluster: str, node: Node) -> str:
         """The URL of a control plane's API server for users who reach it directly."""
         record = self.record(node.name)
-        found = self.machine_access.route_to(record) if record is not None and record.address else None
-        direct = found is not None and not found.jump
+        route = self.machine_access.route_to(record) if record is not None and record.address else None
+        direct = route is not None and not route.jump
         return (
-            f"https://{found.address}:{API_PORT}"
-            if found and direct
+            f"https://{route.address}:{API_PORT}"
+            if route and direct
             else self.clusters[cluster].blueprint.server_at(node)
         )
 
@@ -305,12 +305,12 @@ class EnvironmentContext:
         return self.store.machines.list(self.name, cluster.name)
 
     def _host(self, host: DockerStandaloneHost) -> HostContext:
-        known = {record.name: record for record in self.store.machines.list(self.name)}
+        records = {record.name: record for record in self.store.machines.list(self.name)}
         return HostContext(
             environment=self.name,
             component=host.name,
             host=host,
-            node=Node(host.machine, "docker-host", 1, self._addresses(known).get(host.machine)),
+            node=Node(host.machine, "docker-host", 1, self._addresses(records).get(host.machine)),
             cloud=self.cloud,
             connections=self.connections,
             artifacts=self.artifacts,
@@ -322,31 +322,33 @@ class EnvironmentContext:
 
     def layout(self, cluster: KubernetesCluster) -> Layout:
         """The declared machines with their addresses, and surplus machines."""
-        known = {record.name: self._present(record) for record in self.store.machines.list(self.name)}
-        addresses = self._addresses(known)
-        wanted = tuple(
+        records = {record.name: self._with_current_address(record) for record in self.store.machines.list(self.name)}
+        addresses = self._addresses(records)
+        desired = tuple(
             Node(entry.name, entry.role, entry.index, addresses.get(entry.name), entry.pool)
             for entry in machine_names(cluster)
         )
-        names = {node.name for node in wanted}
-        surplus = [record for record in known.values() if record.component == cluster.name and record.name not in names]
+        names = {node.name for node in desired}
+        surplus = [
+            record for record in records.values() if record.component == cluster.name and record.name not in names
+        ]
         surplus.sort(key=lambda record: (record.role, record.index), reverse=True)
         leaving = tuple(Node(record.name, record.role, record.index, record.address) for record in surplus)
-        return Layout(wanted, leaving)
+        return Layout(desired, leaving)
 
-    def _addresses(self, known: dict[str, MachineRecord]) -> dict[str, str]:
+    def _addresses(self, records: dict[str, MachineRecord]) -> dict[str, str]:
         """Known addresses; if this program assigns them, also those of future machines."""
-        taken = {record.name: record.address for record in known.values() if record.address}
+        addresses = {record.name: record.address for record in records.values() if record.address}
         if self.cloud.keeps_machines:
-            taken = {name: address for name, address in taken.items() if name not in self.assumed_gone}
+            addresses = {name: address for name, address in addresses.items() if name not in self.assumed_gone}
         subnet = self.environment.provider.assigned_subnet
         if subnet is None:
-            return taken
+            return addresses
         names = [name for names in declared_machines(self.environment).values() for name in names]
-        return assign_addresses([*taken, *(name for name in names if name not in taken)], taken, subnet)
+        return assign_addresses([*addresses, *(name for name in names if name not in addresses)], addresses, subnet)
 
     def _identity(self, component: MachineOwner, node: Node) -> MachineRecord:
-        known = self.store.machines.get(self.name, node.name)
+        record = self.store.machines.get(self.name, node.name)
         machine = self.machines.get(node.name)
         return MachineRecord(
             environment=self.name,
@@ -354,10 +356,10 @@ class EnvironmentContext:
             name=node.name,
             role=node.role,
             index=node.index,
-            generation=known.generation if known else 1,
+            generation=record.generation if record else 1,
             address=node.address,
             host_key=self.machine_access.pinned(
-                node.name, machine.id if machine else None, known.host_key if known else None
+                node.name, machine.id if machine else None, record.host_key if record else None
             ),
         )
 
@@ -369,10 +371,10 @@ class EnvironmentContext:
         self.ownership.require_ownership(spec.component, spec.name, host.name, facts)
         return facts
 
-    async def _meet(self, context: MachineContext, nodes: Sequence[Node]) -> None:
+    async def _gather_facts(self, context: MachineContext, nodes: Sequence[Node]) -> None:
         """Gather the facts of all existing machines; one that does not answer is skipped."""
 
-        async def one(node: Node) -> None:
+        async def gather_from(node: Node) -> None:
             try:
                 async with asyncio.timeout(15):
                     facts = await gather_host(await context.connect(node))
@@ -382,4 +384,4 @@ class EnvironmentContext:
             self.facts[node.name] = facts
             context.record_facts(node, facts)
 
-        await asyncio.gather(*(one(node) for node in nodes if context.exists(node)))
+        await asyncio.gather(*(gather_from(node) for node in nodes if context.exists(node)))

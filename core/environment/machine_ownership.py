@@ -20,30 +20,30 @@ from core.support.errors import Refusal, Trouble
 
 
 def foreign_owners(context: EnvironmentContext) -> dict[str, str]:
-    """Whose the machines are that are not ours, of those that were met, by the name that a person calls each by."""
+    """The owner of each reachable machine that is not this environment's, by the machine's display name."""
     return {
-        part.display_name(node): whose
-        for part, nodes in context.components_with_nodes()
+        component.display_name(node): owner
+        for component, nodes in context.components_with_nodes()
         for node in nodes
-        if node.name in context.facts and part.display_name(node) not in context.ownership.taken
-        if (whose := context.ownership.owner(part.component, node.name, context.facts[node.name]))
+        if node.name in context.facts and component.display_name(node) not in context.ownership.taken
+        if (owner := context.ownership.owner(component.component, node.name, context.facts[node.name]))
     }
 
 
-def refuse_foreign_machines(context: EnvironmentContext, further: Mapping[str, str] | None = None) -> None:
-    """Refuse machines of others; `further` are owners of hosts that would become machines.
+def refuse_foreign_machines(context: EnvironmentContext, candidate_owners: Mapping[str, str] | None = None) -> None:
+    """Refuse machines of others; `candidate_owners` are owners of hosts that would become machines.
 
     Raises:
-        AlreadyOwned: with the two ways on.
+        AlreadyOwned: with both ways to proceed.
     """
-    if found := foreign_owners(context) | dict(further or {}):
+    if owners := foreign_owners(context) | dict(candidate_owners or {}):
         # With the names given before, so that the whole command can be copied.
-        words = " ".join(f"--take-over {name}" for name in [*sorted(context.ownership.taken), *found])
-        take = f"take over by name, which ends whatever else runs there: `gondolier deploy {context.name} {words}`"
-        if all(whose.endswith(OF_THIS_HOME) for whose in found.values()):
-            raise AlreadyOwned(found, fix=take)
-        bring = "bring its keys (`gondolier export ENVIRONMENT FILE` there, `gondolier import FILE` here)"
-        raise AlreadyOwned(found, fix=f"{bring}, or {take}")
+        flags = " ".join(f"--take-over {name}" for name in [*sorted(context.ownership.taken), *owners])
+        take_over = f"take over by name, which ends whatever else runs there: `gondolier deploy {context.name} {flags}`"
+        if all(owner.endswith(OF_THIS_HOME) for owner in owners.values()):
+            raise AlreadyOwned(owners, fix=take_over)
+        import_keys = "bring its keys (`gondolier export ENVIRONMENT FILE` there, `gondolier import FILE` here)"
+        raise AlreadyOwned(owners, fix=f"{import_keys}, or {take_over}")
 
 
 async def claim_machines(context: EnvironmentContext, report: Report) -> None:
@@ -51,47 +51,49 @@ async def claim_machines(context: EnvironmentContext, report: Report) -> None:
 
     Raises:
         AlreadyOwned: machines are somebody else's by now.
-        Trouble: machines cannot be entered; those that can are marked.
+        Trouble: some machines are unreachable; the others are marked.
     """
     await refuse_unusable_keys(context.environment)
     await context.observe()
     refuse_foreign_machines(context)
-    for part, nodes in context.components_with_nodes():
+    for component, nodes in context.components_with_nodes():
         for node in nodes:
             if facts := context.facts.get(node.name):
-                await context.ownership.claim(await part.connect(node), part.component, node.name, facts, report)
+                await context.ownership.claim(
+                    await component.connect(node), component.component, node.name, facts, report
+                )
     await adopt_encryption_keys(context, report)
     try:
         refuse_newer_authorities(context)
     except Refusal as refusal:
         report(str(refusal), "warning")
-    if silent := sorted(context.machines.keys() - context.facts.keys()):
-        raise Trouble(f"no login on {', '.join(silent)}")
+    if unreachable := sorted(context.machines.keys() - context.facts.keys()):
+        raise Trouble(f"cannot log in to {', '.join(unreachable)}")
 
 
 def reclaim_machines(context: EnvironmentContext) -> None:
     """Take over the observed machines that are this environment's, whichever home has had it since."""
     names = {
-        part.display_name(node)
-        for part, nodes in context.components_with_nodes()
+        component.display_name(node)
+        for component, nodes in context.components_with_nodes()
         for node in nodes
         if (facts := context.facts.get(node.name))
-        if is_same_machine(context.ownership.own_mark(part.component, node.name), facts)
+        if is_same_machine(context.ownership.own_mark(component.component, node.name), facts)
     }
     context.ownership = replace(context.ownership, taken=context.ownership.taken | names)
 
 
 def raise_import_count(context: EnvironmentContext) -> None:
-    """Come after the homes that machines are taken back from, so that the next run needs no names for them."""
+    """Outrank the homes that machines are reclaimed from, so that the next run needs no `--take-over`."""
     marks = (read_mark(facts.mark) for facts in context.facts.values())
     home, values = home_identity(context.store.home), context.store.values
-    terms = [mark.term + 1 for mark in marks if mark and mark.home != home]
-    if context.ownership.taken and terms:
-        values.set(context.name, "", IMPORT_COUNT, max(*terms, values.get(context.name, "", IMPORT_COUNT, 0)))
+    counts = [mark.term + 1 for mark in marks if mark and mark.home != home]
+    if context.ownership.taken and counts:
+        values.set(context.name, "", IMPORT_COUNT, max(*counts, values.get(context.name, "", IMPORT_COUNT, 0)))
 
 
 async def adopt_encryption_keys(context: EnvironmentContext, report: Report) -> None:
-    """Take into the home what keys the observed control planes have got since the file that it comes from."""
+    """Copy to the home the keys that the observed control planes have got since it was exported."""
     for cluster in context.clusters.values():
         await adopt_keys(cluster, report)
 
@@ -101,20 +103,22 @@ def refuse_newer_authorities(context: EnvironmentContext) -> None:
     for cluster in context.clusters.values():
         facts = {cluster.display_name(node): context.facts.get(node.name) for node in cluster.blueprint.layout.nodes}
         newer = [
-            name for name, told in facts.items() if told and has_newer_authority(cluster.blueprint.pki, told.authority)
+            name
+            for name, host_facts in facts.items()
+            if host_facts and has_newer_authority(cluster.blueprint.pki, host_facts.authority)
         ]
-        if left := set(newer) - context.ownership.taken:
-            words = " ".join(f"--take-over {name}" for name in sorted({*context.ownership.taken, *left}))
+        if unconfirmed := set(newer) - context.ownership.taken:
+            flags = " ".join(f"--take-over {name}" for name in sorted({*context.ownership.taken, *unconfirmed}))
             raise Refusal(
                 f"the machines of cluster {cluster.name} have newer authorities than this home",
                 where=context.name,
                 fix="use the home that rotated them, or a file that it wrote since. If there is none, "
-                f"`gondolier deploy {context.name} {words}` puts the old ones back; then rotate them again",
+                f"`gondolier deploy {context.name} {flags}` puts the old ones back; then rotate them again",
             )
 
 
 async def current_owner(context: EnvironmentContext, component: str, name: str) -> str | None:
-    """Whose a machine of our records is by now, as it says itself: empty for ours, None where it says nothing."""
+    """The owner in a recorded machine's mark: empty for this environment, None if it cannot be read."""
     machine = context.machines.get(name)
     if machine is None or machine.status != "running":
         return None
@@ -130,15 +134,15 @@ async def refuse_destruction(context: EnvironmentContext) -> None:
     """
     await context.find_machines()
     records = [record for record in context.store.machines.list(context.name) if record.name in context.machines]
-    found = await asyncio.gather(*(current_owner(context, record.component, record.name) for record in records))
-    others = {record.name: whose for record, whose in zip(records, found, strict=True) if whose}
+    owners = await asyncio.gather(*(current_owner(context, record.component, record.name) for record in records))
+    foreign = {record.name: owner for record, owner in zip(records, owners, strict=True) if owner}
     fix = f"`gondolier abandon {context.name}` forgets the environment here and leaves its machines"
-    if others and (len(others) == len(records) or not context.cloud.keeps_machines):
-        raise AlreadyOwned(others, fix=fix)
-    unsure = records and "" not in found and not context.cloud.keeps_machines
+    if foreign and (len(foreign) == len(records) or not context.cloud.keeps_machines):
+        raise AlreadyOwned(foreign, fix=fix)
+    unsure = records and "" not in owners and not context.cloud.keeps_machines
     if unsure and context.store.values.get(context.name, "", EXPORTED):
-        what = "it was exported, and no machine confirms that this home still owns it"
-        raise Refusal(what, where=context.name, fix=f"start one of them and try again; or {fix}")
+        message = "it was exported, and no machine confirms that this home still owns it"
+        raise Refusal(message, where=context.name, fix=f"start one of them and try again; or {fix}")
 
 
 def refuse_displaced_nodes(context: EnvironmentContext) -> None:

@@ -1,4 +1,4 @@
-"""Regular care of an environment: what a timer does, without questions and without changes to the document."""
+"""Scheduled maintenance of an environment: unattended, and without changes to the document."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from core.support.errors import Trouble
 
 @dataclass(frozen=True, slots=True)
 class JobResult:
-    """The result of one job, as a sentence; `succeeded` is false if somebody has to look after it."""
+    """The result of one job, as a message; one that has not `succeeded` needs attention."""
 
     component: str
     text: str
@@ -31,14 +31,14 @@ class JobResult:
 
 
 async def renewal_due(context: ClusterContext) -> bool:
-    """Whether a certificate that a deployment renews has expired or ends soon, here or on a machine."""
-    found = await observe_certificates(context)
-    return any(expires_soon(one, time.time()) for one in found if not one.authority)
+    """Whether a certificate that a deployment renews has expired or expires soon, here or on a machine."""
+    certificates = await observe_certificates(context)
+    return any(expires_soon(certificate, time.time()) for certificate in certificates if not certificate.authority)
 
 
 @dataclass(slots=True)
 class Jobs:
-    """The jobs of one maintenance, each with a line in the report; `failed` are the sentences of those that failed.
+    """The jobs of one maintenance, each with a line in the report; `failed` are the messages of those that failed.
 
     `snapshots` are those that were taken so far.
     """
@@ -53,18 +53,18 @@ class Jobs:
         """Take a snapshot of each cluster; with `retry_later`, return those that gave none instead of failing."""
         unsaved = []
         for name in clusters:
-            done = await _attempt(name, self._snapshot(self.context.clusters[name]))
-            if retry_later and not done.succeeded:
-                self.printer.line(name, "", "warning", f"no snapshot of etcd before the renewal: {done.text}")
+            outcome = await _attempt(name, self._snapshot(self.context.clusters[name]))
+            if retry_later and not outcome.succeeded:
+                self.printer.line(name, "", "warning", f"no snapshot of etcd before the renewal: {outcome.text}")
                 unsaved.append(name)
             else:
-                self.record(done)
+                self.record(outcome)
         return unsaved
 
     async def check_clusters(self, *, may_change: bool) -> None:
-        """Check the certificates of each cluster, and if `may_change` it is allowed, look after its etcd."""
+        """Check the certificates of each cluster and, with `may_change`, defragment its etcd."""
         for cluster in self.context.clusters.values():
-            await self.run(cluster.name, _certificates(cluster))
+            await self.run(cluster.name, _check_certificates(cluster))
             if may_change:
                 await self.run(cluster.name, defragment_etcd(cluster))
             else:
@@ -73,13 +73,13 @@ class Jobs:
                 )
 
     async def run(self, component: str, job: Awaitable[str]) -> None:
-        """Do a job, which returns its sentence or raises."""
+        """Run a job, which returns its message or raises."""
         self.record(await _attempt(component, job))
 
-    def record(self, done: JobResult) -> None:
+    def record(self, outcome: JobResult) -> None:
         """Report the result of a job."""
-        self.printer.line(done.component, "", "info" if done.succeeded else "error", done.text)
-        self.failed.extend([] if done.succeeded else [done.text])
+        self.printer.line(outcome.component, "", "info" if outcome.succeeded else "error", outcome.text)
+        self.failed.extend([] if outcome.succeeded else [outcome.text])
 
     def report(self, text: str, level: Level = "info") -> None:
         """Report what a job is doing."""
@@ -94,12 +94,12 @@ class Jobs:
             if level != "info":
                 self.printer.line(cluster.name, "", level, text)
 
-        taken = await take_snapshot(cluster, warn)
-        self.snapshots.append(taken)
+        snapshot = await take_snapshot(cluster, warn)
+        self.snapshots.append(snapshot)
         awaited = restore.snapshot if (restore := pending_restore(cluster)) else ""
         removed = prune_snapshots(cluster, count=self.retention.count, days=self.retention.days, exclude=awaited)
         older = f"; {len(removed)} old {'one' if len(removed) == 1 else 'ones'} deleted" if removed else ""
-        return f"snapshot of etcd: {taken}, {taken.stat().st_size / 1e6:.1f} MB{older}"
+        return f"snapshot of etcd: {snapshot}, {snapshot.stat().st_size / 1e6:.1f} MB{older}"
 
 
 async def _attempt(component: str, job: Awaitable[str]) -> JobResult:
@@ -109,23 +109,27 @@ async def _attempt(component: str, job: Awaitable[str]) -> JobResult:
         return JobResult(component, str(trouble) or "no answer", succeeded=False)
 
 
-async def _certificates(context: ClusterContext) -> str:
-    found, exchanges = await observe_certificates(context), unfinished_rotations(context.blueprint.pki)
-    condition = certificates_condition(found, context.environment, time.time(), exchanges)
+async def _check_certificates(context: ClusterContext) -> str:
+    certificates, rotations = await observe_certificates(context), unfinished_rotations(context.blueprint.pki)
+    condition = certificates_condition(certificates, context.environment, time.time(), rotations)
     if condition.reason != "Valid":
         raise Trouble(condition.message)
     return f"certificates: {condition.message}"
 
 
 def health_result(status: EnvironmentStatus) -> JobResult:
-    """The result of a look at all conditions."""
-    found = [(part.name, one) for part in status.components for one in _own_conditions(part)]
-    broken = [f"{name}: {one.type}: {one.message}" for name, one in found if one.status != "True"]
+    """The result of checking all conditions."""
+    conditions = [
+        (component.name, condition) for component in status.components for condition in _own_conditions(component)
+    ]
+    broken = [
+        f"{name}: {condition.type}: {condition.message}" for name, condition in conditions if condition.status != "True"
+    ]
     if status.trouble or broken:
         return JobResult("", "; ".join(filter(None, [status.trouble, *broken])), succeeded=False)
-    return JobResult("", f"conditions: all {len(found)} hold")
+    return JobResult("", f"conditions: all {len(conditions)} hold")
 
 
 def _own_conditions(component: ComponentStatus) -> Sequence[ConditionStatus]:
     """The conditions without `Ready`, if that only summarizes the others."""
-    return [one for one in component.conditions if one.type != "Ready"] or component.conditions
+    return [condition for condition in component.conditions if condition.type != "Ready"] or component.conditions

@@ -16,7 +16,7 @@ _PRUNING = frozenset({"remove", "removed", "apply", "claims", *(addon.name for a
 
 @dataclass(frozen=True, slots=True)
 class AsInstalled:
-    """What such a deployment may do beside bringing certificates, keys and settings to the machines of clusters.
+    """What such a deployment may do besides updating certificates, keys and settings on the clusters' machines.
 
     With `rebuild`, machines that are gone are created again, and Docker hosts, pods and manifests are deployed.
     """
@@ -30,9 +30,9 @@ def is_usable(machine: CloudMachine | None) -> bool:
 
 
 def restrict_steps(environment: str, steps: Sequence[Step], missing: Collection[str]) -> list[Step]:
-    """The steps, of which none creates one of the `missing` machines, prunes anything or has losses."""
+    """The steps, changed so that none creates a `missing` machine, prunes anything or loses data."""
     return [
-        _sparing(environment, step) if step.phase != "create" else _creating(environment, step, missing)
+        _without_removal(environment, step) if step.phase != "create" else _without_creation(environment, step, missing)
         for step in steps
     ]
 
@@ -46,7 +46,7 @@ def missing_machines(environment: str, names: Collection[str]) -> Refusal:
     )
 
 
-def _creating(environment: str, step: Step, missing: Collection[str]) -> Step:
+def _without_creation(environment: str, step: Step, missing: Collection[str]) -> Step:
     """What was on a machine that is gone is lost already, so creating it has no losses."""
 
     async def refuse() -> Sequence[Change]:
@@ -55,23 +55,23 @@ def _creating(environment: str, step: Step, missing: Collection[str]) -> Step:
     return replace(step, probe=refuse if step.target in missing else step.probe, losses=None)
 
 
-def _sparing(environment: str, step: Step) -> Step:
-    """The step, which only says so if it would remove or lose something."""
+def _without_removal(environment: str, step: Step) -> Step:
+    """The step, changed to warn instead of removing or losing anything."""
     if step.losses is None and step.phase not in _PRUNING:
         return step
-    told = False
+    warned = False
 
     async def probe() -> Sequence[Change]:
-        changes = () if told else await step.probe()
-        spared = await _spared(step, changes) if changes else []
-        return [Change("run", _WARNING, after=", ".join(spared))] if spared else changes
+        changes = () if warned else await step.probe()
+        skipped = await _would_remove(step, changes) if changes else []
+        return [Change("run", _WARNING, after=", ".join(skipped))] if skipped else changes
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        nonlocal told
+        nonlocal warned
         if changes[0].subject != _WARNING:
             await step.apply(changes, report)
             return
-        told = True
+        warned = True
         report(f"left to `gondolier deploy {environment}`: {step.title} (removes {changes[0].after})", "warning")
 
     return replace(step, probe=probe, apply=apply, losses=None)
@@ -80,6 +80,6 @@ def _sparing(environment: str, step: Step) -> Step:
 _WARNING = "warning about what is left to a deployment"
 
 
-async def _spared(step: Step, changes: Sequence[Change]) -> list[str]:
+async def _would_remove(step: Step, changes: Sequence[Change]) -> list[str]:
     deleted = [change.subject for change in changes if change.action == "delete" and step.phase in _PRUNING]
     return deleted or [loss.name for loss in (await step.losses() if step.losses else ())]

@@ -1,4 +1,4 @@
-"""The runs that renew certificates and exchange keys; their context keeps the environment as it is installed."""
+"""The runs that renew certificates and rotate keys; their context keeps the environment as it is installed."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from core.environment.restricted_deployment import missing_machines
 
 
 async def renewal(context: EnvironmentContext) -> Run:
-    """Renew the certificates that are due. Raises `Refusal` if something stands in the way."""
+    """Renew the certificates that are due. Raises `Refusal` if a preflight check fails."""
 
     async def stage(report: Report) -> Graph:
         return await deployment_graph(context)
@@ -42,8 +42,8 @@ def _order(context: EnvironmentContext, action: str) -> Order:
     return Order(context.name, action, record.document or "", base=record.version)
 
 
-def rotation(context: EnvironmentContext, what: str, clusters: Sequence[str]) -> Run:
-    """Exchange keys of some clusters, or finish an exchange that was interrupted.
+def rotation(context: EnvironmentContext, kind: str, clusters: Sequence[str]) -> Run:
+    """Rotate keys of some clusters, or finish an interrupted rotation.
 
     Each phase is a deployment of the clusters, and the next one begins only when it has reached every machine.
     """
@@ -53,7 +53,7 @@ def rotation(context: EnvironmentContext, what: str, clusters: Sequence[str]) ->
             if change is begin:
                 await adopt_encryption_keys(context, report)
             for cluster in clusters:
-                change(ROTATIONS[what](Pki(context.cluster_keys(cluster))))
+                change(ROTATIONS[kind](Pki(context.cluster_keys(cluster))))
             report(text)
             return await deployment_graph(context)
 
@@ -67,10 +67,10 @@ def rotation(context: EnvironmentContext, what: str, clusters: Sequence[str]) ->
         return Graph.of([snapshot_step(context.clusters[name]) for name in clusters])
 
     stages = [
-        phase(begin, f"{what}: the new ones are accepted beside the old ones"),
-        phase(activate, f"{what}: the new ones are used, the old ones still accepted"),
-        *([secrets] if what == "encryption-key" else []),
-        phase(finish, f"{what}: the old ones are accepted no longer"),
-        *([snapshots] if what == "encryption-key" else []),
+        phase(begin, f"{kind}: the new ones are accepted beside the old ones"),
+        phase(activate, f"{kind}: the new ones are used, the old ones still accepted"),
+        *([secrets] if kind == "encryption-key" else []),
+        phase(finish, f"{kind}: the old ones are no longer accepted"),
+        *([snapshots] if kind == "encryption-key" else []),
     ]
-    return Run(context.store, _order(context, f"rotate-{what}"), stages)
+    return Run(context.store, _order(context, f"rotate-{kind}"), stages)

@@ -36,8 +36,8 @@ Scaled = Callable[[Environment, str], Environment]
 
 
 def _workers(by: int) -> Scaled:
-    def scaled(environment: Environment, place: str) -> Environment:
-        name, _, pool = place.partition("/")
+    def scaled(environment: Environment, target: str) -> Environment:
+        name, _, pool = target.partition("/")
         cluster = next(cluster for cluster in environment.clusters() if cluster.name == name)
         return with_worker_count(environment, name, cluster.sized_group("worker", pool).count + by, pool)
 
@@ -60,12 +60,12 @@ def _replicas(by: int) -> Scaled:
     return scaled
 
 
-def _without_node(environment: Environment, place: str) -> Environment:
-    cluster, _, name = place.partition("/")
+def _without_node(environment: Environment, target: str) -> Environment:
+    cluster, _, name = target.partition("/")
     return without_machine(environment, cluster, name)
 
 
-def _replace_node(environment: Environment, place: str) -> Environment:
+def _replace_node(environment: Environment, target: str) -> Environment:
     """The document stays: the store says which machine must go."""
     return environment
 
@@ -108,18 +108,18 @@ def failed_deployment(store: Store, declared: Environment, draft: Draft, trouble
 
 
 def _stages(context: EnvironmentContext) -> list[Stage]:
-    """One stage, or two for every place whose machine is replaced: the next place only when everything is well."""
+    """One stage, or two for each group of replaced machines; the next group starts only when all is healthy."""
 
-    async def free(report: Report) -> Graph:
+    async def remove_machines(report: Report) -> Graph:
         await context.observe()
         await adopt_encryption_keys(context, report)
         return await replacement_graph(context, replacement_groups(context)[:1])
 
     async def deploy(report: Report) -> Graph:
-        _tell_simulated(context, report)
+        _report_simulated(context, report)
         return await deployment_graph(context)
 
-    return [stage for _ in replacement_groups(context) for stage in (free, deploy)] or [deploy]
+    return [stage for _ in replacement_groups(context) for stage in (remove_machines, deploy)] or [deploy]
 
 
 def scaling(context: EnvironmentContext, record: EnvironmentRecord, action: str) -> Run:
@@ -138,7 +138,7 @@ def destruction(context: EnvironmentContext, document: str, check: Callable[[], 
     """Remove everything of the environment, unless `check` refuses that under the lock."""
 
     async def stage(report: Report) -> Graph:
-        _tell_simulated(context, report)
+        _report_simulated(context, report)
         return await destroy_graph(context)
 
     return Run(context.store, Order(context.name, "destroy", document, deleting=True, prepare=check), [stage])
@@ -150,7 +150,7 @@ def live_action(
     """Run an action on a pod's replicas, or on the containers of a Docker host: of one application, or of all."""
 
     async def stage(report: Report) -> Graph:
-        _tell_simulated(context, report)
+        _report_simulated(context, report)
         return live_graph(context, component, application, action)
 
     return Run(context.store, Order(context.name, action, record.document or "", base=record.version), [stage])
@@ -171,7 +171,7 @@ def live_graph(context: EnvironmentContext, component: str, application: str, ac
     return Graph.of([_once(component, application or component, action, work)])
 
 
-def _tell_simulated(context: EnvironmentContext, report: Report) -> None:
+def _report_simulated(context: EnvironmentContext, report: Report) -> None:
     if context.cloud.simulated:
         report(SIMULATED)
 
@@ -191,14 +191,14 @@ Work = Callable[[Report], Awaitable[None]]
 
 def _once(component: str, target: str, action: str, work: Work) -> Step:
     """A step without a state to probe: it is done when its work returns."""
-    done = False
+    finished = False
 
     async def probe() -> Sequence[Change]:
-        return [] if done else [Change("run", f"{action} of {target}")]
+        return [] if finished else [Change("run", f"{action} of {target}")]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        nonlocal done
+        nonlocal finished
         await work(report)
-        done = True
+        finished = True
 
     return Step(f"{target}/{action}", component, target, action, f"{action} {target}", probe, apply, deadline=600)

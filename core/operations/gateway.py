@@ -10,7 +10,7 @@ from datetime import datetime
 from typing import Any
 
 from core.api.views import GatewayView, PublicationView
-from core.cluster.health.conditions import GATEWAY_STATUS
+from core.cluster.daemons.gateway import STATUS
 from core.machines.ssh.connection import Connection
 from core.operations.haproxy import COMMANDS, HaproxyStatus, parse
 from core.support.errors import Trouble
@@ -26,7 +26,7 @@ async def gateway_view(connection: Connection) -> GatewayView:
     Raises:
         Trouble: the machine does not answer, or its agent has not reported yet.
     """
-    raw, (haproxy, trouble) = await asyncio.gather(connection.read(GATEWAY_STATUS), _haproxy(connection))
+    raw, (haproxy, trouble) = await asyncio.gather(connection.read(STATUS), _haproxy(connection))
     if raw is None:
         raise Trouble("the gateway agent has not reported yet", where=connection.name, fix="deploy the environment")
     return build_view(connection.name, raw, haproxy, trouble, time.time())

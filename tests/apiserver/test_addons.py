@@ -24,7 +24,7 @@ from core.model.document import parse
 from core.providers.cloud_services import SETTINGS, CloudClient
 from core.support.errors import Refusal, Trouble
 from tests.apiserver.servers import running
-from tests.unit.cluster.conftest import MakeContext, head, make_context, quiet, store, worker
+from tests.unit.cluster.conftest import MakeContext, control_plane, make_context, quiet, store, worker
 
 __all__ = ["make_context", "store"]
 
@@ -62,7 +62,7 @@ async def context(make_context: MakeContext, cluster: Cluster) -> AsyncIterator[
     async def api() -> Cluster:
         return cluster
 
-    found = replace(make_context([head(), worker(2)], cloud=Cloud("cinder", "octavia")), api=api)
+    found = replace(make_context([control_plane(), worker(2)], cloud=Cloud("cinder", "octavia")), api=api)
     blueprint = found.blueprint
     blueprint.versions = version_table().versions("1.36")
     blueprint.pki.make_authority("ca", "kubernetes")

@@ -66,7 +66,7 @@ async def test_the_state_of_the_last_member_is_saved_and_restored(tmp_path: Path
         made = await members.run(members.here(restore.command(peer)))
         assert made.status == 0, made.stderr
         (tmp_path / "a").rename(tmp_path / "before")
-        Path(members.here(restore.fresh)).rename(tmp_path / "a")
+        Path(members.here(restore.new_data_directory)).rename(tmp_path / "a")
         await members.begin("a", existing=False)
         header = json.loads(await members.ctl("member list -w json"))["header"]
         assert header["cluster_id"] == restore.cluster_id(peer)

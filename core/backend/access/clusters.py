@@ -11,7 +11,7 @@ import yaml
 from core.backend.records import Records
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.api_server import declared_api_url
-from core.environment.applications.pod_sites import pod_site
+from core.environment.applications.workload_contexts import workload_context
 from core.environment.checks.deployed import requiring_deployment
 from core.environment.context import EnvironmentContext
 from core.kube.client.session import private_kubeconfig
@@ -65,7 +65,7 @@ class Clusters:
                 await context.observe()
                 found = _cluster(context, cluster)
                 with requiring_deployment(cluster):
-                    yield ManagedCluster(pod_site(context, found), context.run_on)
+                    yield ManagedCluster(workload_context(context, found), context.run_on)
 
 
 def _cluster(context: EnvironmentContext, name: str) -> ClusterContext:

@@ -63,7 +63,7 @@ class Restores:
         """What a restore would do, in sentences. Raises the `Refusal` that it would, as far as that can be known."""
         name, backup = source.environment, source.backup
         if backup is not None and self._store.environments.get(name) is None:
-            backup.refuse(self._store, anew=True)
+            backup.refuse(self._store, recreate_machines=True)
             return [
                 f"environment {name} is not here: it is made from the file, with its keys and the state of that time",
                 "machines that it still has elsewhere are taken over and lose what was changed since; "

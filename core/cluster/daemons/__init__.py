@@ -1,4 +1,4 @@
-"""The desired files, flags and units of each daemon on a cluster's machines, and the manifests of its system objects.
+"""The desired files, flags and units of each daemon, and the manifests of a cluster's system objects.
 
-One module for each daemon; the steps that apply them are in `core.cluster.plan`.
+There is one module per daemon; the steps that apply them belong in `core.cluster.plan`.
 """

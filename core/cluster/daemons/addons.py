@@ -1,4 +1,4 @@
-"""The manifests of what workloads expect of a cluster: metrics, storage, ingress, load balancers; no API."""
+"""The manifests of a cluster's add-ons: metrics, storage, ingress and load balancers; no I/O."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 @dataclass(frozen=True, slots=True)
 class Addon:
-    """An add-on; `default_mark` is the annotation that makes one class of its kind the cluster's default.
+    """An add-on; `default_mark` is the annotation that makes its class the cluster's default.
 
-    One that is `of_cloud` exists only with a provider whose cloud serves clusters. `switch` is its field in the
-    document, if that has another name.
+    With `of_cloud`, it needs a provider that offers cloud services. `switch` is its field in the document, if that
+    differs from its name.
     """
 
     name: str
@@ -37,11 +37,11 @@ class Addon:
     of_cloud: bool = False
     switch: str = ""
 
-    def owns(self, thing: Manifest) -> bool:
-        return bool((thing["metadata"].get("labels") or {}).get(ADDON) == self.name)
+    def owns(self, manifest: Manifest) -> bool:
+        return bool((manifest["metadata"].get("labels") or {}).get(ADDON) == self.name)
 
-    def is_default(self, thing: Manifest) -> bool:
-        return bool((thing["metadata"].get("annotations") or {}).get(self.default_mark) == "true")
+    def is_default(self, manifest: Manifest) -> bool:
+        return bool((manifest["metadata"].get("annotations") or {}).get(self.default_mark) == "true")
 
 
 _CSI_HELPERS = (
@@ -62,28 +62,30 @@ ADDONS = (
 def addon_objects(
     addon: Addon, blueprint: Blueprint, *, default: bool = True, cloud: CloudClient | None = None
 ) -> list[Manifest]:
-    """The objects of an add-on: the last one offers it to the cluster, the one before it is its Deployment."""
-    values = _values(blueprint, cloud or CloudClient())
+    """An add-on's objects, ending with its Deployment and then the class or APIService that exposes it."""
+    values = _template_values(blueprint, cloud or CloudClient())
     text = render(f"addon-{addon.name}.yaml.j2", name=f"gondolier-{addon.name}", default=default, **values)
     objects: list[Manifest] = list(yaml.load_all(text, _LOADER))
-    for metadata in (one["metadata"] for one in objects):
+    for metadata in (manifest["metadata"] for manifest in objects):
         metadata["labels"] = metadata.get("labels", {}) | LABELS | {ADDON: addon.name}
     return objects
 
 
-def _values(blueprint: Blueprint, cloud: CloudClient) -> Mapping[str, object]:
-    planes, pair = blueprint.cluster.control_plane, blueprint.pair("metrics-server")
+def _template_values(blueprint: Blueprint, cloud: CloudClient) -> Mapping[str, object]:
+    control_planes, pair = blueprint.cluster.control_plane, blueprint.pair("metrics-server")
     keys = {"ca.crt": blueprint.authority("ca"), "tls.crt": pair.certificate, "tls.key": pair.key}
-    taints = dict.fromkeys([CONTROL_PLANE_TAINT, *(taint_object(taint)["key"] for taint in planes.taints or ())])
-    read_once = (keys["ca.crt"], pair.certificate, *(file.content for file in cloud.files))
+    taints = dict.fromkeys(
+        [CONTROL_PLANE_TAINT, *(taint_object(taint)["key"] for taint in control_planes.taints or ())]
+    )
+    read_at_start = (keys["ca.crt"], pair.certificate, *(file.content for file in cloud.files))
     return {
         "image": blueprint.image,
         "pod_cidr": blueprint.cluster.pod_cidr,
-        "spare": min(2, planes.count),
+        "spare": min(2, control_planes.count),
         "tolerations": [{"key": key, "operator": "Exists"} for key in taints],
         "keys": {name: base64.b64encode(content).decode() for name, content in keys.items()},
         # Their clients read authorities and logins only at start, so new ones must cause a rollout.
-        "digest": hashlib.sha256(b"".join(read_once)).hexdigest(),
+        "digest": hashlib.sha256(b"".join(read_at_start)).hexdigest(),
         "cloud": cloud,
         "cloud_volume": {"name": "cloud", "hostPath": {"path": FOLDER, "type": "Directory"}},
         "cloud_mount": {"name": "cloud", "mountPath": FOLDER, "readOnly": True},

@@ -19,7 +19,7 @@ _AUDIT_POLICY = "/etc/kubernetes/audit-policy.yaml"
 _ADMISSION = "/etc/kubernetes/admission.yaml"
 
 READ_AT_START = (_AUDIT_POLICY, _ADMISSION)
-"""The files that the API server reads only once. It reloads the authentication's by itself within a minute
+"""The files that the API server reads only once. It reloads the authentication file within a minute
 (kubernetes, pkg/kubeapiserver/options/authentication.go, `WatchUntil`)."""
 
 AUDIT_LIMITS = {
@@ -28,14 +28,14 @@ AUDIT_LIMITS = {
     "audit-log-maxage": "30",
     "audit-log-compress": "true",
 }
-"""Megabytes of a file, number and days of the rotated ones."""
+"""The size of a log file in megabytes, and the number and age in days of rotated files."""
 
-_CLUSTER_NAMES = ("system:", "gondolier:")
-"""Prefixes of the names to which the cluster's own rules give rights."""
+_RESERVED_PREFIXES = ("system:", "gondolier:")
+"""Prefixes of the users and groups to which the cluster's own RBAC rules grant access."""
 
 
 def api_flags(api: Api) -> dict[str, str]:
-    """The flags that follow from the document; a cluster with the defaults has no admission configuration."""
+    """The flags derived from the document; a cluster with the defaults has no admission configuration."""
     flags = {"authentication-config": _AUTHENTICATION}
     if api.audit_log:
         flags |= {"audit-policy-file": _AUDIT_POLICY, "audit-log-path": AUDIT_LOG} | AUDIT_LIMITS
@@ -60,7 +60,7 @@ def api_files(api: Api) -> tuple[File, ...]:
 
 
 def declared_api_url(cluster: KubernetesCluster) -> str:
-    """The API's URL at the first name that the document gives it, "" without one."""
+    """The API's URL at the first name that the document declares, or "" if it declares none."""
     names = cluster.api.names
     if not names:
         return ""
@@ -84,11 +84,11 @@ def _issuer(oidc: Oidc) -> dict[str, Any]:
             "username": {"claim": oidc.username_claim, "prefix": oidc.username_prefix},
             "groups": {"claim": oidc.groups_claim, "prefix": oidc.groups_prefix},
         },
-        "userValidationRules": [rule for prefix in _CLUSTER_NAMES for rule in _without(prefix)],
+        "userValidationRules": [rule for prefix in _RESERVED_PREFIXES for rule in _reject_prefix(prefix)],
     }
 
 
-def _without(prefix: str) -> list[dict[str, str]]:
+def _reject_prefix(prefix: str) -> list[dict[str, str]]:
     """Rules that refuse names of the cluster's own users and groups, whatever prefixes the document sets."""
     return [
         {"expression": f"!user.username.startsWith('{prefix}')", "message": f"user names must not begin with {prefix}"},
@@ -105,7 +105,7 @@ def _admission_plugins(api: Api) -> list[dict[str, Any]]:
 
 
 def _pod_security(level: str) -> dict[str, Any]:
-    """The level of namespaces without a label; the cluster's own daemons in kube-system need more rights."""
+    """The default level for unlabelled namespaces; kube-system is exempt, as its daemons need privileges."""
     configuration = {
         "apiVersion": "pod-security.admission.config.k8s.io/v1",
         "kind": "PodSecurityConfiguration",

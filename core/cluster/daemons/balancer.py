@@ -1,7 +1,7 @@
-"""The way to the API from machines without an API server of their own, in clusters with several control planes.
+"""The local API load balancer of workers and gateways, in clusters with several control planes.
 
-Each of these machines has a small HAProxy on its loopback, apart from the gateway's. kubespray does the same
-(roles/kubernetes/node/templates/loadbalancer/haproxy.cfg.j2), but takes up to 30 s to leave a dead server.
+Each of these machines has a small HAProxy on its loopback, separate from the gateway's. kubespray does the same
+(roles/kubernetes/node/templates/loadbalancer/haproxy.cfg.j2), but takes up to 30 s to drop a dead server.
 """
 
 from __future__ import annotations
@@ -29,19 +29,19 @@ def balancer_state(blueprint: Blueprint, node: Node) -> DesiredState:
         secret_file(f"{_FOLDER}/client.pem", pair.certificate + pair.key),
     )
     # A gateway needs the package's own service for the ports that it publishes.
-    own = () if node.role == "gateway" else (Unit("haproxy.service", enabled=False, running=False),)
+    stock_units = () if node.role == "gateway" else (Unit("haproxy.service", enabled=False, running=False),)
     return DesiredState(
         packages=PACKAGES,
         directories=(Directory(_FOLDER, 0o700),),
         files=(unit, *files),
         # A reload keeps the port open, and ends older connections after a few seconds.
-        units=(*own, Unit(_UNIT, reads=(unit.path, *(file.path for file in files)), reload=True)),
+        units=(*stock_units, Unit(_UNIT, reads=(unit.path, *(file.path for file in files)), reload=True)),
     )
 
 
 def without_unneeded_balancer(blueprint: Blueprint, node: Node, state: DesiredState) -> DesiredState:
     """The state of a machine, without a balancer if there is only one API server."""
-    unneeded = node.role != "control-plane" and not blueprint.balanced
+    unneeded = node.role != "control-plane" and not blueprint.has_api_balancer
     return combine([state, _NO_BALANCER]) if unneeded else state
 
 

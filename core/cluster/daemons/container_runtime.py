@@ -23,7 +23,7 @@ _CA = "/etc/containerd/registry-ca.crt"
 def runtime_state(blueprint: Blueprint, node: Node) -> DesiredState:
     """The container runtime of one machine."""
     quirks, cluster = blueprint.quirks_of(node), blueprint.cluster
-    inside = (cluster.pod_cidr, cluster.service_cidr, f".{cluster.dns_domain}", ".svc")
+    cluster_internal = (cluster.pod_cidr, cluster.service_cidr, f".{cluster.dns_domain}", ".svc")
     config = render(
         "containerd.toml.j2",
         pause=blueprint.image("pause"),
@@ -32,7 +32,9 @@ def runtime_state(blueprint: Blueprint, node: Node) -> DesiredState:
     )
     files = (
         File("/etc/containerd/config.toml", config),
-        unit_file("containerd.service", proxy=proxy_settings(cluster.http_proxy, (*inside, *cluster.no_proxy))),
+        unit_file(
+            "containerd.service", proxy=proxy_settings(cluster.http_proxy, (*cluster_internal, *cluster.no_proxy))
+        ),
         File("/etc/crictl.yaml", f"runtime-endpoint: {SOCKET}\nimage-endpoint: {SOCKET}\n".encode()),
         *registry_files(blueprint.cluster),
     )
@@ -80,8 +82,8 @@ def registry_files(cluster: KubernetesCluster) -> tuple[File, ...]:
     authority = f'  ca = "{_CA}"\n'
     files = []
     if registry.mirror:
-        trusted = authority if host and url_matches_host(registry.mirror, host) else ""
-        files.append(_mirror_file(registry.mirror, trusted, registry.mirror_login))
+        ca_line = authority if host and url_matches_host(registry.mirror, host) else ""
+        files.append(_mirror_file(registry.mirror, ca_line, registry.mirror_login))
     if host and registry.ca:
         url = f"https://{host}"
         text = f'server = "{url}"\n\n[host."{url}"]\n{authority}'
@@ -90,11 +92,11 @@ def registry_files(cluster: KubernetesCluster) -> tuple[File, ...]:
     return tuple(files)
 
 
-def _mirror_file(mirror: str, trusted: str, login: MirrorLogin | None) -> File:
+def _mirror_file(mirror: str, ca_line: str, login: MirrorLogin | None) -> File:
     """Source: containerd, docs/hosts.md, "override_path field" and "header fields"."""
     path, text = (
         f"{_CERTS_D}/_default/hosts.toml",
-        f'[host."{mirror}"]\n  capabilities = ["pull", "resolve"]\n{trusted}',
+        f'[host."{mirror}"]\n  capabilities = ["pull", "resolve"]\n{ca_line}',
     )
     if "/v2/" in urlsplit(mirror).path.rstrip("/"):
         text += "  override_path = true\n"

@@ -33,7 +33,7 @@ def control_plane_state(blueprint: Blueprint, node: Node) -> DesiredState:
             *kubeconfigs,
             *api_files(blueprint.cluster.api),
             *_unit_files(blueprint, node),
-            *(drop_in_file("kube-apiserver", setting) for setting in blueprint.spared(node)),
+            *(drop_in_file("kube-apiserver", setting) for setting in blueprint.oom_protection(node)),
         ),
         units=(_api_unit(certificates), *(_client_unit(name) for name in _CLIENTS)),
     )
@@ -60,9 +60,9 @@ def _unit_files(blueprint: Blueprint, node: Node) -> tuple[File, ...]:
         "cluster": blueprint.cluster,
         "pod_cidr": str(blueprint.cluster.pod_cidr),
         "metrics_address": blueprint.metrics_address(node),
-        # Controllers elect a leader, and now and then an API server has a client choose again: one that was restarted
-        # would have none for long (k8s.io/apiserver, pkg/server/options/server_run_options.go, `--goaway-chance`).
-        "several": blueprint.balanced,
+        # Controllers elect a leader, and API servers send an occasional GOAWAY, or a restarted one would get no clients
+        # for a long time (k8s.io/apiserver, pkg/server/options/server_run_options.go, `--goaway-chance`).
+        "several": blueprint.has_api_balancer,
     }
     return tuple(
         unit_file(f"{name}.service", **values, flags=unit_arguments(flags))

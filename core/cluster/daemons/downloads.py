@@ -10,7 +10,7 @@ from core.cluster.spec.blueprint import Blueprint
 from core.machines.artifacts import VersionTable
 
 PACKAGES = frozenset({*system.PACKAGES, *balancer.PACKAGES, *gateway.PACKAGES, *shared_address.PACKAGES})
-"""The packages of all roles, whatever the document chooses."""
+"""The packages of all roles, regardless of the document."""
 
 
 def needed_artifacts(blueprint: Blueprint, table: VersionTable) -> list[tuple[str, str]]:

@@ -25,7 +25,7 @@ _ETCDCTL = (
 )
 LOCAL = "https://127.0.0.1:2379"
 
-_CHECKS = (
+_TUNING = (
     "# A member whose data was damaged, as by a power cut, must not serve it.",
     "Environment=ETCD_FEATURE_GATES=InitialCorruptCheck=true",
     "# Lets the API server answer lists out of its cache.",
@@ -33,7 +33,7 @@ _CHECKS = (
     "# The largest database that etcd suggests, instead of 2 GiB.",
     f"Environment=ETCD_QUOTA_BACKEND_BYTES={8 * 1024**3}",
 )
-"""The first two are kubeadm's (kubernetes, cmd/kubeadm/app/phases/etcd/local.go), the quota that of etcd.io, "System
+"""The first two are kubeadm's (kubernetes, cmd/kubeadm/app/phases/etcd/local.go); the quota is from etcd.io, "System
 limits".
 """
 
@@ -55,7 +55,7 @@ def etcd_state(blueprint: Blueprint, node: Node) -> DesiredState:
         binaries=tuple(
             Binary(f"/usr/local/bin/{name}", "etcd", version, name) for name in ("etcd", "etcdctl", "etcdutl")
         ),
-        files=(*files, drop_in_file("etcd", *_CHECKS, *blueprint.spared(node))),
+        files=(*files, drop_in_file("etcd", *_TUNING, *blueprint.oom_protection(node))),
         units=(Unit("etcd.service", reads=(*reads, "/usr/local/bin/etcd")),),
     )
     return blueprint.versioned(state)
@@ -88,12 +88,12 @@ def peer_url(blueprint: Blueprint, node: Node) -> str:
 async def etcdctl(connection: Connection, arguments: str, *, endpoints: str = LOCAL, seconds: int = 8) -> str:
     """Run etcdctl on a voter. Raises `Transient` with etcd's error message if it fails."""
     command = _ETCDCTL.format(endpoints=endpoints, seconds=seconds) + arguments
-    done = await connection.run(command, check=False, timeout=seconds + 12)
-    if done.status:
+    completed = await connection.run(command, check=False, timeout=seconds + 12)
+    if completed.status:
         raise Transient(
-            f"etcdctl {arguments.split(' -', maxsplit=1)[0]}: {_last_line(done.stderr)}", where=connection.name
+            f"etcdctl {arguments.split(' -', maxsplit=1)[0]}: {_last_line(completed.stderr)}", where=connection.name
         )
-    return done.stdout
+    return completed.stdout
 
 
 async def list_members(connection: Connection) -> tuple[Member, ...]:
@@ -102,12 +102,12 @@ async def list_members(connection: Connection) -> tuple[Member, ...]:
     Raises:
         Transient: etcd does not answer there, or has no quorum.
     """
-    listed = await _fetch_members(connection)
-    urls = _voting_urls(listed)
+    entries = await _fetch_members(connection)
+    urls = _voting_urls(entries)
     healthy, states = await asyncio.gather(
         _healthy_endpoints(connection, urls), _query_endpoints(connection, urls, "status")
     )
-    return tuple(_parse_member(entry, healthy, states) for entry in listed)
+    return tuple(_parse_member(entry, healthy, states) for entry in entries)
 
 
 async def find_member_at(connection: Connection, peer: str) -> Member | None:
@@ -116,30 +116,30 @@ async def find_member_at(connection: Connection, peer: str) -> Member | None:
     Raises:
         Transient: etcd does not answer there, or has no quorum.
     """
-    listed = [entry for entry in await _fetch_members(connection) if entry["peerURLs"][0] == peer]
-    healthy = await _healthy_endpoints(connection, _voting_urls(listed))
-    return next((_parse_member(entry, healthy, ()) for entry in listed), None)
+    entries = [entry for entry in await _fetch_members(connection) if entry["peerURLs"][0] == peer]
+    healthy = await _healthy_endpoints(connection, _voting_urls(entries))
+    return next((_parse_member(entry, healthy, ()) for entry in entries), None)
 
 
 async def _fetch_members(connection: Connection) -> list[dict[str, Any]]:
-    found: list[dict[str, Any]] = json.loads(await etcdctl(connection, "member list -w json"))["members"]
-    return found
+    entries: list[dict[str, Any]] = json.loads(await etcdctl(connection, "member list -w json"))["members"]
+    return entries
 
 
-def _voting_urls(listed: Sequence[dict[str, Any]]) -> list[str]:
-    return [url for entry in listed for url in entry.get("clientURLs", [])[:1] if not entry.get("isLearner")]
+def _voting_urls(entries: Sequence[dict[str, Any]]) -> list[str]:
+    return [url for entry in entries for url in entry.get("clientURLs", [])[:1] if not entry.get("isLearner")]
 
 
 async def _healthy_endpoints(connection: Connection, urls: Sequence[str]) -> set[str]:
     return {entry["endpoint"] for entry in await _query_endpoints(connection, urls, "health") if entry.get("health")}
 
 
-async def _query_endpoints(connection: Connection, urls: Sequence[str], what: str) -> list[dict[str, Any]]:
+async def _query_endpoints(connection: Connection, urls: Sequence[str], subcommand: str) -> list[dict[str, Any]]:
     """The answers of `etcdctl endpoint health` or `status`; endpoints that do not answer are left out."""
     if not urls:
         return []
     # A short timeout, so that one dead endpoint does not delay the other answers for long.
-    command = f"{_ETCDCTL.format(endpoints=','.join(urls), seconds=3)}endpoint {what} -w json"
+    command = f"{_ETCDCTL.format(endpoints=','.join(urls), seconds=3)}endpoint {subcommand} -w json"
     return _json_list((await connection.run(command, check=False, timeout=25)).stdout)
 
 
@@ -165,17 +165,17 @@ def _json_list(text: str) -> list[dict[str, Any]]:
     # If an endpoint is down, etcdctl prints the JSON on the first line and errors after it.
     for line in text.splitlines():
         if line.startswith("["):
-            found: list[dict[str, Any]] = json.loads(line)
-            return found
+            entries: list[dict[str, Any]] = json.loads(line)
+            return entries
     return []
 
 
-def find_member(known: Sequence[Member], peer: str) -> Member | None:
+def find_member(members: Sequence[Member], peer: str) -> Member | None:
     """The member with exactly this peer URL, or None."""
-    return next((member for member in known if member.peer == peer), None)
+    return next((member for member in members if member.peer == peer), None)
 
 
-def leader_endpoint(known: Sequence[Member]) -> str:
+def leader_endpoint(members: Sequence[Member]) -> str:
     """The leader's client URL.
 
     With access control on, only the leader can promote: requests forwarded by another member carry no user.
@@ -183,7 +183,7 @@ def leader_endpoint(known: Sequence[Member]) -> str:
     Raises:
         Transient: etcd has no leader at the moment.
     """
-    leader = next((member for member in known if member.leader), None)
+    leader = next((member for member in members if member.leader), None)
     if leader is None:
         raise Transient("etcd has no leader at the moment")
     return leader.peer.replace(":2380", ":2379")
@@ -191,8 +191,8 @@ def leader_endpoint(known: Sequence[Member]) -> str:
 
 async def has_data(connection: Connection) -> bool:
     """Whether the machine has an etcd data directory."""
-    done = await connection.run(f"test -d {DATA}/member", check=False)
-    return done.status == 0
+    completed = await connection.run(f"test -d {DATA}/member", check=False)
+    return completed.status == 0
 
 
 def _last_line(text: str) -> str:

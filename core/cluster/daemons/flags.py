@@ -1,4 +1,4 @@
-"""The flags of a control plane's daemons that follow from a document, as their units contain them."""
+"""The flags of the control plane's daemons that derive from the document, quoted for their units."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ pkg/controller/apis/config/v1alpha1), and in a new cluster it first creates a se
 
 
 def control_plane_flags(cluster: KubernetesCluster) -> dict[str, dict[str, str]]:
-    """By program: what is added to the flags that every cluster has; those of the document come last and win."""
+    """Each program's flags beyond those that every cluster has; the document's come last and win."""
     daemons = cluster.daemons
     gates = ",".join(f"{name}={str(on).lower()}" for name, on in daemons.feature_gates.items())
     common = {"feature-gates": gates} if gates else {}
@@ -28,11 +28,11 @@ def control_plane_flags(cluster: KubernetesCluster) -> dict[str, dict[str, str]]
 
 
 def unit_arguments(flags: Mapping[str, str]) -> tuple[str, ...]:
-    """Each flag with its value as one word of ExecStart."""
-    return tuple(_word(f"--{name}={value}") for name, value in flags.items())
+    """Each flag with its value, as one argument of ExecStart."""
+    return tuple(_quote(f"--{name}={value}") for name, value in flags.items())
 
 
-def _word(text: str) -> str:
+def _quote(text: str) -> str:
     """Quote a word where systemd would split or expand it (systemd.service, "Command lines")."""
     if _PLAIN.fullmatch(text):
         return text

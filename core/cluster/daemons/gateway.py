@@ -19,7 +19,7 @@ CONFIGURATION = "/etc/gondolier/gateway.json"
 STATUS = "/var/lib/gondolier-gateway/status.json"
 """The agent's status file: `updated`, `api`, `services`, `reloads`, `last_reload`, `errors`."""
 
-_PARTS = Path(__file__).parents[1] / "agent"
+_AGENT_SOURCE = Path(__file__).parents[1] / "agent"
 _PACKAGE = "/usr/local/lib/gondolier/gondolier_gateway"
 _KEYS = "/etc/gondolier/pki"
 _UNIT = "/etc/systemd/system/gondolier-gateway.service"
@@ -47,7 +47,7 @@ RESERVED_PORTS: dict[str, str] = {
 """Gateway ports that no Service can use, and what uses them; without a protocol, TCP and UDP are reserved."""
 
 PACKAGES = ("haproxy", "nftables", "conntrack", "python3", "procps")
-"""What a gateway needs of its distribution."""
+"""The distribution's packages that a gateway needs."""
 
 
 def gateway_state(
@@ -75,8 +75,8 @@ def gateway_state(
             File(f"{_KEYS}/ca.crt", authority),
             File(f"{_KEYS}/gateway.crt", certificate),
             File(f"{_KEYS}/gateway.key", key, 0o600, secret=True),
-            File(_UNIT, _part("gondolier-gateway.service")),
-            File(_DROP_IN, _part("haproxy.conf")),
+            File(_UNIT, _agent_file("gondolier-gateway.service")),
+            File(_DROP_IN, _agent_file("haproxy.conf")),
         ),
         units=(
             # The certificate is read again for every connection, so a new one needs no restart.
@@ -89,9 +89,9 @@ def gateway_state(
 @cache
 def agent_files() -> tuple[File, ...]:
     """The agent's program on a gateway."""
-    modules = sorted((_PARTS / "gondolier_gateway").glob("*.py"))
+    modules = sorted((_AGENT_SOURCE / "gondolier_gateway").glob("*.py"))
     package = (File(f"{_PACKAGE}/{module.name}", module.read_bytes()) for module in modules)
-    return *package, File(AGENT, _part("gateway.py"), 0o755)
+    return *package, File(AGENT, _agent_file("gateway.py"), 0o755)
 
 
 def gateway_rbac() -> list[dict[str, Any]]:
@@ -143,5 +143,5 @@ def _configuration(node: str, server: str, reserved: list[str]) -> dict[str, Any
     }
 
 
-def _part(name: str) -> bytes:
-    return (_PARTS / name).read_bytes()
+def _agent_file(name: str) -> bytes:
+    return (_AGENT_SOURCE / name).read_bytes()

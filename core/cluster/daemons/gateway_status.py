@@ -28,7 +28,7 @@ class PublishingStatus:
 
 
 def read_publishing_status(haproxy: str, status: bytes | None) -> PublishingStatus:
-    """A gateway's state from that of HAProxy's unit and its agent's status file, None if there is no file yet."""
+    """A gateway's state, from HAProxy's unit state and the agent's status file (None if it is missing)."""
     if haproxy not in RUNNING:
         return PublishingStatus(problem=f"haproxy is {haproxy}")
     if status is None:

@@ -98,7 +98,7 @@ def kubelet_configuration(blueprint: Blueprint, node: Node, quirks: Quirks) -> d
         document["failCgroupV1"] = False
     if quirks.cgroup_root:
         document["cgroupRoot"] = quirks.cgroup_root
-    return document | _chosen(blueprint, blueprint.cluster.daemons.kubelet)
+    return document | _overrides(blueprint, blueprint.cluster.daemons.kubelet)
 
 
 def proxy_configuration(blueprint: Blueprint, node: Node, quirks: Quirks) -> dict[str, Any]:
@@ -119,15 +119,15 @@ def proxy_configuration(blueprint: Blueprint, node: Node, quirks: Quirks) -> dic
             "tcpEstablishedTimeout": "0s",
             "tcpCloseWaitTimeout": "0s",
         }
-    return document | _chosen(blueprint, blueprint.cluster.daemons.kube_proxy)
+    return document | _overrides(blueprint, blueprint.cluster.daemons.kube_proxy)
 
 
-def _chosen(blueprint: Blueprint, settings: Mapping[str, Any]) -> dict[str, Any]:
-    """What the document sets, which replaces defaults."""
+def _overrides(blueprint: Blueprint, settings: Mapping[str, Any]) -> dict[str, Any]:
+    """The document's settings, which override the defaults."""
     gates = blueprint.cluster.daemons.feature_gates
     return {**settings, **({"featureGates": gates} if gates else {})}
 
 
 def _unit(name: str, reads: tuple[str, ...]) -> Unit:
-    own = (f"/etc/systemd/system/{name}.service", f"/usr/local/bin/{name}")
-    return Unit(f"{name}.service", reads=(*own, *reads))
+    unit_and_binary = (f"/etc/systemd/system/{name}.service", f"/usr/local/bin/{name}")
+    return Unit(f"{name}.service", reads=(*unit_and_binary, *reads))

@@ -69,8 +69,8 @@ async def observe_network(connection: Connection) -> NodeNetwork:
     states, _, neighbours = (await connection.run(command, check=False)).stdout.partition("IP address")
     calico, flannel, *_ = [*states.split(), "unknown", "unknown"]
     if flannel == "active":
-        found = await connection.run(f"test -s {_SUBNET}", check=False)
-        return NodeNetwork("" if found.status == 0 else "flanneld has no subnet yet")
+        subnet_test = await connection.run(f"test -s {_SUBNET}", check=False)
+        return NodeNetwork("" if subnet_test.status == 0 else "flanneld has no subnet yet")
     if calico != "active":
         return NodeNetwork(f"calico-node is {calico}")
     return NodeNetwork(await _felix_problem(connection), _tunnel_neighbours(neighbours))
@@ -99,8 +99,8 @@ async def tunnel_addresses(voter: Connection) -> dict[str, str]:
     Raises:
         Transient: etcd does not answer.
     """
-    listed = await etcdctl(voter, f"get --prefix {CALICO_NODES} --print-value-only")
-    nodes = [json.loads(line) for line in listed.splitlines() if line.strip()]
+    output = await etcdctl(voter, f"get --prefix {CALICO_NODES} --print-value-only")
+    nodes = [json.loads(line) for line in output.splitlines() if line.strip()]
     addresses = {node["metadata"]["name"]: node["spec"].get("ipv4VXLANTunnelAddr", "") for node in nodes}
     return {name: address for name, address in addresses.items() if address}
 
@@ -165,7 +165,7 @@ def _calico(blueprint: Blueprint, node: Node) -> DesiredState:
     installer = File(_INSTALLER, TEMPLATES.joinpath("calico-cni-install.sh").read_bytes(), 0o755)
     manager = (File(_UNMANAGED, _UNMANAGED_TEXT),) if quirks.network_manager else ()
     kubeconfig = secret_file(f"{_FOLDER}/cni.kubeconfig", blueprint.kubeconfig("calico-cni", server))
-    own = secret_file(_NODE_KUBECONFIG, blueprint.kubeconfig(f"kubelet-{node.name}", server))
+    node_kubeconfig = secret_file(_NODE_KUBECONFIG, blueprint.kubeconfig(f"kubelet-{node.name}", server))
     state = DesiredState(
         directories=(Directory("/usr/local/lib/gondolier"),),
         binaries=_calicoctl_binary(node, version),
@@ -175,12 +175,14 @@ def _calico(blueprint: Blueprint, node: Node) -> DesiredState:
             *units,
             installer,
             kubeconfig,
-            own,
+            node_kubeconfig,
             _conflist(_calico_plugins(blueprint, node)),
             *manager,
         ),
         units=(
-            Unit("calico-node.service", reads=tuple(file.path for file in (units[0], env, own, *credentials))),
+            Unit(
+                "calico-node.service", reads=tuple(file.path for file in (units[0], env, node_kubeconfig, *credentials))
+            ),
             Unit("calico-cni.service", reads=(units[1].path, installer.path)),
             *(Unit("NetworkManager.service", reads=(file.path,), reload=True) for file in manager),
         ),

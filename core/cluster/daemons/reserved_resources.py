@@ -1,4 +1,4 @@
-"""What a node keeps from pods for etcd and Kubernetes' daemons (kubernetes.io, "Reserve Compute Resources")."""
+"""The resources that a node reserves for etcd and Kubernetes' daemons (kubernetes.io, "Reserve Compute Resources")."""
 
 from __future__ import annotations
 
@@ -6,13 +6,13 @@ from core.cluster.spec.blueprint import Quirks
 from core.cluster.spec.layout import Node
 
 _HALF_GIB = 2**29
-"""Memory counts in steps of this size: another kernel reports a few megabytes more or less."""
+"""Memory is rounded to this size, because each kernel reports a few megabytes more or less."""
 
 Amounts = tuple[int, int]
-"""Thousandths of a processor, and MiB of memory."""
+"""Millicores, and MiB of memory."""
 
 _CONTROL_PLANE: dict[str, Amounts] = {"kubeReserved": (200, 512), "systemReserved": (250, 256)}
-_OTHERS: dict[str, Amounts] = {"kubeReserved": (100, 256), "systemReserved": (250, 256)}
+_OTHER_ROLES: dict[str, Amounts] = {"kubeReserved": (100, 256), "systemReserved": (250, 256)}
 """kubespray's values (roles/kubernetes/node/defaults/main.yml); `systemReserved` is mostly for etcd."""
 
 _SHARED_DISK: dict[str, object] = {
@@ -32,24 +32,24 @@ Unused images are removed at these thresholds, too (kubernetes.io, "Node-pressur
 
 
 def disk_thresholds(quirks: Quirks) -> dict[str, object]:
-    """When pods are evicted from a node on its host's disk: with 100 GB of 1 TB free, the defaults would run none."""
+    """Eviction thresholds for a node on its host's disk: with 100 GB of 1 TB free, the defaults evict every pod."""
     return _SHARED_DISK if quirks.shared_disk else {}
 
 
 def reserved_resources(node: Node, quirks: Quirks) -> dict[str, dict[str, str]]:
     """The kubelet's settings: each at most a tenth of the machine, so that small ones stay usable.
 
-    A node that was set up without them stays so: a restarted kubelet rejects running pods that do not fit any more
+    A node that was set up without them gets none: a restarted kubelet rejects running pods that no longer fit
     (kubernetes, pkg/kubelet/kubelet.go, HandlePodAdditions).
     """
     if quirks.unreserved:
         return {}
-    amounts = _CONTROL_PLANE if node.role == "control-plane" else _OTHERS
+    amounts = _CONTROL_PLANE if node.role == "control-plane" else _OTHER_ROLES
     return {name: _capped(*amount, quirks) for name, amount in amounts.items()}
 
 
-def _capped(processors: int, memory: int, quirks: Quirks) -> dict[str, str]:
+def _capped(millicores: int, memory: int, quirks: Quirks) -> dict[str, str]:
     if quirks.processors and quirks.memory:
-        processors = min(processors, quirks.processors * 100)
+        millicores = min(millicores, quirks.processors * 100)
         memory = min(memory, max(1, quirks.memory // _HALF_GIB) * 51)
-    return {"cpu": f"{processors}m", "memory": f"{memory}Mi"}
+    return {"cpu": f"{millicores}m", "memory": f"{memory}Mi"}

@@ -1,4 +1,4 @@
-"""One address for all gateways, which keepalived moves to one whose HAProxy runs (VRRP)."""
+"""A virtual IP for all gateways, which keepalived moves to one whose HAProxy is running (VRRP)."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _CONFIGURATION = "/etc/gondolier/keepalived.conf"
 
 
 def shared_address_state(blueprint: Blueprint, node: Node) -> DesiredState:
-    """keepalived on one gateway. It names no other one, so gateways come and go without a change here."""
+    """keepalived on one gateway; it lists no peers, so adding or removing a gateway changes nothing here."""
     shared = blueprint.cluster.gateways.address
     if shared is None:
         return DesiredState(absent=(_CONFIGURATION,), units=(Unit(_UNIT, enabled=False, running=False),))

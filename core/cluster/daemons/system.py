@@ -40,5 +40,5 @@ def system_state(blueprint: Blueprint, node: Node) -> DesiredState:
             Directory("/var/lib/gondolier", 0o700),
         ),
         # As in containerd's upstream unit file.
-        files=tuple(drop_in_file("containerd", setting) for setting in blueprint.spared(node)),
+        files=tuple(drop_in_file("containerd", setting) for setting in blueprint.oom_protection(node)),
     )

@@ -40,7 +40,7 @@ def access_objects(blueprint: Blueprint) -> list[Manifest]:
 
 
 def _metrics_objects(blueprint: Blueprint) -> list[Manifest]:
-    """The right to read metrics, for whomever the cluster's users bind to it, and the certificate for those of etcd."""
+    """A role for reading metrics, for users to bind, and the client certificate for etcd's metrics."""
     rules = [
         _rule(["nodes/metrics"], ["get"]),
         _rule(["nodes", "pods"], ["get", "list", "watch"]),
@@ -237,25 +237,25 @@ def _base64(content: bytes) -> str:
     return base64.b64encode(content).decode()
 
 
-def differing_paths(wanted: object, live: object) -> list[str]:
-    """Paths at which the live object differs from the wanted one; its additional fields are ignored.
+def differing_paths(desired: object, live: object) -> list[str]:
+    """Paths at which the live object differs from the desired one; its additional fields are ignored.
 
     Lists must have the same length and equal elements in the same order.
     """
-    return _compare(wanted, live, "")
+    return _compare(desired, live, "")
 
 
-def _compare(wanted: object, live: object, path: str) -> list[str]:
-    if isinstance(wanted, dict) and isinstance(live, dict):
+def _compare(desired: object, live: object, path: str) -> list[str]:
+    if isinstance(desired, dict) and isinstance(live, dict):
         return [
             difference
-            for key, value in wanted.items()
+            for key, value in desired.items()
             for difference in _compare(value, live.get(key), f"{path}.{key}" if path else str(key))
         ]
-    if isinstance(wanted, list) and isinstance(live, list) and len(wanted) == len(live):
+    if isinstance(desired, list) and isinstance(live, list) and len(desired) == len(live):
         return [
             difference
-            for index, (value, other) in enumerate(zip(wanted, live, strict=True))
-            for difference in _compare(value, other, f"{path}[{index}]")
+            for index, (value, live_value) in enumerate(zip(desired, live, strict=True))
+            for difference in _compare(value, live_value, f"{path}[{index}]")
         ]
-    return [] if wanted == live or (wanted == "" and live is None) or (wanted is False and live is None) else [path]
+    return [] if desired == live or (desired == "" and live is None) or (desired is False and live is None) else [path]

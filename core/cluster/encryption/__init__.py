@@ -1,4 +1,4 @@
-"""Encryption of Secrets in etcd: which keys a snapshot or a control plane needs, and re-encryption with a new key.
+"""Encryption of Secrets in etcd: the keys that a snapshot or a control plane needs, and re-encryption.
 
-The keys themselves are in `core.cluster.spec.keyring`.
+Storing the keys belongs in `core.cluster.spec.keyring`.
 """

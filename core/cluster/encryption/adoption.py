@@ -1,4 +1,4 @@
-"""The keys on a cluster's control planes, which a home that was brought back from an old file may not know."""
+"""Adopts encryption keys from the control planes, which a home restored from an old export may lack."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ ENCRYPTION_PATH = f"/etc/kubernetes/pki/{ENCRYPTION}"
 
 
 def with_key_adoption(context: ClusterContext, node: Node, step: Step) -> Step:
-    """A control plane's step, which takes keys into the home before it would remove them from the machine."""
+    """Wrap a control plane's step so that it copies keys to the home before it removes them from the machine."""
 
     def replaces_keys(changes: Sequence[Change]) -> bool:
         return any((change.action, change.subject) == ("update", f"file {ENCRYPTION_PATH}") for change in changes)
 
     async def probe() -> Sequence[Change]:
         changes = await step.probe()
-        keys = await _not_to_remove(context, [await _keys_on(context, node)]) if replaces_keys(changes) else []
+        keys = await _keys_to_preserve(context, [await _keys_on(context, node)]) if replaces_keys(changes) else []
         return [*(Change("create", f"copy of {node.name}'s {key.name} in this home") for key in keys), *changes]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
@@ -39,35 +39,37 @@ def with_key_adoption(context: ClusterContext, node: Node, step: Step) -> Step:
 
 
 async def adopt_keys(context: ClusterContext, report: Report) -> None:
-    """Take the keys of the control planes into the home, as far as it would not give them these."""
+    """Copy to the home the control planes' keys that the next deployment would otherwise remove."""
     await _adopt(context, await keys_on_machines(context), report)
 
 
-async def _adopt(context: ClusterContext, machines: Sequence[Sequence[Key]], report: Report) -> None:
+async def _adopt(context: ClusterContext, keys_by_machine: Sequence[Sequence[Key]], report: Report) -> None:
     keyring = Keyring(context.blueprint.pki.directory)
-    # Without a configuration here, the keys are lost altogether, which the first step of a deployment says.
-    if not keyring.active or not (keys := await _not_to_remove(context, machines)):
+    # Without a configuration here, all keys are lost; the first step of a deployment reports that.
+    if not keyring.active or not (keys := await _keys_to_preserve(context, keys_by_machine)):
         return
-    writer = max((configured[0] for configured in machines if configured), key=lambda key: key.generation)
-    if writer in keys and writer.generation >= keyring.active[0].generation:
-        keyring.configure([writer], [*keyring.borrowed, *chain(*machines)])
+    write_key = max((configured[0] for configured in keys_by_machine if configured), key=lambda key: key.generation)
+    if write_key in keys and write_key.generation >= keyring.active[0].generation:
+        keyring.configure([write_key], [*keyring.borrowed, *chain(*keys_by_machine)])
     else:
         keyring.borrow(keys)
     names = ", ".join(key.name for key in keys)
     report(f"cluster {context.name} has encryption keys that this home lacked, and has now: {names}", "warning")
 
 
-async def _not_to_remove(context: ClusterContext, machines: Sequence[Sequence[Key]]) -> list[Key]:
-    """The keys that the home would take from the machines although it does not know them, or Secrets need them."""
+async def _keys_to_preserve(context: ClusterContext, keys_by_machine: Sequence[Sequence[Key]]) -> list[Key]:
+    """The machines' keys that a deployment would remove although the home lacks them or Secrets need them."""
     keyring = Keyring(context.blueprint.pki.directory)
-    accepted, known, writers = keyring.accepted, keyring.known, [keys[0] for keys in machines if keys]
-    surplus = [key for key in dict.fromkeys(chain(*machines)) if key not in accepted]
-    return [key for key in surplus if key not in known or key in writers or await _is_used(context, key, accepted)]
+    accepted, known_keys, write_keys = keyring.accepted, keyring.known, [keys[0] for keys in keys_by_machine if keys]
+    surplus = [key for key in dict.fromkeys(chain(*keys_by_machine)) if key not in accepted]
+    return [
+        key for key in surplus if key not in known_keys or key in write_keys or await _is_used(context, key, accepted)
+    ]
 
 
 async def _is_used(context: ClusterContext, key: Key, accepted: Sequence[Key]) -> bool:
-    """Whether etcd may have Secrets with a retired key; those of a namesake cannot be told from them."""
-    if any(other.name == key.name for other in accepted):
+    """Whether etcd may hold Secrets encrypted with a retired key; keys of the same name are indistinguishable."""
+    if any(accepted_key.name == key.name for accepted_key in accepted):
         return False
     try:
         return await context.ask_voter(lambda member: count_encrypted(member, key.name)) > 0
@@ -76,7 +78,7 @@ async def _is_used(context: ClusterContext, key: Key, accepted: Sequence[Key]) -
 
 
 async def keys_on_machines(context: ClusterContext) -> list[list[Key]]:
-    """The keys of each control plane that answers; it writes with the first one."""
+    """The keys of each reachable control plane, starting with the one that it encrypts with."""
 
     async def keys_on(node: Node) -> list[Key]:
         try:
@@ -91,8 +93,8 @@ async def keys_on_machines(context: ClusterContext) -> list[list[Key]]:
 async def _keys_on(context: ClusterContext, node: Node) -> list[Key]:
     connection = await context.connect(node)
     facts, content = await gather_host(connection), await connection.read(ENCRYPTION_PATH)
-    ours = context.ownership.own_mark(context.name, node.name)
+    own_mark = context.ownership.own_mark(context.name, node.name)
     # A machine that is taken over from another cluster brings no keys to this one.
-    if context.ownership.owner(context.name, node.name, facts) and not is_same_machine(ours, facts):
+    if context.ownership.owner(context.name, node.name, facts) and not is_same_machine(own_mark, facts):
         return []
     return [key for group in read_keys(content, f"{node.name}:{ENCRYPTION_PATH}") for key in group]

@@ -1,4 +1,4 @@
-"""Encrypts all Secrets anew, so that the former key can go."""
+"""Re-encrypts all Secrets, so that the old key can be removed."""
 
 from __future__ import annotations
 
@@ -20,26 +20,30 @@ _PREFIX = "/registry/secrets/"
 
 
 def reencryption_step(context: ClusterContext) -> Step:
-    """Write every Secret again until none is encrypted with another key than the first one."""
-    first, *others = Keyring(context.blueprint.pki.directory).accepted
-    # Values tell only the name of their key: with a namesake, all have to be written once.
-    ambiguous = any(key.name == first.name for key in others)
+    """Rewrite every Secret until all are encrypted with the first key."""
+    write_key, *other_keys = Keyring(context.blueprint.pki.directory).accepted
+    # Values record only their key's name: if two keys share it, all Secrets must be rewritten once.
+    ambiguous = any(key.name == write_key.name for key in other_keys)
 
     async def count(member: Connection) -> int:
         total = await etcdctl(member, f"get {_PREFIX} --prefix --keys-only | grep -c {_PREFIX} || true")
-        return int(total) - await count_encrypted(member, first.name)
+        return int(total) - await count_encrypted(member, write_key.name)
 
     async def probe() -> Sequence[Change]:
-        left = "some" if ambiguous else await context.ask_voter(count)
-        return [Change("update", "Secrets in etcd", after=f"{left} are encrypted with the former key")] if left else []
+        remaining = "some" if ambiguous else await context.ask_voter(count)
+        return (
+            [Change("update", "Secrets in etcd", after=f"{remaining} are encrypted with the former key")]
+            if remaining
+            else []
+        )
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         nonlocal ambiguous
         api = await context.api()
-        listed = await api.list("/api/v1/secrets", AnyRow)
-        await asyncio.gather(*(_write_again(api, secret) for secret in listed))
+        secrets = await api.list("/api/v1/secrets", AnyRow)
+        await asyncio.gather(*(_rewrite(api, secret) for secret in secrets))
         ambiguous = False
-        report(f"encrypted {len(listed)} Secrets with {first.name}")
+        report(f"encrypted {len(secrets)} Secrets with {write_key.name}")
 
     return context.step("secrets", "encrypt all Secrets with the key in use", probe, apply, deadline=1800)
 
@@ -51,8 +55,8 @@ async def count_encrypted(member: Connection, name: str) -> int:
     return int(await etcdctl(member, f"get {_PREFIX} --prefix --print-value-only | grep -a -c {prefix} || true"))
 
 
-async def _write_again(api: Cluster, secret: AnyRow) -> None:
-    """Change nothing: the API server writes an object all the same if its value has another key than the first.
+async def _rewrite(api: Cluster, secret: AnyRow) -> None:
+    """Send an empty patch: the API server still rewrites an object that is not encrypted with the first key.
 
     Source: k8s.io/apiserver, storage/etcd3/store.go, `origState.stale`.
     """

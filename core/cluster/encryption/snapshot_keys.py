@@ -18,12 +18,12 @@ _SECRET = re.compile(
 )
 """The beginning of a Secret in etcd's database: the protocol buffer `KeyValue` (etcd, api/mvccpb/kv.proto)."""
 
-_PIECE, _OVERLAP = 1 << 20, 1024
+_CHUNK, _OVERLAP = 1 << 20, 1024
 
 
 @dataclass(frozen=True, slots=True)
 class RequiredKeys:
-    """The `keys` that a snapshot needs among those at hand, and the names of those that are `missing`.
+    """The available `keys` that a snapshot needs, and the names of those that are `missing`.
 
     Without a label, it is unknown whether the keys named `doubtful` encrypt Secrets, or only remains of deleted ones.
     """
@@ -33,43 +33,43 @@ class RequiredKeys:
     doubtful: Sequence[str] = field(default_factory=list)
 
 
-def required_keys(snapshot: IO[bytes], at_hand: Sequence[Key]) -> RequiredKeys:
-    """What the label says; without one, all keys whose names the database has."""
+def required_keys(snapshot: IO[bytes], available: Sequence[Key]) -> RequiredKeys:
+    """The keys that the label lists; without a label, all keys whose names occur in the database."""
     if label := read_label(snapshot):
-        keys = {key.fingerprint: key for key in at_hand if key.fingerprint in label.keys}
+        keys = {key.fingerprint: key for key in available if key.fingerprint in label.keys}
         return RequiredKeys(
             list(keys.values()), [name for fingerprint, name in label.keys.items() if fingerprint not in keys]
         )
     names = _key_names(snapshot)
-    absent = [name for name in names if all(key.name != name for key in at_hand)]
+    absent = [name for name in names if all(key.name != name for key in available)]
     return RequiredKeys(
-        [key for key in at_hand if key.name in names],
+        [key for key in available if key.name in names],
         missing=[name for name in absent if name == names[0]],
         doubtful=[name for name in absent if name != names[0]],
     )
 
 
-def missing_keys(snapshot: IO[bytes], at_hand: Sequence[Key]) -> Sequence[str]:
+def missing_keys(snapshot: IO[bytes], available: Sequence[Key]) -> Sequence[str]:
     """The names of the keys without which the snapshot cannot be restored."""
-    return required_keys(snapshot, at_hand).missing
+    return required_keys(snapshot, available).missing
 
 
 def _key_names(snapshot: IO[bytes]) -> list[str]:
-    """The names of the keys of each Secret's latest value, the one that was used last at the beginning."""
+    """The key names of each Secret's latest value, the most recently used first."""
     latest: dict[bytes, tuple[int, str]] = {}
-    for value in _values(snapshot):
-        written = _number(value["revision"]), value["name"].decode()
-        latest[value["path"]] = max(written, latest.get(value["path"], written))
+    for value in _secret_values(snapshot):
+        revision_and_key = _decode_varint(value["revision"]), value["name"].decode()
+        latest[value["path"]] = max(revision_and_key, latest.get(value["path"], revision_and_key))
     return list(dict.fromkeys(name for _, name in sorted(latest.values(), reverse=True)))
 
 
-def _values(snapshot: IO[bytes]) -> Iterator[re.Match[bytes]]:
+def _secret_values(snapshot: IO[bytes]) -> Iterator[re.Match[bytes]]:
     window = b""
     with gzip.open(snapshot) as database:
-        while piece := database.read(_PIECE):
-            window = window[-_OVERLAP:] + piece
+        while chunk := database.read(_CHUNK):
+            window = window[-_OVERLAP:] + chunk
             yield from _SECRET.finditer(window)
 
 
-def _number(varint: bytes) -> int:
-    return sum((byte & 0x7F) << 7 * place for place, byte in enumerate(varint))
+def _decode_varint(varint: bytes) -> int:
+    return sum((byte & 0x7F) << 7 * position for position, byte in enumerate(varint))

@@ -1,4 +1,4 @@
-"""Operating a cluster's etcd: members that join and leave, access control, maintenance, snapshots, quorum recovery.
+"""Operating a cluster's etcd: membership, access control, maintenance, snapshots and quorum recovery.
 
-Its unit and configuration are in `core.cluster.daemons.etcd`.
+Its unit and configuration belong in `core.cluster.daemons.etcd`.
 """

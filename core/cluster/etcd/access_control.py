@@ -55,10 +55,10 @@ _GRANTS = ((ETCD_OPERATOR, _ROOT_ROLE), (ETCD_API, _ROOT_ROLE), (ETCD_NETWORK, E
 
 async def _missing_commands(voter: Connection, prefix: str) -> list[str]:
     """The etcdctl commands that are still to be run; `auth enable` comes last."""
-    listed = await asyncio.gather(
-        *(etcdctl(voter, f"{what} -w json") for what in ("user list", "role list", "auth status"))
+    outputs = await asyncio.gather(
+        *(etcdctl(voter, f"{query} -w json") for query in ("user list", "role list", "auth status"))
     )
-    users, roles, status = (json.loads(text) for text in listed)
+    users, roles, status = (json.loads(text) for text in outputs)
     known_users, known_roles = users.get("users") or [], roles.get("roles") or []
     commands = [f"user add {user} --no-password" for user, _ in _GRANTS if user not in known_users]
     commands += [f"role add {role}" for role in (_ROOT_ROLE, ETCD_NETWORK) if role not in known_roles]

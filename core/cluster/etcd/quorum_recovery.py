@@ -1,4 +1,4 @@
-"""The way out when most of etcd's members are gone for good: the latest state that is left, as a snapshot."""
+"""Recovers from the permanent loss of etcd's quorum, with a snapshot of the most recent surviving member."""
 
 from __future__ import annotations
 
@@ -23,39 +23,40 @@ _SCRIPT = TEMPLATES.joinpath("rescue.sh").read_text(encoding="utf-8")
 def lost_voters(context: ClusterContext) -> list[str]:
     """The voters whose machines are gone or do not answer, if too few are left for a quorum; otherwise none."""
     records = context.store.machines
-    wanted = list(context.blueprint.voters)
-    # Those that were declared since are not lost: they never were there.
-    voters = [name for name in wanted if records.get(context.environment, name)] or wanted
+    desired = list(context.blueprint.voters)
+    # Voters that were declared but never created are not lost.
+    voters = [name for name in desired if records.get(context.environment, name)] or desired
     layout = context.blueprint.layout
-    lost = [name for name in voters if not _is_there(context, layout.node(name))]
+    lost = [name for name in voters if not _is_alive(context, layout.node(name))]
     return lost if len(voters) - len(lost) < quorum(len(voters)) else []
 
 
 def describe_lost_quorum(context: ClusterContext, lost: Sequence[str]) -> str:
-    """What it means that these voters are away, and the way out."""
+    """The message for a quorum lost with these voters, and how to recover."""
     return (
         f"etcd has lost its quorum, and does not answer on {', '.join(lost)}: start these machines; "
-        f"if they are gone for good, `gondolier recover {context.environment}/{context.name}` goes on with what is left"
+        f"if they are gone for good, `gondolier recover {context.environment}/{context.name}` "
+        f"continues with the remaining members"
     )
 
 
-def _is_there(context: ClusterContext, node: Node) -> bool:
+def _is_alive(context: ClusterContext, node: Node) -> bool:
     return context.exists(node) and context.is_reachable(node)
 
 
 async def refuse_recovery(context: ClusterContext) -> None:
-    """Raises `Refusal` if etcd has its quorum, or no machine has data of it."""
-    await _refuse_quorum(context)
+    """Raises `Refusal` if etcd has its quorum, or no machine has its data."""
+    await _refuse_with_quorum(context)
     if not any([await has_data(await context.connect(node)) for node in _survivors(context)]):
-        raise _nothing_left(context)
+        raise _no_data_refusal(context)
 
 
 def _survivors(context: ClusterContext) -> list[Node]:
     layout = context.blueprint.layout
-    return [node for node in (*layout.nodes, *layout.leaving) if _is_there(context, node)]
+    return [node for node in (*layout.nodes, *layout.leaving) if _is_alive(context, node)]
 
 
-def _nothing_left(context: ClusterContext) -> Refusal:
+def _no_data_refusal(context: ClusterContext) -> Refusal:
     fix = "`gondolier restore FILE` starts it from a backup"
     return Refusal("no machine that answers has etcd's data", where=context.name, fix=fix)
 
@@ -64,27 +65,27 @@ async def recovery_snapshot(context: ClusterContext, report: Report) -> tuple[Pa
     """A snapshot of the member with the latest state, and the name of its machine.
 
     Raises:
-        Refusal: etcd has its quorum, or no machine has data of it.
+        Refusal: etcd has its quorum, or no machine has its data.
     """
-    await _refuse_quorum(context)
-    answers = await asyncio.gather(*(_saved(context, node, report) for node in _survivors(context)))
+    await _refuse_with_quorum(context)
+    answers = await asyncio.gather(*(_save_snapshot(context, node, report) for node in _survivors(context)))
     if not (saved := [answer for answer in answers if answer]):
-        raise _nothing_left(context)
+        raise _no_data_refusal(context)
     _, member = max(saved, key=lambda answer: answer[0])
     return await fetch_snapshot(context, member, report), member.name
 
 
-async def _refuse_quorum(context: ClusterContext) -> None:
+async def _refuse_with_quorum(context: ClusterContext) -> None:
     try:
         await context.ask_voter(list_members)
     except Trouble:
         return
-    fix = "`gondolier restore FILE` takes it back to a backup"
+    fix = "`gondolier restore FILE` restores a backup"
     raise Refusal("etcd has its quorum, so there is nothing to recover", where=context.name, fix=fix)
 
 
-async def _saved(context: ClusterContext, node: Node, report: Report) -> tuple[int, Connection] | None:
-    """The revision of a machine's member, whose snapshot is on the machine then; None if it has none."""
+async def _save_snapshot(context: ClusterContext, node: Node, report: Report) -> tuple[int, Connection] | None:
+    """Save a snapshot of a member on its machine and return its revision; None if it has no usable data."""
     connection = await context.connect(node)
     if not await has_data(connection):
         return None

@@ -1,4 +1,4 @@
-"""What a cluster has that a snapshot lacks."""
+"""The objects that a cluster would lose if it were restored from a snapshot."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from core.kube.rows import AnyRow
 from core.machines.steps import Unknown
 from core.support.errors import Trouble
 
-_PATIENCE = 5.0
+_API_TIMEOUT = 5.0
 
 _REGISTRY = "/registry/"
-_FLEETING = frozenset({"events", "leases", "masterleases", "endpointslices", "ranges", "peerserverleases"})
+_EPHEMERAL_KINDS = frozenset({"events", "leases", "masterleases", "endpointslices", "ranges", "peerserverleases"})
 """Kinds that Kubernetes writes for itself all the time."""
 
-_NAMES = {"minions": "nodes", "services": "services and endpoints"}
+_DISPLAY_NAMES = {"minions": "nodes", "services": "services and endpoints"}
 """Kubernetes' own names for some kinds (pkg/registry/core/rest)."""
 
 
@@ -27,7 +27,7 @@ async def list_claims(context: ClusterContext) -> Sequence[AnyRow] | None:
     if not context.api_exists:
         return None
     try:
-        async with asyncio.timeout(_PATIENCE):
+        async with asyncio.timeout(_API_TIMEOUT):
             return await (await context.api()).list("/api/v1/persistentvolumeclaims", AnyRow)
     except (Trouble, OSError, Unknown):
         return None
@@ -40,9 +40,9 @@ async def newer_objects(context: ClusterContext, revision: int) -> Counter[str]:
         Trouble: etcd does not answer.
     """
     command = f"get {_REGISTRY} --prefix --keys-only --min-create-rev={revision + 1}"
-    listed = await context.ask_voter(lambda voter: etcdctl(voter, command, seconds=30))
-    kinds = (_kind(line) for line in listed.splitlines() if line.startswith(_REGISTRY))
-    return Counter(_NAMES.get(kind, kind) for kind in kinds if kind not in _FLEETING)
+    output = await context.ask_voter(lambda voter: etcdctl(voter, command, seconds=30))
+    kinds = (_kind(line) for line in output.splitlines() if line.startswith(_REGISTRY))
+    return Counter(_DISPLAY_NAMES.get(kind, kind) for kind in kinds if kind not in _EPHEMERAL_KINDS)
 
 
 def _kind(key: str) -> str:

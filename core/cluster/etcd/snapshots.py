@@ -1,4 +1,4 @@
-"""Snapshots of a cluster's etcd: taken from any member that answers, checked, and kept in files of the home."""
+"""Snapshots of a cluster's etcd: taken from any member that answers, verified, and stored in the home."""
 
 from __future__ import annotations
 
@@ -31,14 +31,14 @@ from core.store.keys import private_draft
 from core.support.errors import Refusal, Transient, Trouble
 
 SNAPSHOT_PATH = "/var/lib/etcd/snapshot.db"
-"""Where a machine has a snapshot for a moment; the next one replaces what a killed run has left there."""
+"""The temporary path of a snapshot on a machine; the next one overwrites what a killed run left there."""
 
 SNAPSHOT_TIMEOUT = 1800
-"""Seconds for one command, because a database may have some GB."""
+"""Seconds for one command; a database may be several GB."""
 
 _TIME = "%Y%m%dT%H%M%SZ"
 _NAME = re.compile(r"(?P<cluster>.+)-(?P<time>\d{8}T\d{6}Z)-(?P<revision>\d+)\.db\.gz")
-_PIECE = 1 << 20
+_CHUNK = 1 << 20
 _DAY = 86400
 
 
@@ -63,9 +63,9 @@ async def take_snapshot(context: ClusterContext, report: Report) -> Path:
     failures: dict[str, Trouble] = {}
     while True:
         try:
-            member = await context.ask_voter(_answering, exclude=failures)
-        except Trouble as silence:
-            raise next(reversed(failures.values()), silence) from None
+            member = await context.ask_voter(_require_serving, exclude=failures)
+        except Trouble as no_answer:
+            raise next(reversed(failures.values()), no_answer) from None
         try:
             await etcdctl(member, f"snapshot save {SNAPSHOT_PATH}", seconds=SNAPSHOT_TIMEOUT)
             return await fetch_snapshot(context, member, report)
@@ -76,29 +76,29 @@ async def take_snapshot(context: ClusterContext, report: Report) -> Path:
 
 def snapshot_step(context: ClusterContext) -> Step:
     """The step that takes one new snapshot."""
-    taken: list[Path] = []
+    snapshots: list[Path] = []
 
     async def probe() -> Sequence[Change]:
-        return [] if taken else [Change("create", f"snapshot of {context.name}")]
+        return [] if snapshots else [Change("create", f"snapshot of {context.name}")]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        taken.append(await take_snapshot(context, report))
+        snapshots.append(await take_snapshot(context, report))
         _forget_unneeded_keys(context)
 
     return context.step("snapshot", f"take a snapshot of {context.name}", probe, apply, deadline=2 * SNAPSHOT_TIMEOUT)
 
 
 async def fetch_snapshot(context: ClusterContext, member: Connection, report: Report) -> Path:
-    """Check the snapshot that a machine has, and move it to the home.
+    """Verify the snapshot on a machine, and move it to the home.
 
     Raises:
         Trouble: it is damaged, or what arrived is not what etcd saved.
     """
     try:
         status = await snapshot_status(member, SNAPSHOT_PATH)
-        moment = time.strftime(_TIME, time.gmtime())
-        target = snapshots_directory(context) / f"{context.name}-{moment}-{status.revision}.db.gz"
-        await _fetch(member, target, await _label(context, target, report))
+        timestamp = time.strftime(_TIME, time.gmtime())
+        target = snapshots_directory(context) / f"{context.name}-{timestamp}-{status.revision}.db.gz"
+        await _fetch(member, target, await _new_label(context, target, report))
     finally:
         await member.run(f"rm -f {SNAPSHOT_PATH}", check=False)
     report(f"etcd: the snapshot from {member.name} is in {target}: {status}")
@@ -112,8 +112,8 @@ def snapshots_directory(context: ClusterContext) -> Path:
 
 def list_snapshots(context: ClusterContext) -> list[Path]:
     """The cluster's snapshots, the newest first."""
-    found = [path for path in snapshots_directory(context).glob("*.db.gz") if cluster_of(path) == context.name]
-    return sorted(found, reverse=True)
+    snapshots = [path for path in snapshots_directory(context).glob("*.db.gz") if cluster_of(path) == context.name]
+    return sorted(snapshots, reverse=True)
 
 
 def prune_snapshots(
@@ -121,32 +121,36 @@ def prune_snapshots(
 ) -> list[Path]:
     """Delete the cluster's snapshots beyond the newest `count` and those older than `days`, and return them.
 
-    The newest one always stays: a cluster that gives none any more needs it. So does the one named `exclude`, and
-    within `days` the way back from an upgrade.
+    The newest is always kept, in case no more can be taken. So is the one named `exclude` and, within `days`, the one
+    needed to roll back an upgrade.
     """
     oldest = (time.time() if now is None else now) - days * _DAY
-    spared = {exclude, *(path.name for path in _way_back(context) if taken_at(path) >= oldest)}
-    snapshots = [path for at, path in enumerate(list_snapshots(context)) if not at or path.name not in spared]
-    surplus = [path for at, path in enumerate(snapshots) if at and (at >= count or taken_at(path) < oldest)]
+    protected = {exclude, *(path.name for path in _rollback_snapshots(context) if taken_at(path) >= oldest)}
+    snapshots = [
+        path for position, path in enumerate(list_snapshots(context)) if not position or path.name not in protected
+    ]
+    surplus = [
+        path for position, path in enumerate(snapshots) if position and (position >= count or taken_at(path) < oldest)
+    ]
     for path in surplus:
         path.unlink(missing_ok=True)
     _forget_unneeded_keys(context)
     return surplus
 
 
-def _way_back(context: ClusterContext) -> list[Path]:
+def _rollback_snapshots(context: ClusterContext) -> list[Path]:
     """The last snapshot from before the installed versions, if there is one."""
     installed = recorded_versions(context.store.values.all(context.environment, context.name))
     labels = {path: _label_of(path) for path in list_snapshots(context)}
     return [path for path, label in labels.items() if label and _is_upgraded(label.versions, installed)][:1]
 
 
-def _is_upgraded(then: Mapping[str, str], now: Mapping[str, str]) -> bool:
-    return any(version_order(version) < version_order(now[name]) for name, version in then.items() if name in now)
+def _is_upgraded(before: Mapping[str, str], after: Mapping[str, str]) -> bool:
+    return any(version_order(version) < version_order(after[name]) for name, version in before.items() if name in after)
 
 
 def _label_of(snapshot: Path) -> SnapshotLabel | None:
-    """None if it has none, or a damaged one."""
+    """A snapshot's label; None if it is missing or damaged."""
     with snapshot.open("rb") as file, suppress(Refusal):
         return read_label(file)
     return None
@@ -164,41 +168,41 @@ def _forget_unneeded_keys(context: ClusterContext) -> None:
 
 def taken_at(snapshot: Path) -> float:
     """When a snapshot was taken, in seconds since 1970."""
-    return datetime.strptime(_part(snapshot, "time"), _TIME).replace(tzinfo=UTC).timestamp()
+    return datetime.strptime(_name_part(snapshot, "time"), _TIME).replace(tzinfo=UTC).timestamp()
 
 
 def revision_of(snapshot: Path) -> int:
     """etcd's revision in a snapshot."""
-    return int(_part(snapshot, "revision"))
+    return int(_name_part(snapshot, "revision"))
 
 
 def cluster_of(snapshot: Path) -> str:
-    """The cluster that a snapshot is of; "" if this is no snapshot's name."""
-    found = _NAME.fullmatch(snapshot.name)
-    return found["cluster"] if found else ""
+    """The cluster of a snapshot; "" if the file is not named like a snapshot."""
+    match = _NAME.fullmatch(snapshot.name)
+    return match["cluster"] if match else ""
 
 
-def _part(snapshot: Path, part: str) -> str:
-    found = _NAME.fullmatch(snapshot.name)
-    if found is None:
+def _name_part(snapshot: Path, part: str) -> str:
+    match = _NAME.fullmatch(snapshot.name)
+    if match is None:
         raise ValueError(f"{snapshot.name} is not the name of a snapshot")
-    return found[part]
+    return match[part]
 
 
 async def snapshot_status(connection: Connection, path: str) -> SnapshotStatus:
     """Check a snapshot on a machine page by page. Raises `Trouble` with etcd's message if it is damaged."""
-    done = await connection.run(f"/usr/local/bin/etcdutl snapshot status {path} -w json", timeout=SNAPSHOT_TIMEOUT)
-    found = json.loads(done.stdout)
-    return SnapshotStatus(found["revision"], found["totalKey"], found["totalSize"])
+    completed = await connection.run(f"/usr/local/bin/etcdutl snapshot status {path} -w json", timeout=SNAPSHOT_TIMEOUT)
+    status = json.loads(completed.stdout)
+    return SnapshotStatus(status["revision"], status["totalKey"], status["totalSize"])
 
 
-async def _answering(connection: Connection) -> Connection:
+async def _require_serving(connection: Connection) -> Connection:
     """The connection, if its member serves; a snapshot needs no quorum."""
     await etcdctl(connection, "endpoint status -w json", seconds=3)
     return connection
 
 
-async def _label(context: ClusterContext, target: Path, report: Report) -> SnapshotLabel:
+async def _new_label(context: ClusterContext, target: Path, report: Report) -> SnapshotLabel:
     """The label of a new snapshot; the home keeps every key that it names."""
     keyring = Keyring(context.blueprint.pki.directory)
     keys, stored = keyring.accepted, context.store.values.all(context.environment, context.name)
@@ -219,9 +223,9 @@ async def _fetch(member: Connection, target: Path, label: SnapshotLabel) -> None
     # Kubernetes' objects shrink to a fifth or less; the lowest priority, because etcd serves beside it.
     with private_draft(target) as file:
         file.write(label.encoded())
-        async with aclosing(member.receive(f"nice -n 19 gzip -1 -c {SNAPSHOT_PATH}")) as pieces:
-            async for piece in pieces:
-                file.write(piece)
+        async with aclosing(member.receive(f"nice -n 19 gzip -1 -c {SNAPSHOT_PATH}")) as chunks:
+            async for chunk in chunks:
+                file.write(chunk)
     if not await asyncio.to_thread(is_intact, target):
         target.unlink()
         raise Transient("the snapshot did not arrive as etcd saved it", where=member.name)
@@ -232,8 +236,8 @@ def is_intact(snapshot: Path | IO[bytes]) -> bool:
     digest, rest = hashlib.sha256(), b""
     try:
         with gzip.open(snapshot) as file:
-            while piece := file.read(_PIECE):
-                rest += piece
+            while chunk := file.read(_CHUNK):
+                rest += chunk
                 digest.update(rest[:-32])
                 rest = rest[-32:]
     except (OSError, EOFError, zlib.error):

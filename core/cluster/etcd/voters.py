@@ -55,17 +55,19 @@ def no_etcd_step(context: ClusterContext, node: Node, requires: frozenset[str]) 
     return context.state_step("etcd", f"no etcd on {node.name}", node, no_etcd_state, requires=requires)
 
 
-def leave_step(context: ClusterContext, node: Node, requires: frozenset[str], move: MemberChange | None) -> Step:
+def leave_step(
+    context: ClusterContext, node: Node, requires: frozenset[str], member_change: MemberChange | None
+) -> Step:
     """Remove a node from etcd's members, whether its machine still exists or not.
 
-    `move` is None if it is not known yet whether the node is a member.
+    `member_change` is None if it is not known yet whether the node is a member.
     """
 
     async def probe() -> Sequence[Change]:
-        known = await list_members(await context.voter(exclude=node.name))
-        if _member_of(context, known, node) is None:
+        members = await list_members(await context.voter(exclude=node.name))
+        if _member_of(context, members, node) is None:
             return []
-        return single_change("delete", f"etcd member {node.name}", move.preview() if move else "")
+        return single_change("delete", f"etcd member {node.name}", member_change.preview() if member_change else "")
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         await _leave(context, node, report)
@@ -82,8 +84,8 @@ def stray_learners_step(context: ClusterContext, names: Sequence[str]) -> Step:
     """
 
     async def probe() -> Sequence[Change]:
-        found = stray_learners(context, await context.ask_voter(list_members), names)
-        return [Change("delete", f"etcd learner {member.name or member.peer}") for member in found]
+        learners = stray_learners(context, await context.ask_voter(list_members), names)
+        return [Change("delete", f"etcd learner {member.name or member.peer}") for member in learners]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         voter = await context.voter()
@@ -94,11 +96,11 @@ def stray_learners_step(context: ClusterContext, names: Sequence[str]) -> Step:
     return context.step("etcd-strays", "remove stray etcd learners", probe, apply, deadline=120)
 
 
-def stray_learners(context: ClusterContext, known: Sequence[Member], names: Sequence[str]) -> list[Member]:
+def stray_learners(context: ClusterContext, members: Sequence[Member], names: Sequence[str]) -> list[Member]:
     """The learners that are not among these nodes; a learner that never started has only its peer URL."""
     nodes = [node for node in context.blueprint.layout.nodes if node.name in names]
     peers = {peer_url(context.blueprint, node) for node in nodes if node.name in context.blueprint.addresses}
-    return [member for member in known if member.learner and member.peer not in peers]
+    return [member for member in members if member.learner and member.peer not in peers]
 
 
 async def _new_machine_changes(context: ClusterContext, node: Node) -> Sequence[Change]:
@@ -118,14 +120,14 @@ async def _state_changes(context: ClusterContext, connection: Connection, node: 
 
 async def _membership_changes(context: ClusterContext, connection: Connection, node: Node) -> list[Change]:
     try:
-        own = await find_member_at(connection, peer_url(context.blueprint, node))
+        own_member = await find_member_at(connection, peer_url(context.blueprint, node))
     except Transient as trouble:
         return single_change("wait", f"etcd member {node.name}", trouble.what)
-    if own is None or not own.name:
+    if own_member is None or not own_member.name:
         return single_change("create", f"etcd member {node.name}", "add as learner, then promote")
-    if own.learner:
+    if own_member.learner:
         return single_change("update", f"etcd member {node.name}", "promote the learner")
-    return [] if own.healthy else single_change("wait", f"etcd member {node.name}", "is not healthy")
+    return [] if own_member.healthy else single_change("wait", f"etcd member {node.name}", "is not healthy")
 
 
 async def _was_bootstrapped(context: ClusterContext) -> bool:
@@ -133,10 +135,10 @@ async def _was_bootstrapped(context: ClusterContext) -> bool:
     if context.store.values.get(context.environment, context.name, ETCD_STARTED):
         return True
     try:
-        known = await context.ask_voter(list_members)
+        members = await context.ask_voter(list_members)
     except (Trouble, OSError):
         return False
-    return all_voters_started(known)
+    return all_voters_started(members)
 
 
 async def _bootstrap(context: ClusterContext, node: Node, roster: Sequence[str], report: Report) -> None:
@@ -176,13 +178,13 @@ async def _join(context: ClusterContext, node: Node, report: Report) -> None:
             return
     peer = peer_url(context.blueprint, node)
     voter = await context.voter(exclude=node.name)
-    own = await _ensure_member(context, voter, connection, node, report)
+    own_member = await _ensure_member(context, voter, connection, node, report)
     if not await has_data(connection):
-        known = await list_members(voter)
-        peers = {member.name or node.name: member.peer for member in known}
+        members = await list_members(voter)
+        peers = {member.name or node.name: member.peer for member in members}
         await connection.put(initial_file(peers, existing=True, token=_token(context)))
     await _start_etcd(context, connection, node, report)
-    if own.learner:
+    if own_member.learner:
         await _promote(voter, peer, node, report)
     await _wait_until_member(context, connection, node)
 
@@ -194,7 +196,7 @@ async def _start_with_data(context: ClusterContext, connection: Connection, node
     except (Transient, Refusal):
         raise
     except Trouble as trouble:
-        # The data of a removed member does not start. The others tell, and then it is set aside.
+        # A removed member does not start. Once the other members confirm that, its data is set aside.
         report(f"etcd on {node.name} does not start with the data that it has: {trouble.what}", "warning")
 
 
@@ -203,31 +205,31 @@ async def _ensure_member(
 ) -> Member:
     """The node's own membership: an existing one is kept, otherwise the node is added as a learner."""
     peer = peer_url(context.blueprint, node)
-    known = await list_members(voter)
-    own = _member_of(context, known, node)
-    data = await has_data(connection)
-    if own is not None and own.name and not data:
+    members = await list_members(voter)
+    own_member = _member_of(context, members, node)
+    has_old_data = await has_data(connection)
+    if own_member is not None and own_member.name and not has_old_data:
         report(f"etcd: {node.name} has lost its data; removing its old membership", "warning")
-        await _change_membership(voter, f"member remove {own.id}", report)
-        known, own = await list_members(voter), None
-    elif own is not None and own.peer != peer:
+        await _change_membership(voter, f"member remove {own_member.id}", report)
+        members, own_member = await list_members(voter), None
+    elif own_member is not None and own_member.peer != peer:
         # It still reaches the others, but they use the address that the membership has (etcd.io, "Runtime
         # reconfiguration", "Update advertise peer URLs").
-        report(f"etcd: {node.name} has moved from {own.peer} to {peer}")
-        await _change_membership(voter, f"member update {own.id} --peer-urls={peer}", report)
-    if own is None:
-        _refuse_unsafe(known, "join", node)
-        if data:
+        report(f"etcd: {node.name} has moved from {own_member.peer} to {peer}")
+        await _change_membership(voter, f"member update {own_member.id} --peer-urls={peer}", report)
+    if own_member is None:
+        _refuse_unsafe(members, "join", node)
+        if has_old_data:
             await _set_aside(connection, report)
-        voters = sum(not member.learner for member in known)
+        voters = sum(not member.learner for member in members)
         report(
             f"etcd: adding {node.name} as a learner; {MemberChange('join', node.name, voters, voters + 1).preview()}"
         )
         await _change_membership(voter, f"member add {node.name} --learner --peer-urls={peer}", report)
-        own = find_member(await list_members(voter), peer)
-    if own is None:
+        own_member = find_member(await list_members(voter), peer)
+    if own_member is None:
         raise Transient("etcd does not list the newly added member", where=node.name)
-    return own
+    return own_member
 
 
 async def _set_aside(connection: Connection, report: Report) -> None:
@@ -239,14 +241,14 @@ async def _promote(voter: Connection, peer: str, node: Node, report: Report) -> 
     """Promote the learner once it is in sync; etcd refuses earlier (before 90 % of the leader's log)."""
     pauses = Backoff()
     while True:
-        known = await list_members(voter)
-        own = find_member(known, peer)
-        if own is None:
+        members = await list_members(voter)
+        own_member = find_member(members, peer)
+        if own_member is None:
             raise Transient("the learner is no longer a member", where=node.name)
-        if not own.learner:
+        if not own_member.learner:
             return
         try:
-            await etcdctl(voter, f"member promote {own.id}", endpoints=leader_endpoint(known))
+            await etcdctl(voter, f"member promote {own_member.id}", endpoints=leader_endpoint(members))
             report(f"etcd: {node.name} is now a voter")
             return
         except Transient as trouble:
@@ -257,18 +259,20 @@ async def _promote(voter: Connection, peer: str, node: Node, report: Report) -> 
 
 async def _leave(context: ClusterContext, node: Node, report: Report) -> None:
     voter = await context.voter(exclude=node.name)
-    known = await list_members(voter)
-    own = _member_of(context, known, node)
-    if own is None:
+    members = await list_members(voter)
+    own_member = _member_of(context, members, node)
+    if own_member is None:
         return
-    if not own.learner:
-        _refuse_unsafe(known, "leave", node)
-    # Only the leader accepts move-leader. If its machine cannot be entered, the others elect one when it is removed.
-    if own.leader and context.exists(node):
-        successor = next(m for m in known if m.healthy and not m.learner and m.id != own.id)
+    if not own_member.learner:
+        _refuse_unsafe(members, "leave", node)
+    # Only the leader accepts move-leader. If its machine is unreachable, the others elect one when it is removed.
+    if own_member.leader and context.exists(node):
+        successor = next(
+            member for member in members if member.healthy and not member.learner and member.id != own_member.id
+        )
         report(f"etcd: moving leadership from {node.name} to {successor.name}")
         await etcdctl(await context.connect(node), f"move-leader {successor.id}")
-    await _change_membership(voter, f"member remove {own.id}", report)
+    await _change_membership(voter, f"member remove {own_member.id}", report)
     report(f"etcd: removed {node.name}")
 
 
@@ -302,22 +306,22 @@ async def _change_membership(voter: Connection, command: str, report: Report) ->
             await pauses.wait()
 
 
-def _member_of(context: ClusterContext, known: Sequence[Member], node: Node) -> Member | None:
-    """A node's member: the one with its name, as its address may be another one by now.
+def _member_of(context: ClusterContext, members: Sequence[Member], node: Node) -> Member | None:
+    """A node's member, found by name because its address may have changed.
 
     A member that has never started has no name, only the address that it was added with.
     """
-    if named := next((member for member in known if member.name == node.name), None):
+    if named := next((member for member in members if member.name == node.name), None):
         return named
     try:
-        found = find_member(known, peer_url(context.blueprint, node))
+        at_address = find_member(members, peer_url(context.blueprint, node))
     except Unknown:
         return None
-    return found if found and not found.name else None
+    return at_address if at_address and not at_address.name else None
 
 
-def _refuse_unsafe(known: Sequence[Member], kind: str, node: Node) -> None:
-    reason = why_unsafe(known, "join" if kind == "join" else "leave", node.name)
+def _refuse_unsafe(members: Sequence[Member], kind: str, node: Node) -> None:
+    reason = why_unsafe(members, "join" if kind == "join" else "leave", node.name)
     if reason:
         raise Refusal(reason, where=f"etcd member {node.name}")
 

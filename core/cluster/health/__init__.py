@@ -1,4 +1,4 @@
-"""A cluster's conditions: whether its nodes, etcd, DNS, gateways and certificates are sound.
+"""A cluster's conditions: the health of its nodes, etcd, network, DNS, gateways and certificates.
 
-They are always probed, and nothing here changes the cluster.
+They are always probed, and nothing here may change the cluster.
 """

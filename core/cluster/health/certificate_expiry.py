@@ -1,4 +1,4 @@
-"""When a cluster's certificates end: those that its machines use, and those on this computer."""
+"""When a cluster's certificates expire, both on its machines and on this computer."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ from core.machines.steps import Unknown
 from core.support.errors import Trouble
 
 _SCRIPT = TEMPLATES.joinpath("certificates.sh").read_text(encoding="utf-8")
-_PATIENCE = 6.0
-"""Seconds after which a machine counts as silent; its certificates on this computer are then looked at instead."""
+_SSH_TIMEOUT = 6.0
+"""Seconds after which a machine counts as unreachable; the home's copies of its certificates are used then."""
 
 _PEM = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----\n?", re.DOTALL)
 _EMBEDDED = re.compile(rb"client-certificate-data: *(\S+)")
@@ -41,102 +41,105 @@ class Validity:
     authority: bool = False
 
     @property
-    def holds(self) -> bool:
+    def is_valid(self) -> bool:
         return self.starts <= self.clock < self.ends
 
 
-def first_to_expire(found: Iterable[Validity]) -> Validity | None:
-    """The certificate that ends first, or that is not valid already; None if there are no certificates."""
-    return min(found, key=lambda one: (one.holds, one.ends), default=None)
+def first_to_expire(certificates: Iterable[Validity]) -> Validity | None:
+    """The certificate that expires first, or is already invalid; None if there are no certificates."""
+    return min(certificates, key=lambda certificate: (certificate.is_valid, certificate.ends), default=None)
 
 
-def expires_soon(one: Validity, now: float) -> bool:
-    """Whether a run renews this certificate; one that is only refused by a wrong clock stays."""
-    return one.ends - now < RENEW_BEFORE.total_seconds()
+def expires_soon(certificate: Validity, now: float) -> bool:
+    """Whether a run renews this certificate; one that is invalid only by a wrong clock is kept."""
+    return certificate.ends - now < RENEW_BEFORE.total_seconds()
 
 
 async def observe_certificates(context: ClusterContext) -> list[Validity]:
-    """The certificates of every machine as the machine has them; for silent machines, as this computer has them."""
+    """The certificates on every machine; for unreachable machines, the home's copies."""
     layout = context.blueprint.layout
-    found = await asyncio.gather(*(_of_node(context, node) for node in (*layout.nodes, *layout.leaving)))
+    by_node = await asyncio.gather(*(_node_certificates(context, node) for node in (*layout.nodes, *layout.leaving)))
     shared = [*AUTHORITIES, *(leaf.file for leaf in cluster_leaves())]
-    return [*_at_home(context.blueprint.pki, shared), *(one for part in found for one in part)]
+    return [
+        *_local_certificates(context.blueprint.pki, shared),
+        *(certificate for certificates in by_node for certificate in certificates),
+    ]
 
 
 def certificates_condition(
-    found: Sequence[Validity], environment: str, now: float, unfinished: Sequence[str] = ()
+    certificates: Sequence[Validity], environment: str, now: float, unfinished: Sequence[str] = ()
 ) -> ConditionStatus:
-    """Whether all certificates are valid, with the first date on which one ends and, when it is near, what to do.
+    """Whether all certificates are valid, with the earliest expiry date and, if it is near, what to do.
 
-    `unfinished` are exchanges of keys that were interrupted.
+    `unfinished` are key rotations that were interrupted.
     """
-    first = first_to_expire(found)
+    first = first_to_expire(certificates)
     if first is None:
         return ConditionStatus("CertificatesValid", "False", "NotIssued", "no certificate was issued yet")
     date = f"{datetime.fromtimestamp(first.ends, UTC):%Y-%m-%d}"
     command = f"gondolier rotate {environment} authorities"
-    cure = f"run `gondolier deploy {environment}` or `gondolier maintain {environment}`"
-    cure = f"run `{command}`" if first.authority else cure
-    if not first.holds and first.starts <= now < first.ends:
+    fix = f"run `gondolier deploy {environment}` or `gondolier maintain {environment}`"
+    fix = f"run `{command}`" if first.authority else fix
+    if not first.is_valid and first.starts <= now < first.ends:
         clock = f"{datetime.fromtimestamp(first.clock, UTC):%Y-%m-%d %H:%M} UTC"
         message = f"{first.name} is not valid at the time that this machine's clock shows, {clock}: set up NTP there"
         return ConditionStatus("CertificatesValid", "False", "WrongClock", message)
-    if not first.holds:
-        return ConditionStatus("CertificatesValid", "False", "Expired", f"{first.name} expired on {date}: {cure}")
+    if not first.is_valid:
+        return ConditionStatus("CertificatesValid", "False", "Expired", f"{first.name} expired on {date}: {fix}")
     days = int((first.ends - now) // 86400)
     if expires_soon(first, now):
-        message = f"{first.name} ends on {date}, in {days} days: {cure}"
+        message = f"{first.name} expires on {date}, in {days} days: {fix}"
         return ConditionStatus("CertificatesValid", "True", "EndingSoon", message)
-    message = f"the first certificate ends on {date}"
+    message = f"the first certificate expires on {date}"
     if unfinished:
-        commands = " and ".join(f"`gondolier rotate {environment} {what}`" for what in unfinished)
-        message = f"{message}; an exchange of keys is not finished: run {commands}"
+        commands = " and ".join(f"`gondolier rotate {environment} {kind}`" for kind in unfinished)
+        message = f"{message}; a key rotation is not finished: run {commands}"
         return ConditionStatus("CertificatesValid", "True", "ExchangeUnfinished", message)
     return ConditionStatus("CertificatesValid", "True", "Valid", message)
 
 
-async def _of_node(context: ClusterContext, node: Node) -> list[Validity]:
+async def _node_certificates(context: ClusterContext, node: Node) -> list[Validity]:
     if context.exists(node):
         try:
-            async with asyncio.timeout(_PATIENCE):
-                said = (await (await context.connect(node)).run(_SCRIPT)).stdout
-            return list(read_certificates(said.encode(), node.name))
+            async with asyncio.timeout(_SSH_TIMEOUT):
+                output = (await (await context.connect(node)).run(_SCRIPT)).stdout
+            return list(read_certificates(output.encode(), node.name))
         except (Trouble, OSError, TimeoutError):
-            # Other conditions tell of silent machines.
+            # Other conditions report unreachable machines.
             pass
     try:
         leaves = node_leaves(context.blueprint, node)
     except Unknown:
         return []
-    return _at_home(context.blueprint.pki, [leaf.file for leaf in leaves])
+    return _local_certificates(context.blueprint.pki, [leaf.file for leaf in leaves])
 
 
-def read_certificates(said: bytes, machine: str) -> Iterator[Validity]:
+def read_certificates(output: bytes, machine: str) -> Iterator[Validity]:
     """The certificates in the output of `certificates.sh`."""
-    clock, _, text = said.partition(b"\n")
+    clock, _, text = output.partition(b"\n")
     embedded = (base64.b64decode(data) for data in _EMBEDDED.findall(text))
     for pem in _PEM.findall(b"\n".join([text, *embedded])):
         if not _is_bridge(certificate := x509.load_pem_x509_certificate(pem)):
             yield _validity(certificate, f" on {machine}", float(clock))
 
 
-def _at_home(pki: Pki, names: Iterable[str]) -> list[Validity]:
+def _local_certificates(pki: Pki, names: Iterable[str]) -> list[Validity]:
     paths = [path for name in names if (path := pki.directory / f"{name}.crt").exists()]
-    found = [one for path in paths for one in x509.load_pem_x509_certificates(path.read_bytes())]
-    return [_validity(one, "", time.time()) for one in found if not _is_bridge(one)]
+    certificates = [certificate for path in paths for certificate in x509.load_pem_x509_certificates(path.read_bytes())]
+    return [_validity(certificate, "", time.time()) for certificate in certificates if not _is_bridge(certificate)]
 
 
 def _is_bridge(certificate: x509.Certificate) -> bool:
-    """Whether this is an authority's certificate by a former one, which nobody needs once it has ended."""
+    """Whether this is a CA certificate cross-signed by its predecessor, whose expiry does not matter."""
     constraints = certificate.extensions.get_extension_for_class(x509.BasicConstraints).value
     return constraints.ca and certificate.subject != certificate.issuer
 
 
-def _validity(certificate: x509.Certificate, place: str, clock: float) -> Validity:
+def _validity(certificate: x509.Certificate, location: str, clock: float) -> Validity:
     name = certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)[0].value
     authority = certificate.subject == certificate.issuer
     return Validity(
-        f"{'authority' if authority else 'certificate'} {name!s}{place}",
+        f"{'authority' if authority else 'certificate'} {name!s}{location}",
         certificate.not_valid_before_utc.timestamp(),
         certificate.not_valid_after_utc.timestamp(),
         clock,

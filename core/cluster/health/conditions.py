@@ -12,6 +12,7 @@ from core.api.status import ConditionStatus, EtcdStatus, MemberStatus, NodeStatu
 from core.cluster.context import ClusterContext
 from core.cluster.daemons.dns import query_dns
 from core.cluster.daemons.etcd import list_members
+from core.cluster.daemons.gateway import STATUS
 from core.cluster.daemons.gateway_status import PublishingStatus, read_publishing_status
 from core.cluster.daemons.network import NodeNetwork, observe_network, tunnel_addresses
 from core.cluster.etcd.maintenance import Alarm, describe_alarm, list_alarms
@@ -32,7 +33,6 @@ from core.support.errors import Trouble
 CHECK_TIMEOUT = 10.0
 """Seconds after which one check counts as not answered."""
 
-GATEWAY_STATUS = "/var/lib/gondolier-gateway/status.json"
 
 _CHECK_ERRORS = (Trouble, OSError, TimeoutError, Unknown, KeyError, ValueError)
 
@@ -42,7 +42,7 @@ class ClusterObservation:
     """The observed state of a cluster.
 
     `seen` is false if the API did not list the nodes; `nodes` are then the declared ones. `warnings` are problems that
-    do not make the cluster unhealthy. The first certificate ends at `certificates_end`, in seconds since the epoch.
+    do not make the cluster unhealthy. The first certificate expires at `certificates_end`, in seconds since the epoch.
     """
 
     conditions: tuple[ConditionStatus, ...]
@@ -58,11 +58,15 @@ class ClusterObservation:
 
 
 def _missing(conditions: Iterable[ConditionStatus]) -> list[Change]:
-    return [Change("wait", one.type, after=one.message) for one in conditions if one.status != "True"]
+    return [
+        Change("wait", condition.type, after=condition.message)
+        for condition in conditions
+        if condition.status != "True"
+    ]
 
 
 async def recheck_conditions(context: ClusterContext, before: Sequence[Change]) -> list[Change]:
-    """Those of the missing conditions that still do not hold; the others cost commands on every machine."""
+    """The conditions in `before` that still fail; the rest are skipped, as they run commands on every machine."""
     results = await _run_checks(context, [change.subject for change in before if change.subject in _CHECKS])
     return _missing(condition for condition, _ in results)
 
@@ -73,7 +77,7 @@ async def observe_cluster(context: ClusterContext, *, versions: bool = True) -> 
     Deployments leave out `versions`: their steps compare the programs themselves, or keep them on purpose.
     """
     names = [name for name in _CHECKS if versions or name != "VersionsMatch"]
-    nodes, etcd, network, dns, gateways, certificates, volumes, *further = await _run_checks(context, names)
+    nodes, etcd, network, dns, gateways, certificates, volumes, *optional_checks = await _run_checks(context, names)
     dns_condition = [dns[0]] if context.blueprint.cluster.dns else []
     conditions = [
         nodes[0],
@@ -83,20 +87,20 @@ async def observe_cluster(context: ClusterContext, *, versions: bool = True) -> 
         gateways[0],
         certificates[0],
         *([volumes[0]] if volumes[1] else []),
-        *(more[0] for more in further),
+        *(check[0] for check in optional_checks),
     ]
-    found: Any = nodes[1]
+    node_statuses: Any = nodes[1]
     voters: Any = etcd[1]
     unpublished: Any = gateways[1]
-    ending: Any = certificates[1]
+    first_expiry: Any = certificates[1]
     expiring = (certificates[0].message,) if certificates[0].reason == "EndingSoon" else ()
     return ClusterObservation(
         conditions=(ready_condition(conditions), *conditions),
-        nodes=found if found is not None else _declared_nodes(context),
+        nodes=node_statuses if node_statuses is not None else _declared_nodes(context),
         etcd=EtcdStatus(voters or ()),
-        seen=found is not None,
-        warnings=(*pressure_warnings(found or ()), *(unpublished or ()), *expiring, *reminders(volumes[0])),
-        certificates_end=ending,
+        seen=node_statuses is not None,
+        warnings=(*pressure_warnings(node_statuses or ()), *(unpublished or ()), *expiring, *reminders(volumes[0])),
+        certificates_end=first_expiry,
     )
 
 
@@ -131,34 +135,34 @@ def api_unavailable(context: ClusterContext, missing: str) -> ConditionStatus | 
     """A condition if no control plane's machine is running; `missing` is the message if none exists."""
     if context.api_exists:
         return None
-    planes = [
+    control_planes = [
         context.machines[node.name] for node in context.blueprint.layout.api_servers if node.name in context.machines
     ]
-    if not planes:
+    if not control_planes:
         return ConditionStatus("Ready", "False", "NotDeployed", missing)
-    states = ", ".join(f"{machine.name} is {machine.status}" for machine in planes)
+    states = ", ".join(f"{machine.name} is {machine.status}" for machine in control_planes)
     message = f"the control plane's machine {states}; deploy the environment to start it"
     return ConditionStatus("Ready", "Unknown", "ControlPlaneStopped", message)
 
 
 async def _check_nodes(context: ClusterContext) -> CheckResult:
-    if away := api_unavailable(context, "the control plane does not exist"):
-        return replace(away, type="NodesReady"), None
+    if unavailable := api_unavailable(context, "the control plane does not exist"):
+        return replace(unavailable, type="NodesReady"), None
     cluster = await context.api()
-    listed = await cluster.get("/api/v1/nodes")
-    live = {item["metadata"]["name"]: item for item in (listed or {}).get("items", [])}
+    node_list = await cluster.get("/api/v1/nodes")
+    live = {live_node["metadata"]["name"]: live_node for live_node in (node_list or {}).get("items", [])}
     layout, addresses = context.blueprint.layout, context.blueprint.addresses
-    found = tuple(
+    statuses = tuple(
         node_status(node, addresses.get(node.name, node.address or ""), live.get(node.name))
         for node in (*layout.nodes, *layout.leaving)
     )
-    wanted = len(layout.nodes)
-    waiting = [node for node in found[:wanted] if not node.ready]
+    declared_count = len(layout.nodes)
+    waiting = [node for node in statuses[:declared_count] if not node.ready]
     if waiting:
         message = "; ".join(f"{node.name}: {node.note}" for node in waiting)
-        return ConditionStatus("NodesReady", "False", "NodesNotReady", message), found
-    message = "; ".join([f"{wanted} of {wanted} nodes are ready", *pressure_warnings(found)])
-    return ConditionStatus("NodesReady", "True", "AllReady", message), found
+        return ConditionStatus("NodesReady", "False", "NodesNotReady", message), statuses
+    message = "; ".join([f"{declared_count} of {declared_count} nodes are ready", *pressure_warnings(statuses)])
+    return ConditionStatus("NodesReady", "True", "AllReady", message), statuses
 
 
 def _declared_nodes(context: ClusterContext) -> tuple[NodeStatus, ...]:
@@ -174,37 +178,37 @@ def _declared_nodes(context: ClusterContext) -> tuple[NodeStatus, ...]:
 async def _check_etcd(context: ClusterContext) -> CheckResult:
     try:
         async with asyncio.timeout(CHECK_TIMEOUT - 1):
-            known, alarms = await context.ask_voter(_members_and_alarms)
+            members, alarms = await context.ask_voter(_members_and_alarms)
     except (Trouble, TimeoutError):
         if lost := lost_voters(context):
             return ConditionStatus("EtcdHealthy", "False", "QuorumLost", describe_lost_quorum(context, lost)), None
         raise
-    found = tuple(MemberStatus(member.name, member.learner, member.healthy) for member in known)
+    statuses = tuple(MemberStatus(member.name, member.learner, member.healthy) for member in members)
     if alarms:
-        names = {member.id: member.name for member in known}
+        names = {member.id: member.name for member in members}
         texts = [
             describe_alarm(alarm, names.get(alarm.member, "a former member"), context.environment) for alarm in alarms
         ]
-        return ConditionStatus("EtcdHealthy", "False", "Alarm", "; ".join(texts)), found
-    return _etcd_condition(known, set(context.blueprint.voters)), found
+        return ConditionStatus("EtcdHealthy", "False", "Alarm", "; ".join(texts)), statuses
+    return _etcd_condition(members, set(context.blueprint.voters)), statuses
 
 
 async def _members_and_alarms(voter: Connection) -> tuple[Sequence[Member], Sequence[Alarm]]:
     return await asyncio.gather(list_members(voter), list_alarms(voter))
 
 
-def _etcd_condition(known: Sequence[Member], wanted: set[str]) -> ConditionStatus:
-    voters = [member for member in known if not member.learner]
-    down = [member.name or member.id for member in known if not member.healthy]
+def _etcd_condition(members: Sequence[Member], desired: set[str]) -> ConditionStatus:
+    voters = [member for member in members if not member.learner]
+    down = [member.name or member.id for member in members if not member.healthy]
     if down:
         healthy = sum(member.healthy for member in voters)
         needed = f"{healthy} of {len(voters)} voters healthy, {quorum(len(voters))} needed"
         return ConditionStatus("EtcdHealthy", "False", "MembersDown", f"not healthy: {', '.join(down)}; {needed}")
-    if {member.name for member in voters} != wanted:
+    if {member.name for member in voters} != desired:
         names = ", ".join(sorted(member.name for member in voters))
-        message = f"voters are {names}, but should be {', '.join(sorted(wanted))}"
+        message = f"voters are {names}, but should be {', '.join(sorted(desired))}"
         return ConditionStatus("EtcdHealthy", "False", "WrongVoters", message)
-    leader = next((member.name for member in known if member.leader), "none")
+    leader = next((member.name for member in members if member.leader), "none")
     message = f"{len(voters)} voters, tolerates the loss of {tolerance(len(voters))}, leader {leader}"
     return ConditionStatus("EtcdHealthy", "True", "QuorumComplete", message)
 
@@ -212,9 +216,12 @@ def _etcd_condition(known: Sequence[Member], wanted: set[str]) -> ConditionStatu
 async def _check_network(context: ClusterContext) -> CheckResult:
     network = context.blueprint.cluster.network
     nodes = context.blueprint.layout.nodes
-    looks = asyncio.gather(*(_node_network(context, node) for node in nodes))
-    tunnels, found = await asyncio.gather(_tunnels(context), looks)
-    problems = {node.name: _network_problem(node.name, tunnels, seen) for node, seen in zip(nodes, found, strict=True)}
+    probes = asyncio.gather(*(_node_network(context, node) for node in nodes))
+    tunnels, networks = await asyncio.gather(_tunnels(context), probes)
+    problems = {
+        node.name: _network_problem(node.name, tunnels, node_network)
+        for node, node_network in zip(nodes, networks, strict=True)
+    }
     failing = [f"{name}: {problem}" for name, problem in problems.items() if problem]
     version = context.installed_version(network)
     if failing:
@@ -230,18 +237,18 @@ async def _tunnels(context: ClusterContext) -> dict[str, str] | None:
     """
     if context.blueprint.cluster.network != "calico":
         return None
-    known = await context.ask_voter(tunnel_addresses)
-    return {node.name: known.get(node.name, "") for node in context.blueprint.layout.nodes}
+    addresses = await context.ask_voter(tunnel_addresses)
+    return {node.name: addresses.get(node.name, "") for node in context.blueprint.layout.nodes}
 
 
-def _network_problem(node: str, tunnels: Mapping[str, str] | None, seen: NodeNetwork) -> str:
+def _network_problem(node: str, tunnels: Mapping[str, str] | None, network: NodeNetwork) -> str:
     """Why pods on this node cannot reach those on the others, or the reverse; empty if they can."""
-    if seen.problem or tunnels is None:
-        return seen.problem
+    if network.problem or tunnels is None:
+        return network.problem
     if not tunnels[node]:
         return "the other nodes have no route to it yet"
-    away = [name for name, address in tunnels.items() if name != node and address not in {"", *seen.neighbours}]
-    return f"it has no route to the pods on {', '.join(away)} yet" if away else ""
+    unrouted = [name for name, address in tunnels.items() if name != node and address not in {"", *network.neighbours}]
+    return f"it has no route to the pods on {', '.join(unrouted)} yet" if unrouted else ""
 
 
 async def _node_network(context: ClusterContext, node: Node) -> NodeNetwork:
@@ -261,8 +268,8 @@ async def _check_dns(context: ClusterContext) -> CheckResult:
     started = time.monotonic()
     address = context.blueprint.dns_service_address
     answers = await context.ask_voter(lambda voter: query_dns(voter, address, name))
-    wanted = context.blueprint.api_service_address
-    if wanted in answers:
+    expected = context.blueprint.api_service_address
+    if expected in answers:
         took = (time.monotonic() - started) * 1000
         return ConditionStatus("DnsReady", "True", "Answers", f"{name} answers in {took:.0f} ms"), None
     return ConditionStatus("DnsReady", "False", "WrongAnswer", f"{name}: {', '.join(answers) or 'no answer'}"), None
@@ -278,7 +285,7 @@ async def _check_gateways(context: ClusterContext) -> CheckResult:
         for node, state in zip(gateways, states, strict=True)
         if state.problem and not (stopped and state.api_lost)
     ]
-    # Every gateway reports the same about a Service.
+    # All gateways report the same for a Service.
     unpublished = tuple(dict.fromkeys(text for state in states for text in state.unpublished))
     if failing:
         return ConditionStatus("GatewaysServing", "False", "NotServing", "; ".join(failing)), unpublished
@@ -291,13 +298,13 @@ async def read_gateway(context: ClusterContext, node: Node) -> PublishingStatus:
     """What a gateway serves."""
     connection = await context.connect(node)
     state = await _unit_state(context, node, "haproxy.service")
-    return read_publishing_status(state, await connection.read(GATEWAY_STATUS))
+    return read_publishing_status(state, await connection.read(STATUS))
 
 
 async def _check_certificates(context: ClusterContext) -> CheckResult:
-    found = await observe_certificates(context)
-    first, exchanges = first_to_expire(found), unfinished_rotations(context.blueprint.pki)
-    condition = certificates_condition(found, context.environment, time.time(), exchanges)
+    certificates = await observe_certificates(context)
+    first, rotations = first_to_expire(certificates), unfinished_rotations(context.blueprint.pki)
+    condition = certificates_condition(certificates, context.environment, time.time(), rotations)
     return condition, first.ends if first else None
 
 
@@ -308,11 +315,13 @@ async def _check_volumes(context: ClusterContext) -> CheckResult:
 
 
 async def _check_versions(context: ClusterContext) -> CheckResult:
-    if away := api_unavailable(context, "the control plane does not exist"):
-        return replace(away, type="VersionsMatch"), None
-    listed = await (await context.api()).get("/api/v1/nodes")
+    if unavailable := api_unavailable(context, "the control plane does not exist"):
+        return replace(unavailable, type="VersionsMatch"), None
+    node_list = await (await context.api()).get("/api/v1/nodes")
     declared = {node.name for node in context.blueprint.layout.nodes}
-    nodes = node_versions(item for item in (listed or {}).get("items", ()) if item["metadata"]["name"] in declared)
+    nodes = node_versions(
+        live_node for live_node in (node_list or {}).get("items", ()) if live_node["metadata"]["name"] in declared
+    )
     return versions_condition(nodes, context.installed_version("kubernetes"), context.environment), None
 
 

@@ -13,13 +13,13 @@ from core.engine.step import Change, Report, Step
 
 def conditions_step(context: ClusterContext, requires: Sequence[str], *, new: bool) -> Step:
     """A `new` cluster is announced, with its warnings, even if there is nothing to wait for."""
-    waiting, title = _Waiting(context, new), "wait for all conditions"
+    waiting, title = _ConditionWait(context, new), "wait for all conditions"
     return context.step("conditions", title, waiting.probe, waiting.apply, requires=frozenset(requires), deadline=300)
 
 
 @dataclass(slots=True)
-class _Waiting:
-    """Probe and apply, with what the last look found."""
+class _ConditionWait:
+    """The step's probe and apply, and the result of the last probe."""
 
     context: ClusterContext
     unannounced: bool
@@ -34,7 +34,7 @@ class _Waiting:
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         self.unannounced = False
-        # They may be why the wait never ends.
+        # Warnings may explain why the wait never ends.
         self._warn(report)
         if self.missing:
             await wait_until_done(self._pending, report)

@@ -1,4 +1,4 @@
-"""What a Node object says about its node."""
+"""A node's status, read from its Node object."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from core.api.status import NodeStatus
 from core.cluster.spec.layout import Node
 from core.cluster.updates.node_update import UPDATING
 
-_SHORTAGES = {"DiskPressure": "disk space", "MemoryPressure": "memory", "PIDPressure": "process ids"}
+_PRESSURES = {"DiskPressure": "disk space", "MemoryPressure": "memory", "PIDPressure": "process ids"}
 _EVICTS = "evicts pods"
 
 
 def node_status(node: Node, address: str, live: Mapping[str, Any] | None) -> NodeStatus:
-    """Whether the node is ready, and what else to know; `live` is None if it has not registered."""
+    """Whether the node is ready, with a note; `live` is None if it has not registered."""
     if live is None:
         return NodeStatus(node.name, node.role, False, address, "not registered", node.pool)
     ready, note = _readiness(live)
@@ -23,20 +23,24 @@ def node_status(node: Node, address: str, live: Mapping[str, Any] | None) -> Nod
 
 def _readiness(live: Mapping[str, Any]) -> tuple[bool, str]:
     conditions: list[dict[str, Any]] = live["status"].get("conditions", [])
-    ready = next((c for c in conditions if c["type"] == "Ready"), {})
+    ready = next((condition for condition in conditions if condition["type"] == "Ready"), {})
     if ready.get("status") != "True":
         return False, str(ready.get("message", "not ready"))
     if UPDATING in live["metadata"].get("annotations", {}):
-        return True, "its change has begun: deploy to finish it"
-    return True, "cordoned" if live.get("spec", {}).get("unschedulable") else _shortage(conditions)
+        return True, "its update has begun: deploy to finish it"
+    return True, "cordoned" if live.get("spec", {}).get("unschedulable") else _pressure_note(conditions)
 
 
 def pressure_warnings(nodes: Iterable[NodeStatus]) -> list[str]:
-    """A sentence for each node that is ready, and still runs no new pods."""
+    """A warning for each node that is ready but under resource pressure."""
     return [f"{node.name} {node.note}" for node in nodes if node.note.startswith(_EVICTS)]
 
 
-def _shortage(conditions: Sequence[Mapping[str, Any]]) -> str:
+def _pressure_note(conditions: Sequence[Mapping[str, Any]]) -> str:
     """Source: kubernetes.io, "Node-pressure Eviction"."""
-    short = [_SHORTAGES[one["type"]] for one in conditions if one["type"] in _SHORTAGES and one["status"] == "True"]
-    return f"{_EVICTS}: it is short of {' and '.join(short)}" if short else ""
+    resources = [
+        _PRESSURES[condition["type"]]
+        for condition in conditions
+        if condition["type"] in _PRESSURES and condition["status"] == "True"
+    ]
+    return f"{_EVICTS}: it is short of {' and '.join(resources)}" if resources else ""

@@ -1,4 +1,4 @@
-"""The life of one node: its certificates and downloads, readiness, replacement and removal.
+"""The lifecycle of one node: certificates, downloads, registration, readiness, replacement and removal.
 
-Its records in the pod network's datastore are kept here, too.
+Its entries in the pod network's datastore belong here too; the order of the steps belongs in `core.cluster.plan`.
 """

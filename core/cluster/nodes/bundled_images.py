@@ -26,36 +26,36 @@ _PINNED = "io.cri-containerd.pinned"
 
 
 def with_bundled_images(
-    context: ClusterContext, bundle: Bundle, images: Sequence[str], line: UpdateOrder, steps: Sequence[Step]
+    context: ClusterContext, bundle: Bundle, images: Sequence[str], order: UpdateOrder, steps: Sequence[Step]
 ) -> list[Step]:
     """The cluster's steps, in which nodes load the pod network's images and these, and pull none.
 
-    A node that serves gets them before its turn, and before any object of the cluster may name them.
+    A serving node gets them before its update, and before any object of the cluster may refer to them.
     """
-    found = {step.id: step for step in steps}
-    wanted = {_PODS: images, _SERVICES: network_images(context.blueprint)}
+    steps_by_id = {step.id: step for step in steps}
+    images_by_namespace = {_PODS: images, _SERVICES: network_images(context.blueprint)}
     for node in context.blueprint.layout.nodes:
-        loading, serves = _Loading(context, node, bundle, wanted), node.name in line
+        loader, serves = _ImageLoader(context, node, bundle, images_by_namespace), node.name in order
         requires = frozenset({context.id("ssh" if serves else "runtime", node)})
         title = f"images for {node.name}"
-        step = context.step("images", title, loading.probe, loading.apply, node=node, requires=requires, deadline=3600)
-        found[step.id] = step
-        for name in (context.id(phase, node) for phase in ("kubelet", "network", *(("turn",) if serves else ()))):
-            found[name] = replace(found[name], requires=found[name].requires | {step.id})
+        step = context.step("images", title, loader.probe, loader.apply, node=node, requires=requires, deadline=3600)
+        steps_by_id[step.id] = step
+        for step_id in (context.id(phase, node) for phase in ("kubelet", "network", *(("turn",) if serves else ()))):
+            steps_by_id[step_id] = replace(steps_by_id[step_id], requires=steps_by_id[step_id].requires | {step.id})
         if serves:
-            access = found[context.id("access")]
-            found[access.id] = replace(access, after=access.after | {step.id})
-    return list(found.values())
+            access = steps_by_id[context.id("access")]
+            steps_by_id[access.id] = replace(access, after=access.after | {step.id})
+    return list(steps_by_id.values())
 
 
 @dataclass(frozen=True, slots=True)
-class _Loading:
-    """Probe and apply on one node; `wanted` are the images by containerd's namespace."""
+class _ImageLoader:
+    """Probe and apply on one node; the images are grouped by containerd's namespace."""
 
     context: ClusterContext
     node: Node
     bundle: Bundle
-    wanted: Mapping[str, Sequence[str]]
+    images_by_namespace: Mapping[str, Sequence[str]]
 
     async def probe(self) -> Sequence[Change]:
         missing, unused = await self._compare()
@@ -70,44 +70,44 @@ class _Loading:
             await self._load(connection, namespace, image)
             report(f"{self.node.name}: loaded {image} from the bundle")
         for image in unused:
-            await connection.run(_label(_PODS, image, "", ""))
+            await connection.run(_label_command(_PODS, image, "", ""))
 
     async def _compare(self) -> tuple[list[tuple[str, str]], list[str]]:
-        """The images to load, with their namespaces, and those of pods that were loaded and are no longer wanted."""
-        loaded = {namespace: await self._loaded(namespace) for namespace in self.wanted}
-        pairs = [(namespace, image) for namespace, images in self.wanted.items() for image in images]
+        """The images to load, with their namespaces, and those of pods that were loaded and are no longer needed."""
+        loaded = {namespace: await self._loaded(namespace) for namespace in self.images_by_namespace}
+        pairs = [(namespace, image) for namespace, images in self.images_by_namespace.items() for image in images]
         missing = [
             (namespace, image) for namespace, image in pairs if loaded[namespace].get(image) != self._mark(image)
         ]
-        return missing, [image for image in loaded[_PODS] if image not in self.wanted[_PODS]]
+        return missing, [image for image in loaded[_PODS] if image not in self.images_by_namespace[_PODS]]
 
     async def _loaded(self, namespace: str) -> dict[str, str]:
         if not self.context.exists(self.node):
             return {}
         # It fails until containerd is installed and runs.
-        listed = await (await self.context.connect(self.node)).run(f"{_ctr(namespace)} ls", check=False)
-        return marks_in(listed.stdout)
+        listing = await (await self.context.connect(self.node)).run(f"{_ctr(namespace)} ls", check=False)
+        return marks_in(listing.stdout)
 
     async def _load(self, connection: Connection, namespace: str, image: str) -> None:
-        """The labels come last, and only to this name: an image that has them is whole."""
+        """The labels are set last, and only on this name, so a labelled image is complete."""
         load = f"{_ctr(namespace)} import --local - >/dev/null"
-        command = f"{load} && {_label(namespace, image, self._mark(image), 'pinned')}"
-        done = await connection.feed(command, self.bundle.chunks(image_member("containerd", image)), timeout=1800)
-        if done.status:
-            raise command_error(self.node.name, command, done)
+        command = f"{load} && {_label_command(namespace, image, self._mark(image), 'pinned')}"
+        completed = await connection.feed(command, self.bundle.chunks(image_member("containerd", image)), timeout=1800)
+        if completed.status:
+            raise command_error(self.node.name, command, completed)
 
     def _mark(self, image: str) -> str:
         return self.bundle.digest(image_member("containerd", image))[:16]
 
 
 def marks_in(listing: str) -> dict[str, str]:
-    """The marks of images in the output of `ctr images ls`, whose first column has the names, and last the labels."""
+    """The images' marks in the output of `ctr images ls`, which has names in its first column and labels last."""
     rows = [line.split() for line in listing.splitlines() if line.strip()]
     labels = {row[0]: dict(label.partition("=")[::2] for label in row[-1].split(",")) for row in rows}
-    return {image: found[_MARK] for image, found in labels.items() if found.get(_MARK)}
+    return {image: image_labels[_MARK] for image, image_labels in labels.items() if image_labels.get(_MARK)}
 
 
-def _label(namespace: str, image: str, mark: str, pinned: str) -> str:
+def _label_command(namespace: str, image: str, mark: str, pinned: str) -> str:
     """The command that sets both labels; an empty value removes one."""
     return f"{_ctr(namespace)} label {shlex.quote(image)} {_MARK}={mark} {_PINNED}={pinned}"
 

@@ -55,10 +55,10 @@ async def run_calicoctl(
     """Run calicoctl on any control plane that has it; commands may be repeated on another one."""
 
     async def run(connection: Connection) -> Completed:
-        done = await connection.run(f"{calicoctl(context.blueprint)} {arguments}", stdin=stdin, check=False)
-        if done.status == _NO_PROGRAM or (check and done.status):
-            raise Transient(f"calicoctl {arguments}: {last_lines(done.stderr, 1)}", where=connection.name)
-        return done
+        completed = await connection.run(f"{calicoctl(context.blueprint)} {arguments}", stdin=stdin, check=False)
+        if completed.status == _NO_PROGRAM or (check and completed.status):
+            raise Transient(f"calicoctl {arguments}: {last_lines(completed.stderr, 1)}", where=connection.name)
+        return completed
 
     return await context.ask_control_plane(run)
 
@@ -78,10 +78,10 @@ def settings_step(context: ClusterContext, requires: Sequence[str], *, first: bo
     async def probe() -> Sequence[Change]:
         if not context.api_exists or (first and await lacks_calicoctl()):
             return single_change("create", _SUBJECT)
-        result = await run_calicoctl(context, "get kubecontrollersconfiguration default -o json")
-        if result.status:
+        completed = await run_calicoctl(context, "get kubecontrollersconfiguration default -o json")
+        if completed.status:
             return single_change("create", _SUBJECT)
-        differing = differing_paths(CONTROLLERS["spec"], json.loads(result.stdout)["spec"])
+        differing = differing_paths(CONTROLLERS["spec"], json.loads(completed.stdout)["spec"])
         return single_change("update", _SUBJECT, ", ".join(differing)) if differing else []
 
     async def apply(changes: Sequence[Change], report: Report) -> None:

@@ -16,22 +16,22 @@ _ADDRESS = re.compile(r'\\"PublicIP\\":\\"([^"\\]+)')
 
 async def flannel_leases(context: ClusterContext) -> dict[str, str]:
     """The keys of all leases, with the addresses of their machines."""
-    listed = await context.ask_voter(
+    output = await context.ask_voter(
         lambda voter: etcdctl(voter, "get --prefix /coreos.com/network/subnets/ -w fields")
     )
-    return read_leases(listed)
+    return read_leases(output)
 
 
 def read_leases(fields: str) -> dict[str, str]:
     """The leases in the output of `etcdctl get -w fields`."""
-    found, key = dict[str, str](), ""
+    leases, key = dict[str, str](), ""
     for line in fields.splitlines():
         name, _, value = line.partition(" : ")
         if name == '"Key"':
             key = value.strip('"')
         elif name == '"Value"' and (address := _ADDRESS.search(value)):
-            found[key] = address[1]
-    return found
+            leases[key] = address[1]
+    return leases
 
 
 def flannel_step(context: ClusterContext, requires: Sequence[str]) -> Step:
@@ -46,12 +46,12 @@ def flannel_step(context: ClusterContext, requires: Sequence[str]) -> Step:
         if not context.api_exists:
             return single_change("create", f"etcd key {FLANNEL_KEY}", configuration)
         try:
-            found = await context.ask_voter(lambda voter: etcdctl(voter, f"get --print-value-only {FLANNEL_KEY}"))
+            stored = await context.ask_voter(lambda voter: etcdctl(voter, f"get --print-value-only {FLANNEL_KEY}"))
             leases = await flannel_leases(context)
         except Transient as trouble:
             return single_change("create", f"etcd key {FLANNEL_KEY}", trouble.what)
-        if found.strip() != configuration:
-            return [Change("update", f"etcd key {FLANNEL_KEY}", found.strip(), configuration)]
+        if stored.strip() != configuration:
+            return [Change("update", f"etcd key {FLANNEL_KEY}", stored.strip(), configuration)]
         addresses = set(context.blueprint.addresses.values())
         return [Change("delete", f"etcd key {key}") for key, address in leases.items() if address not in addresses]
 

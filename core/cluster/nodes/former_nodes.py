@@ -1,4 +1,4 @@
-"""Removes nodes that a restored etcd still knows, but whose machines have gone since."""
+"""Removes nodes that a restored etcd still lists although their machines have since been removed."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from core.kube.rows import NodeRow
 
 
 def former_nodes_step(context: ClusterContext, requires: Sequence[str]) -> Step:
-    """Delete the nodes that Gondolier once made and no longer has, with their data in the pod network."""
+    """Delete the nodes that Gondolier created and no longer has, with their pod network data."""
 
     async def probe() -> Sequence[Change]:
         if await api_problem(context):
@@ -36,15 +36,15 @@ def former_nodes_step(context: ClusterContext, requires: Sequence[str]) -> Step:
 
 
 def _address(row: NodeRow) -> str | None:
-    return next((one.address for one in row.status.addresses if one.type == "InternalIP"), None)
+    return next((address.address for address in row.status.addresses if address.type == "InternalIP"), None)
 
 
 async def _former_nodes(context: ClusterContext) -> list[Node]:
     layout = context.blueprint.layout
-    known = {node.name for node in (*layout.nodes, *layout.leaving)}
-    listed = await (await context.api()).list(paths.collection("v1", "nodes"), NodeRow)
+    node_names = {node.name for node in (*layout.nodes, *layout.leaving)}
+    rows = await (await context.api()).list(paths.collection("v1", "nodes"), NodeRow)
     return [
         Node(row.metadata.name, "worker", 0, _address(row))
-        for row in listed
-        if row.metadata.name not in known and any(label.startswith(ROLE_LABEL) for label in row.metadata.labels)
+        for row in rows
+        if row.metadata.name not in node_names and any(label.startswith(ROLE_LABEL) for label in row.metadata.labels)
     ]

@@ -1,4 +1,4 @@
-"""Brings to a new machine early what its later phases need, while etcd and the API server start."""
+"""Downloads programs and images to a new machine early, while etcd and the API server start."""
 
 from __future__ import annotations
 
@@ -24,42 +24,44 @@ _CTR = "/usr/local/bin/ctr -n gondolier"
 _PULL = f"{_CTR} images pull --hosts-dir /etc/containerd/certs.d"
 
 
-def with_prefetch(context: ClusterContext, line: UpdateOrder, steps: Sequence[Step]) -> list[Step]:
-    """The cluster's steps, with those that supply the machines of nodes that do not serve yet."""
-    found = {step.id: step for step in steps}
+def with_prefetch(context: ClusterContext, order: UpdateOrder, steps: Sequence[Step]) -> list[Step]:
+    """The cluster's steps, plus prefetch steps for the nodes that are not serving yet."""
+    steps_by_id = {step.id: step for step in steps}
     for node in context.blueprint.layout.nodes:
-        if node.name in line:
+        if node.name in order:
             continue
         programs = _programs_step(context, node)
         images = _images_step(context, node)
-        found |= {programs.id: programs, images.id: images}
-        for phase, needed in (*((phase, programs) for phase in _WITH_PROGRAMS), ("network", images)):
-            if (name := context.id(phase, node)) in found:
-                found[name] = replace(found[name], requires=found[name].requires | {needed.id})
-    return list(found.values())
+        steps_by_id |= {programs.id: programs, images.id: images}
+        for phase, prefetch in (*((phase, programs) for phase in _PHASES_WITH_PROGRAMS), ("network", images)):
+            if (step_id := context.id(phase, node)) in steps_by_id:
+                steps_by_id[step_id] = replace(
+                    steps_by_id[step_id], requires=steps_by_id[step_id].requires | {prefetch.id}
+                )
+    return list(steps_by_id.values())
 
 
-_WITH_PROGRAMS = ("control-plane", "kubelet", "gateway")
+_PHASES_WITH_PROGRAMS = ("control-plane", "kubelet", "gateway")
 
 
 def _programs_step(context: ClusterContext, node: Node) -> Step:
     """Install programs and packages of later phases on a machine that has none of the programs.
 
-    Where there are some, each is changed in its own phase: until then, its daemon may start again as what it was.
+    Existing programs are replaced in their own phases, so that a daemon that restarts earlier keeps its version.
     """
 
     async def probe() -> Sequence[Change]:
         if not context.exists(node):
             # The plan shows them where they are used.
             return []
-        wanted = _wanted(context, node)
-        facts = await gather(await context.connect(node), wanted)
-        is_new = not any(binary.path in facts.paths for binary in wanted.binaries)
-        return diff(wanted, facts, context.artifacts) if is_new else []
+        desired = _early_state(context, node)
+        facts = await gather(await context.connect(node), desired)
+        is_new = not any(binary.path in facts.paths for binary in desired.binaries)
+        return diff(desired, facts, context.artifacts) if is_new else []
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        connection, wanted = await context.connect(node), _wanted(context, node)
-        await apply_state(connection, wanted, await gather(connection, wanted), context.artifacts, report)
+        connection, desired = await context.connect(node), _early_state(context, node)
+        await apply_state(connection, desired, await gather(connection, desired), context.artifacts, report)
 
     title, requires = (
         f"programs for {node.name}",
@@ -68,15 +70,19 @@ def _programs_step(context: ClusterContext, node: Node) -> Step:
     return context.step("programs", title, probe, apply, node=node, requires=requires, deadline=600)
 
 
-def _wanted(context: ClusterContext, node: Node) -> DesiredState:
-    """What can be there early; empty while the node's configuration depends on other machines."""
+def _early_state(context: ClusterContext, node: Node) -> DesiredState:
+    """What can be installed early; empty while the node's configuration depends on other machines."""
     states = [control_plane_state] if node.role == "control-plane" else []
     try:
-        found = [state(context.blueprint, node).binaries for state in (*states, kubelet_state, network_state)]
+        binaries_by_state = [
+            state(context.blueprint, node).binaries for state in (*states, kubelet_state, network_state)
+        ]
     except Unknown:
         return DesiredState()
     packages = gateway.PACKAGES if node.role == "gateway" else ()
-    return DesiredState(packages=packages, binaries=tuple(binary for binaries in found for binary in binaries))
+    return DesiredState(
+        packages=packages, binaries=tuple(binary for binaries in binaries_by_state for binary in binaries)
+    )
 
 
 def _images_step(context: ClusterContext, node: Node) -> Step:
@@ -88,8 +94,8 @@ def _images_step(context: ClusterContext, node: Node) -> Step:
         connection = await context.connect(node)
         if CONFLIST in (await gather(connection, DesiredState(absent=(CONFLIST,)))).paths:
             return []
-        listed = (await connection.run(f"{_CTR} images ls -q", check=False)).stdout.split()
-        return [Change("create", f"image {name}") for name in network_images(context.blueprint) if name not in listed]
+        present = (await connection.run(f"{_CTR} images ls -q", check=False)).stdout.split()
+        return [Change("create", f"image {name}") for name in network_images(context.blueprint) if name not in present]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         connection = await context.connect(node)

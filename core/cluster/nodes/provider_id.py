@@ -1,4 +1,4 @@
-"""Gives the successor of a lost server a Node object of its own, since a node's provider id cannot be changed.
+"""Recreates the Node object of a replaced server, because a node's provider id is immutable.
 
 Source: `ValidateNodeUpdate` in kubernetes, pkg/apis/core/validation/validation.go.
 """
@@ -17,9 +17,9 @@ from core.kube.client.api import Object
 
 
 def recreate_node_step(context: ClusterContext, node: Node) -> Step:
-    """Replace a Node object that names a former server, before the new server's kubelet starts."""
+    """Replace a Node object that refers to the old server, before the new server's kubelet starts."""
 
-    async def outdated() -> Object | None:
+    async def stale_node() -> Object | None:
         machine = context.machines.get(node.name)
         if machine is None or await api_problem(context):
             return None
@@ -27,10 +27,10 @@ def recreate_node_step(context: ClusterContext, node: Node) -> Step:
         return live if live and has_stale_provider_id(live, machine.provider_id) else None
 
     async def probe() -> Sequence[Change]:
-        return single_change("update", f"node {node.name}", "belongs to a former server") if await outdated() else []
+        return single_change("update", f"node {node.name}", "belongs to a former server") if await stale_node() else []
 
     async def apply(_: Sequence[Change], report: Report) -> None:
-        if live := await outdated():
+        if live := await stale_node():
             api = await context.api()
             await api.delete(paths.node(node.name), uid=live["metadata"]["uid"])
             await api.create(paths.collection("v1", "nodes"), recreated_node(live))
@@ -41,13 +41,15 @@ def recreate_node_step(context: ClusterContext, node: Node) -> Step:
 
 
 def has_stale_provider_id(live: Object, provider_id: str) -> bool:
-    """Whether the node's id differs in its last part; a cloud controller of the user's may put a region before it."""
-    found = str(live["spec"].get("providerID", ""))
-    return bool(found and provider_id) and found.rpartition("/")[2] != provider_id.rpartition("/")[2]
+    """Whether the id's last segment differs; a user's cloud controller may put a region before it."""
+    node_provider_id = str(live["spec"].get("providerID", ""))
+    return (
+        bool(node_provider_id and provider_id) and node_provider_id.rpartition("/")[2] != provider_id.rpartition("/")[2]
+    )
 
 
 def recreated_node(live: Object) -> Object:
-    """A node with the labels, taints and cordon that people gave the former one; Kubernetes sets its own again."""
+    """A Node with the labels, taints and cordon that users gave the old one; Kubernetes adds its own again."""
     metadata, spec = live["metadata"], live["spec"]
     annotations = {key: value for key, value in metadata.get("annotations", {}).items() if key == APPLIED}
     taints = [taint for taint in spec.get("taints") or () if not taint["key"].startswith("node.kubernetes.io/")]

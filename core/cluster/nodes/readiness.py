@@ -1,4 +1,4 @@
-"""The step that waits until a node is ready, and gives it what belongs to its role."""
+"""The step that labels and taints a node, and waits until it is ready."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ _KUBELET = DesiredState(units=(Unit("kubelet.service"),))
 
 
 def ready_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> Step:
-    """Give the node its labels and taints, wait until Kubernetes reports it as ready, and end its turn."""
+    """Give the node its labels and taints, wait until Kubernetes reports it as ready, and finish its update."""
 
     async def probe() -> Sequence[Change]:
         if await api_problem(context):
@@ -50,7 +50,7 @@ def ready_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> 
             elif pending[0].action == "start":
                 await finish_update(await context.api(), node.name, report)
             elif time.monotonic() - began > READY_SECONDS:
-                raise _stays_away(node, pending[0])
+                raise _not_ready_error(node, pending[0])
             else:
                 reasons.report_new(pending)
                 await restarter.observe(pending)
@@ -63,11 +63,11 @@ def ready_step(context: ClusterContext, node: Node, requires: Sequence[str]) -> 
     return context.step("ready", title, probe, apply, node=node, requires=frozenset(requires), deadline=deadline)
 
 
-def _stays_away(node: Node, pending: Change) -> Trouble:
+def _not_ready_error(node: Node, pending: Change) -> Trouble:
     return Trouble(
         f"{pending.subject} is not ready after {READY_SECONDS:.0f} s: {pending.after}",
         where=node.name,
-        fix="see `journalctl -u kubelet` on the machine, then deploy again; nodes behind it were left as they are",
+        fix="see `journalctl -u kubelet` on the machine, then deploy again; later nodes were not updated",
     )
 
 
@@ -77,11 +77,13 @@ async def _node_changes(context: ClusterContext, node: Node) -> list[Change]:
     if live is None:
         return pending_registration(node)
     declared = node.name not in context.blueprint.layout.undeclared
-    if declared and (updates := [*_staying_changes(node, live), *_labelling(context, node, live)[0]]):
+    if declared and (updates := [*_uncordon_changes(node, live), *_label_update(context, node, live)[0]]):
         return updates
     if await _is_outdated(context, node, live["status"]):
         return single_change("wait", subject, "its kubelet has not reported since the machine started")
-    ready = next((c for c in live["status"].get("conditions", []) if c["type"] == "Ready"), None)
+    ready = next(
+        (condition for condition in live["status"].get("conditions", []) if condition["type"] == "Ready"), None
+    )
     if ready is None or ready["status"] != "True":
         return single_change("wait", subject, (ready or {}).get("message", "no Ready condition"))
     if UPDATING not in live["metadata"].get("annotations", {}):
@@ -94,7 +96,7 @@ async def _node_changes(context: ClusterContext, node: Node) -> list[Change]:
 async def _problem_after_restart(context: ClusterContext, node: Node, ready: dict[str, Any]) -> str:
     """Why a node whose daemons were restarted does not serve yet, empty if it does.
 
-    Kubernetes goes on calling it ready for a while. A kubelet reports as soon as it has started (kubernetes,
+    Kubernetes keeps reporting it ready for a while. A kubelet reports as soon as it has started (kubernetes,
     pkg/kubelet/kubelet_node_status.go, `isUpdateStatusPeriodExpired`), with the time of its machine.
     """
     connection = await context.connect(node)
@@ -121,7 +123,7 @@ async def _update_node(context: ClusterContext, node: Node) -> None:
     """Update the Node object's labels and taints, and uncordon it if it is no longer to be removed."""
     api, path = await context.api(), paths.node(node.name)
     live = await api.get(path)
-    if live and _staying_changes(node, live):
+    if live and _uncordon_changes(node, live):
         live = await api.patch(path, {"metadata": {"annotations": {LEAVING: None}}, "spec": {"unschedulable": None}})
     if live:
         await label_node(context, node, live)
@@ -129,17 +131,17 @@ async def _update_node(context: ClusterContext, node: Node) -> None:
 
 async def label_node(context: ClusterContext, node: Node, live: Mapping[str, Any]) -> None:
     """Give the Node object its labels and taints."""
-    if patch := _labelling(context, node, live)[1]:
-        with suppress(Conflict):  # Somebody has just changed the taints: the next look finds what is left to do.
+    if patch := _label_update(context, node, live)[1]:
+        with suppress(Conflict):  # The taints have just changed; the next probe finds what is left to do.
             await (await context.api()).patch(paths.node(node.name), patch)
 
 
-def _labelling(context: ClusterContext, node: Node, live: Mapping[str, Any]) -> tuple[list[Change], dict[str, Any]]:
+def _label_update(context: ClusterContext, node: Node, live: Mapping[str, Any]) -> tuple[list[Change], dict[str, Any]]:
     if node.name in context.blueprint.layout.undeclared:
         return [], {}
     return label_changes(context.blueprint.cluster, node, live, context.machines.get(node.name))
 
 
-def _staying_changes(node: Node, live: Mapping[str, Any]) -> list[Change]:
-    leaves = LEAVING in live["metadata"].get("annotations", {})
-    return single_change("update", f"node {node.name}", "schedulable again") if leaves else []
+def _uncordon_changes(node: Node, live: Mapping[str, Any]) -> list[Change]:
+    is_leaving = LEAVING in live["metadata"].get("annotations", {})
+    return single_change("update", f"node {node.name}", "schedulable again") if is_leaving else []

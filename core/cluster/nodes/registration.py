@@ -51,8 +51,8 @@ class KubeletRestarter:
     async def _restart(self) -> bool:
         """Restart the kubelet, and calico-node, which would otherwise restore its node only after up to a minute."""
         connection = await self._context.connect(self._node)
-        result = await connection.run(f"systemctl is-active {_KUBELET} {_CALICO}", check=False)
-        states = zip((_KUBELET, _CALICO), result.stdout.split(), strict=False)
+        completed = await connection.run(f"systemctl is-active {_KUBELET} {_CALICO}", check=False)
+        states = zip((_KUBELET, _CALICO), completed.stdout.split(), strict=False)
         running = [unit for unit, state in states if state == "active"]
         if _KUBELET not in running:
             return False

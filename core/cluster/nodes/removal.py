@@ -115,14 +115,14 @@ def release_machine_step(context: ClusterContext, node: Node, requires: Sequence
     """Release the machine and delete its certificates and records."""
 
     async def probe() -> Sequence[Change]:
-        known = context.store.machines.get(context.environment, node.name)
-        if known is None and node.name not in context.machines:
+        record = context.store.machines.get(context.environment, node.name)
+        if record is None and node.name not in context.machines:
             return []
         return single_change("delete", f"machine {node.name}", node.address or "")
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         if context.cloud.keeps_machines and context.exists(node):
-            await _retire_unless_taken(context, node, report)
+            await _clean_up_if_owned(context, node, report)
         elif context.cloud.keeps_machines:
             report(f"{node.name} does not answer: its daemons keep running, or start again when it does", "warning")
         await context.connections.drop(node.name)
@@ -136,7 +136,7 @@ def release_machine_step(context: ClusterContext, node: Node, requires: Sequence
     )
 
 
-async def _retire_unless_taken(context: ClusterContext, node: Node, report: Report) -> None:
+async def _clean_up_if_owned(context: ClusterContext, node: Node, report: Report) -> None:
     """Stop the cluster's daemons on a machine that is kept, unless it got another owner since the run started."""
     if owner := await context.ownership.current_owner(context.connections, context.component, node.name):
         report(f"{node.name} was left unchanged: it now belongs to {owner}", "warning")
@@ -150,5 +150,5 @@ async def _flannel_keys(context: ClusterContext, node: Node) -> list[str]:
 
 
 async def _calico_keys(context: ClusterContext, node: Node) -> list[str]:
-    listed = await context.ask_voter(lambda voter: etcdctl(voter, f"get --keys-only {CALICO_NODES}{node.name}"))
-    return [line for line in listed.splitlines() if line.strip()]
+    output = await context.ask_voter(lambda voter: etcdctl(voter, f"get --keys-only {CALICO_NODES}{node.name}"))
+    return [line for line in output.splitlines() if line.strip()]

@@ -1,4 +1,4 @@
-"""Steps that free the place of a machine whose node stays; the next deployment puts another one there."""
+"""Steps that remove a machine whose node stays declared; the next deployment creates its replacement."""
 
 from __future__ import annotations
 
@@ -18,31 +18,32 @@ def replacement_member_changes(nodes: Sequence[Node], members: Sequence[Member])
     voting = [member.name for member in members if not member.learner]
     leaving = [node.name for node in nodes if node.name in voting]
     return [
-        MemberChange("leave", name, len(voting) - done, len(voting) - done - 1) for done, name in enumerate(leaving)
+        MemberChange("leave", name, len(voting) - removed, len(voting) - removed - 1)
+        for removed, name in enumerate(leaving)
     ]
 
 
 def replacement_steps(context: ClusterContext, nodes: Sequence[Node], members: Sequence[Member] | None) -> list[Step]:
-    """Drain each machine that lives, move its volumes, and remove all that belongs to it, one after another.
+    """Drain each running machine, move its volumes, and remove all that belongs to it, one after another.
 
-    `members` are etcd's, None if it was never up: then the machines have nothing to leave.
+    `members` are etcd's, None if it was never up: the machines are then only released.
     """
     if members is None:
         return [removal.release_machine_step(context, node, ()) for node in nodes]
-    moves = {move.name: move for move in replacement_member_changes(nodes, members)}
+    member_changes = {change.name: change for change in replacement_member_changes(nodes, members)}
     steps: list[Step] = []
     for node in nodes:
         before = [steps[-1].id] if steps else []
-        only = context.blueprint.layout.api_servers == (node,)
-        if not only:
+        is_only_api_server = context.blueprint.layout.api_servers == (node,)
+        if not is_only_api_server:
             steps.append(removal.drain_step(context, node, before))
             before = [steps[-1].id]
-        steps.append(evacuation_step(context, node, before, [gone.name for gone in nodes]))
-        if not only and node.role == "control-plane" and context.exists(node):
+        steps.append(evacuation_step(context, node, before, [replaced.name for replaced in nodes]))
+        if not is_only_api_server and node.role == "control-plane" and context.exists(node):
             steps.append(removal.stop_step(context, "stop-api", node, [steps[-1].id]))
-        steps.append(voters.leave_step(context, node, frozenset({steps[-1].id}), moves.get(node.name)))
-        if not only:
-            # Without the only API server, nobody can be asked: the next machine takes over its node and its network.
+        steps.append(voters.leave_step(context, node, frozenset({steps[-1].id}), member_changes.get(node.name)))
+        if not is_only_api_server:
+            # If the only API server goes, its replacement inherits the Node object and the network data.
             steps.append(removal.delete_node_step(context, node, [steps[-1].id]))
             steps.append(removal.delete_network_data_step(context, node, [steps[-1].id]))
         steps.append(removal.release_machine_step(context, node, [steps[-1].id]))

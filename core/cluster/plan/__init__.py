@@ -1,4 +1,4 @@
-"""The graph of a cluster's steps: which phases there are, and what each one waits for.
+"""The graph of a cluster's steps: its phases and their dependencies.
 
-Start at `graph`; the other modules each add one part of it.
+Start at `graph`; each other module adds one part, and the desired state of daemons belongs in `core.cluster.daemons`.
 """

@@ -1,4 +1,4 @@
-"""Gives a cluster's add-ons a login to its cloud: in a file on the control planes, so that no Secret has it."""
+"""Gives a cluster's add-ons a cloud login, in a file on the control planes so that no Secret contains it."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from core.providers.cloud_services import FOLDER, CloudClient, CloudServices
 _SECRET = "cloud-secret"
 """File among the cluster's keys. It is written before the login is created, and deleted after the login."""
 
-_SHARED = (
+_SHARED_LOGIN_WARNING = (
     "the control planes get your own application credential, which can create no other one; "
     "for a separate one, log in with a password"
 )
@@ -44,7 +44,7 @@ class CloudAccess:
         return [replace(login, advice=self._advice), *files]
 
     async def client(self) -> CloudClient:
-        """Raises `Unknown` until the login is made."""
+        """Raises `Unknown` until the login is created."""
         secret = self._context.blueprint.secret(_SECRET)
         if secret not in self._clients:
             volumes = "cinder" in self._addons
@@ -62,19 +62,19 @@ class CloudAccess:
 
     async def _apply(self, _: Sequence[Change], report: Report) -> None:
         blueprint, name = self._context.blueprint, self._context.name
-        # One that is there has a secret that was lost, or is no longer wanted.
+        # An existing login has lost its secret, or is no longer needed.
         await self._services.remove_login(name, report)
         if not self._addons:
             self._secret.unlink(missing_ok=True)
             return
         blueprint.pki.make_secret(_SECRET, secrets.token_urlsafe(48).encode())
         if await self._services.shares_login():
-            report(_SHARED, "warning")
+            report(_SHARED_LOGIN_WARNING, "warning")
         else:
             await self._services.create_login(name, blueprint.secret(_SECRET).decode(), report)
 
     async def _advice(self) -> Sequence[str]:
-        return [_SHARED] if self._addons and await self._services.shares_login() else []
+        return [_SHARED_LOGIN_WARNING] if self._addons and await self._services.shares_login() else []
 
     async def _desired(self) -> DesiredState:
         if not self._addons:

@@ -29,12 +29,12 @@ def cluster_steps(
     context: ClusterContext,
     machine_spec: Callable[[Node], MachineSpec],
     members: Sequence[Member] | None,
-    line: UpdateOrder = UpdateOrder(),  # noqa: B008
+    order: UpdateOrder = UpdateOrder(),  # noqa: B008
 ) -> list[Step]:
     """The steps that bring the cluster to its declared state.
 
     `machine_spec` returns a machine's spec. `members` are etcd's observed members, None if etcd was never up.
-    The nodes in `line` are changed one batch after another.
+    The nodes in `order` are updated batch by batch.
     """
     etcd, new = etcd_steps(context, members), members is None
     steps = [
@@ -44,10 +44,10 @@ def cluster_steps(
         *_daemon_steps(context, new=new),
         *_object_steps(context),
         *_calico_steps(context, new=new),
-        *_departure_steps(context, frozenset(step.id for step in etcd)),
+        *_removal_steps(context, frozenset(step.id for step in etcd)),
         _conditions_step(context, new=new),
     ]
-    return order_updates(context, line, with_prefetch(context, line, steps))
+    return order_updates(context, order, with_prefetch(context, order, steps))
 
 
 def _machine_steps(context: ClusterContext, machine_spec: Callable[[Node], MachineSpec]) -> list[Step]:
@@ -66,13 +66,13 @@ def _machine_steps(context: ClusterContext, machine_spec: Callable[[Node], Machi
 
 def _daemon_steps(context: ClusterContext, *, new: bool) -> list[Step]:
     layout = context.blueprint.layout
-    head = context.first_control_plane
-    etcd_up, options_stored = context.id("etcd", head), context.id(immutable_options.OPTIONS)
+    first = context.first_control_plane
+    etcd_up, options_stored = context.id("etcd", first), context.id(immutable_options.OPTIONS)
     steps = [
         access_control.access_control_step(context, [etcd_up]),
         immutable_options.options_step(context, [context.id("etcd-access")]),
         *control_plane_steps(context, options_stored),
-        phases.api_step(context, [context.id("control-plane", head)]),
+        phases.api_step(context, [context.id("control-plane", first)]),
         immutable_options.version_step(context, [context.id("api")]),
         phases.access_step(context, [context.id("api")]),
     ]
@@ -88,25 +88,25 @@ def _daemon_steps(context: ClusterContext, *, new: bool) -> list[Step]:
 
 
 def _node_daemon_steps(context: ClusterContext, node: Node, network_needs: Sequence[str]) -> list[Step]:
-    own = [context.id(phase, node) for phase in ("runtime", "identity")]
+    prerequisites = [context.id(phase, node) for phase in ("runtime", "identity")]
     steps = []
     if node.role == "control-plane":
-        own.append(context.id("control-plane", node))
-    elif context.blueprint.balanced:
-        steps.append(after_control_planes(context, phases.node_step(context, "balancer", node, own)))
-        own.append(context.id("balancer", node))
+        prerequisites.append(context.id("control-plane", node))
+    elif context.blueprint.has_api_balancer:
+        steps.append(after_control_planes(context, phases.node_step(context, "balancer", node, prerequisites)))
+        prerequisites.append(context.id("balancer", node))
     if isinstance(context.cloud, ServesClusters):
         steps.append(recreate_node_step(context, node))
-        own.append(steps[-1].id)
+        prerequisites.append(steps[-1].id)
     steps += [
-        phases.node_step(context, "kubelet", node, [*own, context.id("access")]),
+        phases.node_step(context, "kubelet", node, [*prerequisites, context.id("access")]),
         after_control_planes(
-            context, phases.network_step(context, node, [*own, *network_needs, context.id("kubelet", node)])
+            context, phases.network_step(context, node, [*prerequisites, *network_needs, context.id("kubelet", node)])
         ),
         readiness.ready_step(context, node, [context.id("kubelet", node), context.id("network", node)]),
     ]
     if node.role == "gateway":
-        steps.append(phases.node_step(context, "gateway", node, [*own, context.id("access")]))
+        steps.append(phases.node_step(context, "gateway", node, [*prerequisites, context.id("access")]))
     return steps
 
 
@@ -131,7 +131,7 @@ def _calico_steps(context: ClusterContext, *, new: bool) -> list[Step]:
     ]
 
 
-def _departure_steps(context: ClusterContext, etcd: frozenset[str]) -> list[Step]:
+def _removal_steps(context: ClusterContext, etcd: frozenset[str]) -> list[Step]:
     """The removal of the leaving machines, last one first; each is drained first. `etcd` are ids of etcd's steps."""
     steps: list[Step] = []
     api, previous = context.id("api"), ""
@@ -154,10 +154,10 @@ def _departure_steps(context: ClusterContext, etcd: frozenset[str]) -> list[Step
 
 def _conditions_step(context: ClusterContext, *, new: bool) -> Step:
     layout = context.blueprint.layout
-    ends = [context.id("ready", node) for node in layout.nodes]
-    ends += [context.id("gateway", node) for node in layout.of("gateway")]
-    ends += [context.id("delete", node) for node in layout.leaving]
-    ends += [context.id("etcd", node) for node in layout.nodes]
-    ends += [context.id("dns")] if context.blueprint.cluster.dns else []
-    ends += [context.id("calico")] if context.blueprint.cluster.network == "calico" else []
-    return conditions_step(context, ends, new=new)
+    final_steps = [context.id("ready", node) for node in layout.nodes]
+    final_steps += [context.id("gateway", node) for node in layout.of("gateway")]
+    final_steps += [context.id("delete", node) for node in layout.leaving]
+    final_steps += [context.id("etcd", node) for node in layout.nodes]
+    final_steps += [context.id("dns")] if context.blueprint.cluster.dns else []
+    final_steps += [context.id("calico")] if context.blueprint.cluster.network == "calico" else []
+    return conditions_step(context, final_steps, new=new)

@@ -1,8 +1,8 @@
-"""Takes a cluster's etcd back to a snapshot, or starts it from one on new machines.
+"""Restores a cluster's etcd from a snapshot, on its existing machines or on new ones.
 
-One control plane gets the state; the other members join it anew, as learners, and their own data is set aside. The
-revision makes a leap, and all before it counts as compacted, so that whoever watches has to read again: etcd.io,
-"Disaster recovery", and kubernetes.io, "Restoring an etcd cluster", which also says what must not run meanwhile.
+One control plane gets the state; the other members set their data aside and rejoin as learners. The revision is bumped
+and marked as compacted, so that every watcher lists again: etcd.io, "Disaster recovery", and kubernetes.io, "Restoring
+an etcd cluster", which also says what must be stopped meanwhile.
 """
 
 from __future__ import annotations
@@ -41,9 +41,9 @@ from core.machines.steps import Unknown
 from core.support.backoff import Backoff
 from core.support.errors import Refusal, Trouble, Unreachable
 
-_API = "kube-apiserver.service kube-controller-manager.service kube-scheduler.service"
+_CONTROL_PLANE_UNITS = "kube-apiserver.service kube-controller-manager.service kube-scheduler.service"
 _WATCHERS = "kube-proxy.service calico-node.service flanneld.service"
-"""Daemons on all nodes that remember what they have read, as the kubelets do."""
+"""Daemons on all nodes that cache what they have read, as the kubelets do."""
 
 
 def with_restore(context: ClusterContext, steps: Sequence[Step]) -> list[Step]:
@@ -52,26 +52,26 @@ def with_restore(context: ClusterContext, steps: Sequence[Step]) -> list[Step]:
     if context.store.values.get(context.environment, context.name, ROLLING_BACK):
         steps = [*steps, _rolled_back_step(context, [step.id for step in steps])]
     if restore is None:
-        former = context.store.values.get(context.environment, context.name, RESTORED)
-        return [*steps, former_nodes_step(context, [context.id("access")])] if former else list(steps)
-    before = _restore_step(context, context.blueprint.layout.node(restore.node), restore)
-    kubelets = _kubelets_step(context, [before.id, context.id("access")])
+        was_restored = context.store.values.get(context.environment, context.name, RESTORED)
+        return [*steps, former_nodes_step(context, [context.id("access")])] if was_restored else list(steps)
+    restore_step = _restore_step(context, context.blueprint.layout.node(restore.node), restore)
+    kubelets = _kubelets_step(context, [restore_step.id, context.id("access")])
 
-    def in_order(step: Step) -> Step:
+    def ordered(step: Step) -> Step:
         if step.phase in ("etcd", "etcd-strays"):
-            return replace(step, requires=step.requires | {before.id})
+            return replace(step, requires=step.requires | {restore_step.id})
         return replace(step, after=step.after | {kubelets.id}) if step.phase == "kubelet" else step
 
-    record = _record_step(context, restore, [before.id])
-    return [before, kubelets, *map(in_order, steps), record, former_nodes_step(context, [context.id("access")])]
+    record = _record_step(context, restore, [restore_step.id])
+    return [restore_step, kubelets, *map(ordered, steps), record, former_nodes_step(context, [context.id("access")])]
 
 
 def _restore_step(context: ClusterContext, node: Node, restore: Restore) -> Step:
     """Start etcd on a node from the snapshot, with nothing else that could still serve the former state."""
-    snapshot = _file(context, restore)
+    snapshot = _snapshot_path(context, restore)
 
     async def probe() -> Sequence[Change]:
-        if context.exists(node) and await _serves(context, node, restore):
+        if context.exists(node) and await _is_restored(context, node, restore):
             return []
         return single_change("update", f"etcd on {node.name}", f"revision {revision_of(snapshot)} of {snapshot.name}")
 
@@ -79,19 +79,22 @@ def _restore_step(context: ClusterContext, node: Node, restore: Restore) -> Step
         connection = await context.connect(node)
         desired = etcd_state(context.blueprint, node)
         await _apply(context, connection, replace(desired, units=()), report)
-        if not await _exists(connection, restore.aside):
+        if not await _exists(connection, restore.old_data_directory):
             await _unpack(context, node, restore, report)
         request_restore(context, replace(restore, begun=True))
         context.store.values.set(
             context.environment, context.name, RESTORED_REVISION, revision_of(snapshot) + restore.leap
         )
-        await _stop_users(context, report)
-        await _on_all(context, _set_aside(restore), exclude=[node.name])
+        await _stop_control_planes(context, report)
+        await _run_on_all(context, _set_aside_command(restore), exclude=[node.name])
         await _exchange(connection, restore)
         await _apply(context, connection, desired, report)
         await _wait_until_serving(context, node, restore)
         await _restart_watchers(context, connection)
-        report(f"etcd on {node.name} has the state of {_moment(snapshot)}; what it had is in {restore.aside}")
+        report(
+            f"etcd on {node.name} has the state of {_local_time(snapshot)}; "
+            f"its old data is in {restore.old_data_directory}"
+        )
 
     requires = frozenset(context.id(phase, node) for phase in ("ssh", "system", "identity"))
     title = f"restore etcd on {node.name}"
@@ -101,7 +104,7 @@ def _restore_step(context: ClusterContext, node: Node, restore: Restore) -> Step
 
 
 def _kubelets_step(context: ClusterContext, after: Sequence[str]) -> Step:
-    """Start all kubelets at once, however the steps before have ended; after a kill, each node's own step does it."""
+    """Start all kubelets, even if earlier steps failed; after a kill, each node's own step does it."""
     started = False
 
     async def probe() -> Sequence[Change]:
@@ -109,14 +112,14 @@ def _kubelets_step(context: ClusterContext, after: Sequence[str]) -> Step:
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         nonlocal started
-        await _on_all(context, "systemctl start kubelet.service")
+        await _run_on_all(context, "systemctl start kubelet.service")
         started = True
 
     return replace(context.step(KUBELETS_PHASE, "start the kubelets", probe, apply), after=frozenset(after))
 
 
 def _record_step(context: ClusterContext, restore: Restore, requires: Sequence[str]) -> Step:
-    """Forget the order as soon as it is carried out: nothing may restore again."""
+    """Delete the request as soon as it is fulfilled, so that nothing restores again."""
 
     async def probe() -> Sequence[Change]:
         return [Change("update", "record of etcd's restore")] if pending_restore(context) else []
@@ -130,19 +133,19 @@ def _record_step(context: ClusterContext, restore: Restore, requires: Sequence[s
 
 
 def _rolled_back_step(context: ClusterContext, requires: Sequence[str]) -> Step:
-    """Once all machines have the former versions, newer ones on a machine are an upgrade's again, and stay."""
-    values, where = context.store.values, (context.environment, context.name, ROLLING_BACK)
+    """End the rollback once all machines have the old versions; newer ones then count as an upgrade again."""
+    values, key = context.store.values, (context.environment, context.name, ROLLING_BACK)
 
     async def probe() -> Sequence[Change]:
-        return [Change("update", "record of the former versions")] if values.get(*where) else []
+        return [Change("update", "record of the former versions")] if values.get(*key) else []
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        values.delete(*where)
+        values.delete(*key)
 
     return context.step("rolled-back", "record that the upgrade is undone", probe, apply, requires=frozenset(requires))
 
 
-async def _serves(context: ClusterContext, node: Node, restore: Restore) -> bool:
+async def _is_restored(context: ClusterContext, node: Node, restore: Restore) -> bool:
     """Whether the node's etcd is the restored one."""
     try:
         expected = restore.cluster_id(peer_url(context.blueprint, node))
@@ -154,7 +157,7 @@ async def _serves(context: ClusterContext, node: Node, restore: Restore) -> bool
 
 async def _wait_until_serving(context: ClusterContext, node: Node, restore: Restore) -> None:
     pauses = Backoff()
-    while not await _serves(context, node, restore):
+    while not await _is_restored(context, node, restore):
         await pauses.wait()
 
 
@@ -162,10 +165,10 @@ async def _apply(context: ClusterContext, connection: Connection, desired: Desir
     await apply_state(connection, desired, await gather(connection, desired), context.artifacts, report)
 
 
-async def _stop_users(context: ClusterContext, report: Report) -> None:
+async def _stop_control_planes(context: ClusterContext, report: Report) -> None:
     """Stop API servers and controllers everywhere, then all of etcd."""
-    for units in (_API, "etcd.service"):
-        answers = await _on_all(context, f"systemctl stop {units}; systemctl is-active {units}")
+    for units in (_CONTROL_PLANE_UNITS, "etcd.service"):
+        answers = await _run_on_all(context, f"systemctl stop {units}; systemctl is-active {units}")
         for name, answer in answers.items():
             if answer is None:
                 report(f"{name} does not answer: it must not serve the former state; switch it off", "warning")
@@ -174,27 +177,27 @@ async def _stop_users(context: ClusterContext, report: Report) -> None:
 
 
 async def _restart_watchers(context: ClusterContext, member: Connection) -> None:
-    """Make the nodes read again, in order; containers run on meanwhile.
+    """Restart the nodes' watchers in order; containers keep running.
 
     Kubelets wait until volumes are bound to their data, or a pod could start on a node that its data has left. On a
     node that joined after the snapshot, Calico waits for the kubelet, for the reason that `steps.network_step` gives.
     """
     if context.blueprint.cluster.network == "calico":
         keys = (await etcdctl(member, f"get --prefix --keys-only {CALICO_NODES}")).split()
-        known = [key.removeprefix(CALICO_NODES) for key in keys]
-        await _on_all(context, "systemctl stop calico-node.service", exclude=known)
-    await _on_all(context, f"systemctl stop kubelet.service; systemctl try-restart {_WATCHERS}")
+        calico_nodes = [key.removeprefix(CALICO_NODES) for key in keys]
+        await _run_on_all(context, "systemctl stop calico-node.service", exclude=calico_nodes)
+    await _run_on_all(context, f"systemctl stop kubelet.service; systemctl try-restart {_WATCHERS}")
 
 
-def _set_aside(restore: Restore) -> str:
-    """The command that keeps a member's data where the member cannot start from it; the second time it does nothing."""
-    return f"test -d {restore.aside} || test ! -d {DATA} || mv -T {DATA} {restore.aside}"
+def _set_aside_command(restore: Restore) -> str:
+    """The idempotent command that moves a member's data out of its data directory."""
+    return f"test -d {restore.old_data_directory} || test ! -d {DATA} || mv -T {DATA} {restore.old_data_directory}"
 
 
-async def _on_all(context: ClusterContext, command: str, exclude: Collection[str] = ()) -> dict[str, str | None]:
-    """Run a command on the machines of the cluster, `exclude` some; None for those that do not answer."""
+async def _run_on_all(context: ClusterContext, command: str, exclude: Collection[str] = ()) -> dict[str, str | None]:
+    """Run a command on the cluster's machines, except `exclude`; None for those that do not answer."""
 
-    async def one(node: Node) -> str | None:
+    async def run_on(node: Node) -> str | None:
         try:
             return (await (await context.connect(node)).run(command, check=False, timeout=120)).stdout
         except (Unreachable, Refusal):
@@ -202,42 +205,42 @@ async def _on_all(context: ClusterContext, command: str, exclude: Collection[str
 
     layout = context.blueprint.layout
     nodes = [node for node in (*layout.nodes, *layout.leaving) if node.name not in exclude and context.exists(node)]
-    answers = await asyncio.gather(*(one(node) for node in nodes))
+    answers = await asyncio.gather(*(run_on(node) for node in nodes))
     return {node.name: answer for node, answer in zip(nodes, answers, strict=True)}
 
 
 async def _exchange(connection: Connection, restore: Restore) -> None:
-    """Put the new data in the place of the node's own, which is kept; each command can be the last one."""
-    if not await _exists(connection, restore.aside):
+    """Swap in the new data and keep the old; safe to interrupt after any command."""
+    if not await _exists(connection, restore.old_data_directory):
         await connection.run(f"mkdir -p {DATA}")
-        await connection.run(f"mv -T {DATA} {restore.aside}")
-    if await _exists(connection, restore.fresh):
-        await connection.run(f"mv -T {restore.fresh} {DATA}")
+        await connection.run(f"mv -T {DATA} {restore.old_data_directory}")
+    if await _exists(connection, restore.new_data_directory):
+        await connection.run(f"mv -T {restore.new_data_directory} {DATA}")
 
 
 async def _unpack(context: ClusterContext, node: Node, restore: Restore, report: Report) -> None:
-    """Make the new data from the snapshot, while everything still runs."""
+    """Build the new data directory from the snapshot, while everything still runs."""
     connection, peer = await context.connect(node), peer_url(context.blueprint, node)
-    snapshot = _file(context, restore)
+    snapshot = _snapshot_path(context, restore)
     if not snapshot.exists():
         raise Refusal("the snapshot is missing", where=str(snapshot), fix="restore from a backup's file again")
     await asyncio.to_thread(_borrow_keys, Keyring(context.blueprint.pki.directory), snapshot)
-    report(f"etcd on {node.name}: going back to {_moment(snapshot)}")
+    report(f"etcd on {node.name}: restoring the snapshot of {_local_time(snapshot)}")
     await connection.put(initial_file({node.name: peer}, existing=False, token=restore.token))
     await connection.upload(snapshot, f"{SNAPSHOT_PATH}.gz", 0o600, timeout=SNAPSHOT_TIMEOUT)
     await connection.run(f"gzip -dc < {SNAPSHOT_PATH}.gz > {SNAPSHOT_PATH}", timeout=SNAPSHOT_TIMEOUT)
-    await connection.run(f"rm -rf {restore.fresh}")
+    await connection.run(f"rm -rf {restore.new_data_directory}")
     await connection.run(restore.command(peer), timeout=SNAPSHOT_TIMEOUT)
     await connection.run(f"rm -f {SNAPSHOT_PATH} {SNAPSHOT_PATH}.gz")
 
 
 def _borrow_keys(keyring: Keyring, snapshot: Path) -> None:
-    """Give the API servers the snapshot's keys, whoever has ordered the restore and whatever has happened since."""
+    """Give the API servers the snapshot's keys, whoever requested the restore and whatever happened since."""
     with snapshot.open("rb") as content:
         keyring.borrow(required_keys(content, keyring.known).keys)
 
 
-def _file(context: ClusterContext, restore: Restore) -> Path:
+def _snapshot_path(context: ClusterContext, restore: Restore) -> Path:
     return snapshots_directory(context) / restore.snapshot
 
 
@@ -245,6 +248,6 @@ async def _exists(connection: Connection, path: str) -> bool:
     return (await connection.run(f"test -d {path}", check=False)).status == 0
 
 
-def _moment(snapshot: Path) -> str:
-    """When a snapshot was taken, in the user's time."""
+def _local_time(snapshot: Path) -> str:
+    """When a snapshot was taken, in local time."""
     return time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(taken_at(snapshot)))

@@ -45,7 +45,7 @@ def _gateway_state(blueprint: Blueprint, node: Node) -> DesiredState:
 
 
 def _network_state(blueprint: Blueprint, node: Node) -> DesiredState:
-    # The last daemons of a machine that used the balancer of a cluster with several control planes.
+    # The network's daemons are the last on a machine to stop using its API balancer.
     return without_unneeded_balancer(blueprint, node, network_state(blueprint, node))
 
 
@@ -91,7 +91,7 @@ def network_step(context: ClusterContext, node: Node, requires: Sequence[str]) -
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         await wait_until_done(probe, report, KubeletRestarter(context, node, report).observe)
-        # Calico's controllers choose their node by its role, which a kubelet may not give itself.
+        # Calico's controllers choose their node by its role, a label that a kubelet may not set.
         if node.role == "control-plane" and (live := await (await context.api()).get(paths.node(node.name))):
             await label_node(context, node, live)
         await step.apply(changes, report)
@@ -167,9 +167,9 @@ def objects_step(
 
 async def object_changes(context: ClusterContext, manifests: list[Manifest]) -> list[Change]:
     cluster = await context.api()
-    found = await asyncio.gather(*(get_live(cluster, manifest) for manifest in manifests))
+    live_objects = await asyncio.gather(*(get_live(cluster, manifest) for manifest in manifests))
     changes = []
-    for manifest, live in zip(manifests, found, strict=True):
+    for manifest, live in zip(manifests, live_objects, strict=True):
         if live is None:
             changes.append(Change("create", object_name(manifest)))
         elif differing := differing_paths(manifest, live):
@@ -194,7 +194,7 @@ def access_step(context: ClusterContext, requires: Sequence[str]) -> Step:
 
 
 def gateway_addresses_step(context: ClusterContext) -> Step:
-    """Tell the gateways' agents which addresses load balancers get."""
+    """Publish the addresses that the gateways' agents assign to load balancers."""
     created = [context.id("create", node) for node in context.blueprint.layout.of("gateway")]
 
     def manifests() -> list[Manifest]:

@@ -76,7 +76,7 @@ def quirks_of(facts: HostFacts) -> Quirks:
         processors=facts.processors,
         memory=facts.memory,
         unreserved=facts.unreserved,
-        # Earlier releases do not state it, and they state anything only for machines on the operator's own box.
+        # Earlier releases do not state it, and they state anything only for machines on the operator's computer.
         shared_disk=bool(stated.get("shared_disk", stated)),
     )
 
@@ -111,7 +111,7 @@ class Blueprint:
     keeps_versions: bool = False
 
     def versioned(self, state: DesiredState, *files: File) -> DesiredState:
-        """A state whose programs have versions, as have these files, which name an image."""
+        """With `keeps_versions`, mark the state's programs and these files, which name an image, as kept."""
         paths = (*(binary.path for binary in state.binaries), *(file.path for file in files))
         return replace(state, preserved=frozenset(paths)) if self.keeps_versions else state
 
@@ -126,7 +126,7 @@ class Blueprint:
         return system_image(name, self.versions)
 
     def metrics_address(self, node: Node) -> str:
-        """Where daemons that only show metrics listen."""
+        """The listen address of daemons that only serve metrics."""
         return self.address(node) if self.cluster.expose_metrics else "127.0.0.1"
 
     def with_address(self, node: Node) -> Node:
@@ -163,7 +163,7 @@ class Blueprint:
         return cluster_voters(self.layout.nodes, self.cluster.etcd.voters)
 
     @property
-    def balanced(self) -> bool:
+    def has_api_balancer(self) -> bool:
         """Whether machines without an API server of their own reach one through their balancer."""
         return len(self.layout.control_planes) > 1
 
@@ -171,9 +171,9 @@ class Blueprint:
         """The API's URL for the daemons of a machine.
 
         Control planes use their own API server: during an upgrade, a kubelet must not be newer than the API server that
-        it speaks to (kubernetes.io, "Version Skew Policy").
+        it talks to (kubernetes.io, "Version Skew Policy").
         """
-        if node.role != "control-plane" and self.balanced:
+        if node.role != "control-plane" and self.has_api_balancer:
             return f"https://{LOOPBACK}:{API_PORT}"
         return self.server_at(node if node.role == "control-plane" else self.layout.control_planes[0])
 
@@ -189,8 +189,8 @@ class Blueprint:
         """
         return ",".join(f"https://{self.address(node)}:2379" for node in self.layout.control_planes)
 
-    def spared(self, node: Node) -> tuple[str, ...]:
-        """The setting with which systemd has a daemon killed after all pods if memory runs out, where it can be set.
+    def oom_protection(self, node: Node) -> tuple[str, ...]:
+        """The systemd setting that makes the OOM killer choose all pods before a daemon, where it can be set.
 
         Pods get -997 or more (kubernetes, pkg/kubelet/qos/policy.go). A machine without facts yet is an ordinary one.
         """

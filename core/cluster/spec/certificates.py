@@ -38,7 +38,7 @@ _CLUSTER_LEAVES = (
     Leaf("calico-cni", "ca", "gondolier:calico-cni"),
     Leaf("etcd-network", "etcd-ca", ETCD_NETWORK),
     Leaf("metrics-server", "ca", "metrics-server", uses=("server",), names=("gondolier-metrics.kube-system.svc",)),
-    # etcd has no such user: this certificate opens its metrics, and no key.
+    # etcd has no such user: this certificate can read its metrics, but no key.
     Leaf("etcd-metrics", "etcd-ca", "metrics"),
 )
 
@@ -83,8 +83,8 @@ def delete_leaves(pki: Pki, node: Node) -> None:
     """Delete a removed node's certificates and keys."""
     files = [f"{kind}-{node.name}" for kind in _NODE_KINDS]
     for file in [*files, api_certificate(node)] if node.role == "control-plane" else files:
-        for end in ("crt", "key"):
-            (pki.directory / f"{file}.{end}").unlink(missing_ok=True)
+        for suffix in ("crt", "key"):
+            (pki.directory / f"{file}.{suffix}").unlink(missing_ok=True)
 
 
 def _api_leaf(blueprint: Blueprint, node: Node) -> Leaf:

@@ -32,10 +32,10 @@ def system_image(name: str, versions: Mapping[str, str]) -> str:
 
 
 def image_version(image: str) -> dict[str, str]:
-    """The component of one of these images with its version, from whichever registry; empty for other images."""
+    """The component and version of a system image, from any registry; empty for other images."""
     name, _, tag = image.rpartition(":")
     for template in _IMAGES.values():
-        known, _, field = template.rpartition(":")
-        if name.endswith(f"/{known.partition('/')[2]}"):
+        repository, _, field = template.rpartition(":")
+        if name.endswith(f"/{repository.partition('/')[2]}"):
             return {field.removeprefix("v").strip("{}"): tag.removeprefix("v")}
     return {}

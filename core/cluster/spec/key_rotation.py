@@ -1,7 +1,7 @@
-"""Exchanges a cluster's authorities and its encryption key without an outage.
+"""Rotates a cluster's certificate authorities and its encryption key without an outage.
 
-A file holds the key that is in use and, while it is exchanged, a second one that everybody accepts as well. The order
-in the file is the state: a kill between two phases leaves one of them, in which the cluster works. Sources:
+A file holds the key that is in use and, during a rotation, a second one that every component accepts too. The order
+in the file is the state: a killed run leaves one of the phases, and the cluster works in each. Sources:
 kubernetes.io, "Manual Rotation of CA Certificates" and "Encrypting Confidential Data at Rest".
 """
 
@@ -22,11 +22,11 @@ Phase = Literal["settled", "announced", "in use"]
 """One key; a successor that is accepted beside it; the successor in use, with the former key still accepted."""
 
 FIRST_AUTHORITY = "first-ca.crt"
-"""The authority that the cluster began with: it identifies the cluster in its machines' marks for ever."""
+"""The cluster's original authority, which permanently identifies it in its machines' ownership marks."""
 
 
 class RotatingKey(Protocol):
-    """A key that can be exchanged; each change is one atomic write."""
+    """A key that can be rotated; each change is one atomic write."""
 
     @property
     def phase(self) -> Phase: ...
@@ -38,7 +38,7 @@ class RotatingKey(Protocol):
         """Put the successor into use; the former key is still accepted."""
 
     def retire(self) -> None:
-        """Accept the former key no longer."""
+        """Stop accepting the former key."""
 
 
 def phase_of(generations: Sequence[int]) -> Phase:
@@ -91,7 +91,7 @@ class EncryptionKey:
         self._keyring.configure(self._keyring.active[::-1], self._keyring.borrowed)
 
     def retire(self) -> None:
-        """All Secrets have been written again by now, so borrowed keys go as well; snapshots may still need them."""
+        """All Secrets are re-encrypted by now, so borrowed keys go as well; snapshots may still need them."""
         self._keyring.configure(self._keyring.active[:1])
 
 
@@ -99,7 +99,7 @@ ROTATIONS: Mapping[str, Callable[[Pki], Sequence[RotatingKey]]] = {
     "authorities": lambda pki: [Authority(pki, name) for name in AUTHORITIES],
     "encryption-key": lambda pki: [EncryptionKey(pki)],
 }
-"""What can be exchanged, by the name that users give."""
+"""What can be rotated, by its name on the command line."""
 
 
 def cluster_created_at(pki: Pki) -> float:
@@ -111,21 +111,24 @@ def cluster_created_at(pki: Pki) -> float:
 def has_newer_authority(pki: Pki, trusted: bytes) -> bool:
     """Whether a machine's file has an authority that is neither the home's nor one that the home has retired."""
     try:
-        theirs, ours = x509.load_pem_x509_certificates(trusted), x509.load_pem_x509_certificates(pki.authority("ca"))
+        on_machine, local = (
+            x509.load_pem_x509_certificates(trusted),
+            x509.load_pem_x509_certificates(pki.authority("ca")),
+        )
     except (ValueError, FileNotFoundError):
         return False
-    oldest = min(map(generation_of, ours))
-    # The first authorities of two clusters are told apart by the machines' marks.
-    return any(authority not in ours and generation_of(authority) >= max(oldest, 2) for authority in theirs)
+    oldest = min(map(generation_of, local))
+    # The first authorities of two clusters are distinguished by the machines' marks.
+    return any(authority not in local and generation_of(authority) >= max(oldest, 2) for authority in on_machine)
 
 
 def unfinished_rotations(pki: Pki) -> list[str]:
-    """What is being exchanged, or was when a run was killed."""
-    return [what for what, keys in ROTATIONS.items() if any(key.phase != "settled" for key in keys(pki))]
+    """The rotations that are in progress, or were when a run was killed."""
+    return [kind for kind, keys in ROTATIONS.items() if any(key.phase != "settled" for key in keys(pki))]
 
 
 def begin(keys: Sequence[RotatingKey]) -> None:
-    """Announce all successors, unless a former exchange is to be finished first."""
+    """Announce all successors, unless an earlier rotation must be finished first."""
     if not any(key.phase == "in use" for key in keys):
         for key in keys:
             if key.phase == "settled":

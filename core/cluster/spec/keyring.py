@@ -1,7 +1,7 @@
 """The encryption keys of a cluster in the home: those that its API servers get, and those that are retired.
 
 Two keys may have the same name, because a restore lets histories diverge. An API server tries every key whose name
-fits (k8s.io/apiserver, storage/value/transformer.go, `TransformFromStorage`); here a key is told by its fingerprint.
+fits (k8s.io/apiserver, storage/value/transformer.go, `TransformFromStorage`); here keys are identified by fingerprint.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class Key:
 
     @property
     def fingerprint(self) -> str:
-        """Identifies the key without giving it away."""
+        """Identifies the key without revealing it."""
         return hashlib.sha256(f"{self.name}:{self.secret}".encode()).hexdigest()[:32]
 
     @property
@@ -77,8 +77,8 @@ def read_keys(content: bytes | None, where: str) -> list[list[Key]]:
         return [[Key(str(key["name"]), str(key["secret"])) for key in group] for group in groups]
     except (yaml.YAMLError, KeyError, TypeError):
         # Not `from error`: YAML's messages quote the line with the key.
-        what = "the encryption configuration is damaged, or has another provider than secretbox"
-        raise Refusal(what, where=where, fix="Secrets may need its keys: put back what Gondolier wrote") from None
+        message = "the encryption configuration is damaged, or has another provider than secretbox"
+        raise Refusal(message, where=where, fix="Secrets may need its keys: put back what Gondolier wrote") from None
 
 
 def keys_below(directory: Path) -> list[Key]:
@@ -94,7 +94,7 @@ def keys_in(files: Mapping[str, bytes], cluster: str) -> list[Key]:
 
 
 class Keyring:
-    """The keys in a cluster's directory. No change loses a key, but for `forget_unless`."""
+    """The keys in a cluster's directory. No change loses a key, except `forget_unless`."""
 
     def __init__(self, directory: Path) -> None:
         self._directory = directory
@@ -106,7 +106,7 @@ class Keyring:
 
     @property
     def borrowed(self) -> list[Key]:
-        """Further keys that the API servers read with, until all Secrets have been written again."""
+        """Extra keys that the API servers decrypt with, until all Secrets are re-encrypted."""
         return [key for group in self._read(ENCRYPTION)[1:] for key in group]
 
     @property
@@ -123,10 +123,10 @@ class Keyring:
 
     def configure(self, active: Sequence[Key], borrowed: Iterable[Key] = ()) -> None:
         """Set the keys of the API servers; the others are retired first."""
-        further = _without(borrowed, active)
-        self._retire(_without(self.accepted, [*active, *further]))
-        if (list(active), further) != (self.active, self.borrowed):
-            write_private(self._directory / ENCRYPTION, configuration(active, further))
+        extra = _without(borrowed, active)
+        self._retire(_without(self.accepted, [*active, *extra]))
+        if (list(active), extra) != (self.active, self.borrowed):
+            write_private(self._directory / ENCRYPTION, configuration(active, extra))
 
     def borrow(self, keys: Iterable[Key]) -> None:
         """Let the API servers read with these keys as well."""
@@ -137,12 +137,12 @@ class Keyring:
         self._retire(_without(keys, self.known))
 
     def forget_unless(self, needed: Collection[str]) -> None:
-        """Delete the retired keys, but for those with these fingerprints."""
-        kept = [key for key in self.retired if key.fingerprint in needed]
-        if not kept:
+        """Delete the retired keys, except those with these fingerprints."""
+        retained = [key for key in self.retired if key.fingerprint in needed]
+        if not retained:
             (self._directory / RETIRED).unlink(missing_ok=True)
-        elif kept != self.retired:
-            write_private(self._directory / RETIRED, configuration(kept))
+        elif retained != self.retired:
+            write_private(self._directory / RETIRED, configuration(retained))
 
     def _retire(self, keys: Sequence[Key]) -> None:
         if new := _without(keys, self.retired):

@@ -24,11 +24,11 @@ class Layout:
     undeclared: frozenset[str] = frozenset()
 
     def keeping(self, existing: Collection[str]) -> Layout:
-        """The layout in which nobody leaves: nodes whose machines exist stay, after the others of their role."""
+        """The layout without removals: leaving nodes whose machines exist stay, after the others of their role."""
         nodes, staying = list(self.nodes), [node for node in reversed(self.leaving) if node.name in existing]
         for node in staying:
-            places = [at for at, other in enumerate(nodes, start=1) if other.role == node.role]
-            nodes.insert(max(places, default=len(nodes)), node)
+            positions = [position for position, peer in enumerate(nodes, start=1) if peer.role == node.role]
+            nodes.insert(max(positions, default=len(nodes)), node)
         return Layout(tuple(nodes), undeclared=frozenset(node.name for node in staying))
 
     @property
@@ -51,16 +51,16 @@ class Layout:
         raise KeyError(name)
 
 
-def free_addresses(subnet: str, taken: Collection[str], first: int = 11) -> Iterable[str]:
+def free_addresses(subnet: str, used: Collection[str], first: int = 11) -> Iterable[str]:
     """The subnet's unused addresses, starting with its host number `first`, lowest first."""
     network = ipaddress.ip_network(subnet)
     for number in range(first, network.num_addresses - 1):
         address = str(network[number])
-        if address not in taken:
+        if address not in used:
             yield address
 
 
-def assign_addresses(names: Iterable[str], known: Mapping[str, str], subnet: str) -> dict[str, str]:
+def assign_addresses(names: Iterable[str], assigned: Mapping[str, str], subnet: str) -> dict[str, str]:
     """An address for every name: the known one, else the lowest free one, in the order of `names`."""
-    free = iter(free_addresses(subnet, set(known.values())))
-    return {name: known.get(name) or next(free) for name in names}
+    free = iter(free_addresses(subnet, set(assigned.values())))
+    return {name: assigned.get(name) or next(free) for name in names}

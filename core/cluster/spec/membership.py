@@ -49,9 +49,9 @@ class MemberChange:
         )
 
 
-def all_voters_started(known: Sequence[Member]) -> bool:
+def all_voters_started(members: Sequence[Member]) -> bool:
     """Whether every voter has started once; etcd is then up, and its members can be changed."""
-    return bool(known) and all(member.name or member.learner for member in known)
+    return bool(members) and all(member.name or member.learner for member in members)
 
 
 def quorum(voters: int) -> int:
@@ -84,25 +84,25 @@ class Machine(Protocol):
 def cluster_voters(machines: Sequence[Machine], policy: Policy) -> tuple[str, ...]:
     """The machines that should vote, in the order of a cluster's layout.
 
-    Several control planes keep the votes to themselves with "auto", because etcd must not compete with users' pods
+    With "auto" and several control planes, only those vote, because etcd must not compete with users' pods
     (kubernetes.io, "Operating etcd clusters for Kubernetes").
     """
     control_planes = [machine.name for machine in machines if machine.role == "control-plane"]
-    alone = policy == "auto" and len(control_planes) > 1
-    return choose_voters(control_planes if alone else [machine.name for machine in machines], policy)
+    only_control_planes = policy == "auto" and len(control_planes) > 1
+    return choose_voters(control_planes if only_control_planes else [machine.name for machine in machines], policy)
 
 
 def plan_member_changes(
-    current: Sequence[str], wanted: Sequence[str], lost: Collection[str] = ()
+    current: Sequence[str], desired: Sequence[str], lost: Collection[str] = ()
 ) -> tuple[MemberChange, ...]:
-    """The moves from the current voters to the wanted ones, in the order that is safest for the quorum.
+    """The changes from the current voters to the desired ones, in the order that is safest for the quorum.
 
     Members on `lost` machines leave first, because a join would raise the quorum while they are missing. Joins come
     next, and healthy members leave last.
     """
     dead = [name for name in current if name in lost]
-    joins = [name for name in wanted if name not in current or name in lost]
-    leaves = [name for name in current if name not in wanted and name not in lost]
+    joins = [name for name in desired if name not in current or name in lost]
+    leaves = [name for name in current if name not in desired and name not in lost]
     steps: list[tuple[Literal["join", "leave"], str]] = [
         *(("leave", name) for name in dead),
         *(("join", name) for name in joins),
@@ -142,12 +142,12 @@ def why_unsafe(members: Sequence[Member], kind: Literal["join", "leave"], name: 
 
 
 def first_unsafe_change(members: Sequence[Member], planned: Sequence[MemberChange]) -> str | None:
-    """The reason against the first unsafe move, assuming that all moves before it are done; None if all are safe."""
-    known = list(members)
-    for move in planned:
-        if reason := why_unsafe(known, move.kind, move.name):
+    """Why the first unsafe change is unsafe, assuming that all before it are done; None if all are safe."""
+    remaining = list(members)
+    for change in planned:
+        if reason := why_unsafe(remaining, change.kind, change.name):
             return reason
-        known = [member for member in known if member.name != move.name]
-        if move.kind == "join":
-            known.append(Member("", move.name, ""))
+        remaining = [member for member in remaining if member.name != change.name]
+        if change.kind == "join":
+            remaining.append(Member("", change.name, ""))
     return None

@@ -38,8 +38,8 @@ def registration_arguments(cluster: KubernetesCluster, node: Node) -> str:
     A kubelet may not set most labels of Kubernetes' own domains (NodeRestriction): they follow when it is registered.
     """
     group = cluster.group(node.role, node.pool)
-    labels = ",".join(f"{key}={value}" for key, value in group.labels.items() if not _is_of_kubernetes(key))
-    taints = ",".join(map(_taint_text, _wanted_taints(cluster, node).values()))
+    labels = ",".join(f"{key}={value}" for key, value in group.labels.items() if not _is_reserved_label(key))
+    taints = ",".join(map(_taint_text, _desired_taints(cluster, node).values()))
     # Without this argument, the kubelet's configuration has the role's taints.
     arguments = [f"--node-labels={labels}" if labels else "", f"--register-with-taints={taints}"]
     return " ".join(arguments[: 1 if group.taints is None else 2]).strip()
@@ -52,35 +52,41 @@ def label_changes(
     metadata, patch = live["metadata"], dict[str, Any]()
     by_kubelet = {"labels": [], "taints": [_taint_name(taint) for taint in ROLE_TAINTS[node.role]]}
     applied = json.loads(metadata.get("annotations", {}).get(APPLIED, json.dumps(by_kubelet)))
-    declared, wanted = (
+    declared, desired_taints = (
         _cloud_labels(machine) | cluster.group(node.role, node.pool).labels,
-        _wanted_taints(cluster, node),
+        _desired_taints(cluster, node),
     )
 
-    found = metadata.get("labels", {})
-    labels = _merge(found, applied["labels"], {**declared, f"{ROLE_LABEL}{node.role}": ""})
-    changed = {key: labels.get(key) for key in {**found, **labels} if found.get(key) != labels.get(key)}
-    words = [f"remove label {key}" if value is None else f"label {key}={value}" for key, value in changed.items()]
+    live_labels = metadata.get("labels", {})
+    labels = _merge(live_labels, applied["labels"], {**declared, f"{ROLE_LABEL}{node.role}": ""})
+    changed = {key: labels.get(key) for key in {**live_labels, **labels} if live_labels.get(key) != labels.get(key)}
+    descriptions = [
+        f"remove label {key}" if value is None else f"label {key}={value}" for key, value in changed.items()
+    ]
 
-    before = {_taint_name(taint): taint for taint in live["spec"].get("taints") or ()}
+    live_taints = {_taint_name(taint): taint for taint in live["spec"].get("taints") or ()}
     # The taint of a role is not added again if somebody removed it.
-    given_up = {name for name in by_kubelet["taints"] if name in applied["taints"] and name not in before}
-    taints = _merge(before, applied["taints"], {name: wanted[name] for name in wanted if name not in given_up})
-    if taints != before:
+    removed_by_user = {name for name in by_kubelet["taints"] if name in applied["taints"] and name not in live_taints}
+    taints = _merge(
+        live_taints,
+        applied["taints"],
+        {name: desired_taints[name] for name in desired_taints if name not in removed_by_user},
+    )
+    if taints != live_taints:
         # The list is replaced as a whole, so nobody may have changed it in the meantime.
         patch = {"metadata": {"resourceVersion": metadata["resourceVersion"]}, "spec": {"taints": [*taints.values()]}}
-        words.append(f"taints: {', '.join(map(_taint_text, taints.values())) or 'none'}")
+        descriptions.append(f"taints: {', '.join(map(_taint_text, taints.values())) or 'none'}")
 
     if machine and machine.provider_id and not live["spec"].get("providerID"):
         patch.setdefault("spec", {})["providerID"] = machine.provider_id
-        words.append(f"provider id {machine.provider_id}")
+        descriptions.append(f"provider id {machine.provider_id}")
 
-    now = {"labels": sorted(declared), "taints": sorted(wanted)}
-    if now != applied:
-        words = words or ["record of its declared labels and taints"]
-    if words:
-        patch.setdefault("metadata", {}).update(labels=changed, annotations={APPLIED: json.dumps(now)})
-    return [Change("update", f"node {node.name}", after=word) for word in words], patch
+    to_record = {"labels": sorted(declared), "taints": sorted(desired_taints)}
+    if to_record != applied:
+        descriptions = descriptions or ["record of its declared labels and taints"]
+    if descriptions:
+        patch.setdefault("metadata", {}).update(labels=changed, annotations={APPLIED: json.dumps(to_record)})
+    return [Change("update", f"node {node.name}", after=description) for description in descriptions], patch
 
 
 def _cloud_labels(machine: CloudMachine | None) -> dict[str, str]:
@@ -90,16 +96,16 @@ def _cloud_labels(machine: CloudMachine | None) -> dict[str, str]:
     return {label: value for label, value in values.items() if value}
 
 
-def _merge(found: Mapping[str, Value], applied: Collection[str], wanted: Mapping[str, Value]) -> dict[str, Value]:
-    """What was found, without what was applied before and is not wanted any more, and all that is wanted."""
-    return {name: value for name, value in found.items() if name not in applied} | dict(wanted)
+def _merge(live: Mapping[str, Value], applied: Collection[str], desired: Mapping[str, Value]) -> dict[str, Value]:
+    """The live entries, minus those that Gondolier applied earlier, plus the desired ones."""
+    return {name: value for name, value in live.items() if name not in applied} | dict(desired)
 
 
-def _wanted_taints(cluster: KubernetesCluster, node: Node) -> dict[str, Taint]:
+def _desired_taints(cluster: KubernetesCluster, node: Node) -> dict[str, Taint]:
     """The taints of the role and the declared ones, by name; none if the document has an empty list."""
     declared = cluster.group(node.role, node.pool).taints
-    own = () if declared == () else ROLE_TAINTS[node.role]
-    return {_taint_name(taint): taint for taint in (*own, *map(taint_object, declared or ()))}
+    role_taints = () if declared == () else ROLE_TAINTS[node.role]
+    return {_taint_name(taint): taint for taint in (*role_taints, *map(taint_object, declared or ()))}
 
 
 def _taint_name(taint: Taint) -> str:
@@ -111,5 +117,5 @@ def _taint_text(taint: Taint) -> str:
     return f"{taint['key']}{'=' if taint.get('value') else ''}{taint.get('value', '')}:{taint['effect']}"
 
 
-def _is_of_kubernetes(label: str) -> bool:
+def _is_reserved_label(label: str) -> bool:
     return f".{label.rpartition('/')[0]}".endswith((".kubernetes.io", ".k8s.io"))

@@ -79,19 +79,19 @@ class Pki:
 
     def generations(self, name: str) -> list[int]:
         """The numbers of the authorities that are accepted; the first one issues."""
-        return [generation_of(one) for one in self._authorities(name)]
+        return [generation_of(authority) for authority in self._authorities(name)]
 
     def add_successor(self, name: str, common_name: str) -> None:
         """Create an authority's successor, to be accepted beside it."""
-        present = self._authorities(name)[0]
-        signer, key = self._signer(name, present), ec.generate_private_key(ec.SECP256R1())
-        subject = _name(f"{common_name}-{generation_of(present) + 1}", "")
-        bridge = _sign_authority(subject, key, present.subject, signer)
+        current = self._authorities(name)[0]
+        signer, key = self._signer(name, current), ec.generate_private_key(ec.SECP256R1())
+        subject = _name(f"{common_name}-{generation_of(current) + 1}", "")
+        bridge = _sign_authority(subject, key, current.subject, signer)
         write_private(self.directory / f"{name}{_BRIDGE}", _certificate_pem(bridge))
         write_private(self.directory / f"{name}.key", _pem(signer) + _pem(key))
         # The last write: until then, nothing has changed.
         successor = _sign_authority(subject, key, subject, key)
-        write_private(self.directory / f"{name}.crt", _certificate_pem(present) + _certificate_pem(successor))
+        write_private(self.directory / f"{name}.crt", _certificate_pem(current) + _certificate_pem(successor))
 
     def keep_authorities(
         self, name: str, choose: Callable[[Sequence[x509.Certificate]], Sequence[x509.Certificate]]
@@ -106,7 +106,7 @@ class Pki:
         return x509.load_pem_x509_certificates(self.authority(name))
 
     def _signer(self, name: str, certificate: x509.Certificate) -> ec.EllipticCurvePrivateKey:
-        """The private key of an authority; while it is exchanged, the file has that of its successor as well."""
+        """The private key of an authority; during a rotation, the file also has its successor's."""
         for text in _KEYS.findall((self.directory / f"{name}.key").read_bytes()):
             key = serialization.load_pem_private_key(text, None)
             if isinstance(key, ec.EllipticCurvePrivateKey) and key.public_key() == certificate.public_key():
@@ -114,7 +114,7 @@ class Pki:
         raise Refusal("the key does not belong to the certificate", where=str(self.directory / f"{name}.key"))
 
     def authority(self, name: str) -> bytes:
-        """The authority's certificate, PEM; while it is exchanged, that of the other one follows.
+        """The authority's certificate, PEM; during a rotation, followed by the other one's.
 
         Raises:
             FileNotFoundError: it was never created.
@@ -144,9 +144,11 @@ class Pki:
         except (ValueError, TypeError, InvalidSignature):
             return "another authority issued it"
         if certificate.not_valid_after_utc - datetime.now(UTC) <= RENEW_BEFORE:
-            return f"the old one ends on {certificate.not_valid_after_utc:%Y-%m-%d}"
-        same = certificate.subject == _name(leaf.common_name, leaf.organization)
-        return "" if same and _names_of(certificate) == frozenset(leaf.names) else "its names or addresses changed"
+            return f"the old one expires on {certificate.not_valid_after_utc:%Y-%m-%d}"
+        same_subject = certificate.subject == _name(leaf.common_name, leaf.organization)
+        return (
+            "" if same_subject and _names_of(certificate) == frozenset(leaf.names) else "its names or addresses changed"
+        )
 
     def issue(self, leaf: Leaf) -> None:
         """Issue the leaf certificate with a new key."""
@@ -170,14 +172,14 @@ class Pki:
         self._write(leaf.file, builder.sign(signer, hashes.SHA256()), key, self._bridge(leaf.authority, authority))
 
     def _bridge(self, name: str, authority: x509.Certificate) -> bytes:
-        """The authority's certificate by the one before it, empty if it is the first.
+        """The authority's certificate cross-signed by its predecessor; empty for the first authority.
 
-        Sent with each certificate, it lets those who know only the former authority accept the new one, such as pods
-        that have read it when they started.
+        Sent with each certificate, it lets clients that trust only the former authority accept the new one, such as
+        pods that have read it when they started.
         """
         bridge = read_private(self.directory / f"{name}{_BRIDGE}") or b""
-        known = bridge and x509.load_pem_x509_certificate(bridge).subject == authority.subject
-        return bridge if known else b""
+        is_for_authority = bridge and x509.load_pem_x509_certificate(bridge).subject == authority.subject
+        return bridge if is_for_authority else b""
 
     def make_signing_pair(self, name: str) -> None:
         """Create a key pair without certificate, for service account tokens; an existing one is kept."""
@@ -276,11 +278,11 @@ def _general_name(name: str) -> x509.GeneralName:
 
 def _names_of(certificate: x509.Certificate) -> frozenset[str]:
     try:
-        found = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+        alternative_names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
     except x509.ExtensionNotFound:
         return frozenset()
-    addresses: Sequence[object] = found.get_values_for_type(x509.IPAddress)
-    return frozenset(found.get_values_for_type(x509.DNSName)) | {str(address) for address in addresses}
+    addresses: Sequence[object] = alternative_names.get_values_for_type(x509.IPAddress)
+    return frozenset(alternative_names.get_values_for_type(x509.DNSName)) | {str(address) for address in addresses}
 
 
 def _certificate_pem(certificate: x509.Certificate) -> bytes:

@@ -87,5 +87,5 @@ def _refuse_expired(certificates: list[x509.Certificate], file: str, owner: str)
     last = max(certificate.not_valid_after_utc for certificate in certificates)
     if last < datetime.now(UTC):
         single = len(certificates) == 1
-        what = f"the certificate expired on {last:%Y-%m-%d}" if single else "all certificates have expired"
-        raise Refusal(what, where=file, fix=f"get {owner}'s new CA certificate and name its file")
+        message = f"the certificate expired on {last:%Y-%m-%d}" if single else "all certificates have expired"
+        raise Refusal(message, where=file, fix=f"get {owner}'s new CA certificate and name its file")

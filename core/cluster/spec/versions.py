@@ -1,4 +1,4 @@
-"""Which version of each component a cluster gets: that of the version table, but never an older one than it has."""
+"""The version of each component that a cluster gets: the version table's, but never older than the installed one."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ NodeVersions = Mapping[str, Mapping[str, str]]
 """By node, the versions of Kubernetes and of the container runtime."""
 
 ROLLING_BACK = "rolling-back"
-"""Key in the store: machines may have newer versions than the recorded ones, and are to get those again."""
+"""Key in the store: machines may have newer versions than the recorded ones, and are being rolled back."""
 
 
 def newest_versions(*tables: Mapping[str, str]) -> dict[str, str]:
@@ -28,25 +28,25 @@ def newest_versions(*tables: Mapping[str, str]) -> dict[str, str]:
 
 def recorded_versions(stored: Mapping[str, object]) -> dict[str, str]:
     """The installed versions in a cluster's values of the store; empty before its first deployment ends."""
-    found = stored.get(INSTALLED)
-    return {str(name): str(version) for name, version in found.items()} if isinstance(found, Mapping) else {}
+    installed = stored.get(INSTALLED)
+    return {str(name): str(version) for name, version in installed.items()} if isinstance(installed, Mapping) else {}
 
 
-def version_problem(minor: str | None, installed: Mapping[str, str], wanted: str) -> str:
+def version_problem(minor: str | None, installed: Mapping[str, str], desired: str) -> str:
     """Why a cluster cannot get a Kubernetes version, "" if it can; `minor` is that of its API server, if it has one.
 
     Kubernetes' version skew policy: a control plane is upgraded by one minor version at a time, and never downgraded.
     """
-    present = installed.get("kubernetes", minor)
-    if present is None:
+    current = installed.get("kubernetes", minor)
+    if current is None:
         return ""
-    after = version_order(wanted)
-    if after < version_order(present)[: len(after)]:
-        return f"{DOWNGRADE} from {present} to {wanted}"
+    after = version_order(desired)
+    if after < version_order(current)[: len(after)]:
+        return f"{DOWNGRADE} from {current} to {desired}"
     # During an upgrade that was interrupted, the API servers still have the version before.
-    before = minor or minor_of(present)
+    before = minor or minor_of(current)
     if after[1] > version_order(before)[1] + 1:
-        return f"version cannot skip a minor version from {before} to {wanted}"
+        return f"version cannot skip a minor version from {before} to {desired}"
     return ""
 
 
@@ -70,13 +70,13 @@ def node_versions(nodes: Iterable[Mapping[str, Any]]) -> NodeVersions:
 
 
 def version_lags(nodes: NodeVersions, kubernetes: str) -> list[str]:
-    """What nodes run that is older than the cluster's version of Kubernetes, or than what another node runs."""
-    wanted = newest_versions({"kubernetes": kubernetes}, *nodes.values())
+    """A message for each program on a node that is older than the cluster's or another node's."""
+    desired = newest_versions({"kubernetes": kubernetes}, *nodes.values())
     return [
-        f"{node} has {name} {version} instead of {wanted[name]}"
+        f"{node} has {name} {version} instead of {desired[name]}"
         for node, versions in nodes.items()
         for name, version in versions.items()
-        if version_order(version) < version_order(wanted[name])
+        if version_order(version) < version_order(desired[name])
     ]
 
 
@@ -89,7 +89,7 @@ def versions_condition(nodes: NodeVersions, kubernetes: str, environment: str) -
     return ConditionStatus("VersionsMatch", "True", "SameVersions", f"all nodes run Kubernetes {running}")
 
 
-def nodes_skipping_a_minor(nodes: NodeVersions, wanted: str) -> list[str]:
+def nodes_skipping_a_minor(nodes: NodeVersions, desired: str) -> list[str]:
     """The nodes that would skip a minor version on their way to this version of Kubernetes."""
-    lowest = version_order(wanted)[1] - 1
+    lowest = version_order(desired)[1] - 1
     return [node for node, versions in nodes.items() if version_order(versions["kubernetes"])[1] < lowest]

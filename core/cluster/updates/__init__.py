@@ -1,4 +1,4 @@
-"""Rolling updates and upgrades of a running cluster: the order of its nodes, their drains, and the checks before.
+"""Rolling updates and upgrades of a running cluster: node order, drains, versions and checks beforehand.
 
-New machines join at once and do not pass through here.
+New machines join at once, so their steps do not belong here.
 """

@@ -1,4 +1,4 @@
-"""The drains of deployments: what they would change and lose, what blocks them, and how they are made."""
+"""Drains during a deployment: what they would change and lose, what blocks them, and how they run."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from core.kube.rows.parts import Metadata, Part
 from core.kube.rows.status_text import is_true
 from core.support.errors import Refusal
 
-_FORCING = "set `updates.drain.force: true` for the cluster in its document"
+_FORCE_HINT = "set `updates.drain.force: true` for the cluster in its document"
 
 _FORCED_SECONDS = 120
 """Time for the pods that a forced drain deletes after its timeout."""
@@ -41,7 +41,9 @@ class _Pod(PodRow, frozen=True):
     @property
     def ignores_cordons(self) -> bool:
         key, effect = _CORDON
-        return any(one.key in ("", key) and one.effect in ("", effect) for one in self.spec.tolerations)
+        return any(
+            toleration.key in ("", key) and toleration.effect in ("", effect) for toleration in self.spec.tolerations
+        )
 
 
 class _BudgetSpec(Part, frozen=True):
@@ -58,10 +60,10 @@ class _Budget(Part, frozen=True):
     spec: _BudgetSpec = _BudgetSpec()
     status: _BudgetStatus = _BudgetStatus()
 
-    def never_lets_go(self, pod: PodRow) -> bool:
-        """Whether it needs all of its pods, so that waiting does not help.
+    def blocks_for_good(self, pod: PodRow) -> bool:
+        """Whether the budget needs all of its pods, so that waiting does not help.
 
-        It allows as many evictions as more pods are healthy than desired (kubernetes, pkg/controller/disruption). Pods
+        It allows one eviction per healthy pod beyond the desired number (kubernetes, pkg/controller/disruption). Pods
         that are not ready may leave by other rules (pkg/registry/core/pod/storage/eviction.go).
         """
         selector, status = self.spec.selector, self.status
@@ -86,7 +88,14 @@ async def drain_node(context: ClusterContext, node: Node, report: Report) -> Non
     """Drain a node as the document says; the plan has listed the data in emptyDir volumes."""
     api, options = await context.api(), context.blueprint.cluster.updates.drain
     await drain(
-        api, node.name, report, deadline=options.timeout, force=options.force, empty=True, steady=True, forcing=_FORCING
+        api,
+        node.name,
+        report,
+        deadline=options.timeout,
+        force=options.force,
+        empty=True,
+        steady=True,
+        forcing=_FORCE_HINT,
     )
 
 
@@ -131,19 +140,19 @@ async def drain_losses(context: ClusterContext, node: Node) -> list[Loss]:
 
 async def _refuse_blocked(context: ClusterContext, node: Node, node_pods: NodePods) -> None:
     try:
-        check_losses(node_pods, node.name, context.name, empty=True, forcing=_FORCING)
+        check_losses(node_pods, node.name, context.name, empty=True, forcing=_FORCE_HINT)
     except Refusal as refusal:
         raise BlockedDrain(refusal.what, where=refusal.where, fix=refusal.fix) from None
     budgets = await (await context.api()).list(_BUDGETS, _Budget) if node_pods.moved else ()
-    held = [
+    blocked = [
         f"{pod_name(pod)} (budget {budget.metadata.name})"
         for budget in budgets
         for pod in node_pods.moved
-        if budget.never_lets_go(pod)
+        if budget.blocks_for_good(pod)
     ]
-    if held:
+    if blocked:
         raise BlockedDrain(
-            f"disruption budgets that need all of their pods keep these on node {node.name}: {', '.join(held)}",
+            f"disruption budgets that need all of their pods keep these on node {node.name}: {', '.join(blocked)}",
             where=context.name,
-            fix=f"first give the workloads more replicas or loosen their budgets, or {_FORCING}",
+            fix=f"first give the workloads more replicas or loosen their budgets, or {_FORCE_HINT}",
         )

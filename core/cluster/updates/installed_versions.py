@@ -1,4 +1,4 @@
-"""The versions of a cluster's components, as recorded and as the cluster itself tells."""
+"""The versions of a cluster's components, as recorded and as the cluster reports them."""
 
 from __future__ import annotations
 
@@ -25,10 +25,10 @@ from core.machines.steps import Unknown
 from core.model.schema.versions import minor_of
 from core.support.errors import Refusal, Trouble
 
-_PATIENCE = 5.0
-"""Seconds after which the cluster's own answer is not waited for: the record says what was deployed."""
+_API_TIMEOUT = 5.0
+"""Seconds to wait for the cluster's answer before the recorded versions are used alone."""
 
-_SYSTEM = "/apis/apps/v1/namespaces/kube-system/deployments"
+_SYSTEM_DEPLOYMENTS = "/apis/apps/v1/namespaces/kube-system/deployments"
 
 _ESSENTIAL = ("coredns", "calico")
 """Components that run as Deployments, and that users do not replace with their own."""
@@ -47,9 +47,9 @@ async def resolve_versions(context: ClusterContext, members: Sequence[Member]) -
         return recorded
     etcd = [{"etcd": member.version} for member in members if member.version]
     nodes, images = await asyncio.gather(running_versions(context), _system_versions(context)) if stored else ({}, {})
-    found = newest_versions(recorded, *etcd, *nodes.values(), images)
+    newest = newest_versions(recorded, *etcd, *nodes.values(), images)
     # Others may have added nodes with another runtime.
-    installed = {name: version for name, version in found.items() if name in context.blueprint.versions}
+    installed = {name: version for name, version in newest.items() if name in context.blueprint.versions}
     if problem := version_problem(None, installed, context.blueprint.cluster.version):
         raise Refusal(
             problem,
@@ -62,48 +62,50 @@ async def resolve_versions(context: ClusterContext, members: Sequence[Member]) -
 
 
 async def pin_running_versions(context: ClusterContext) -> None:
-    """Give the cluster's own Deployments the versions that they run, which an unfinished upgrade has not all raised."""
+    """Pin the system Deployments to the versions that they run, which differ during an unfinished upgrade."""
     if context.blueprint.keeps_versions and context.store.values.all(context.environment, context.name):
-        deployments = [found for found in await _listed(context, _SYSTEM) if _is_ours(found)]
+        deployments = [
+            deployment for deployment in await _list_objects(context, _SYSTEM_DEPLOYMENTS) if _is_managed(deployment)
+        ]
         context.blueprint.versions = {**context.blueprint.versions, **_image_versions(deployments)}
 
 
 async def running_versions(context: ClusterContext) -> NodeVersions:
     """The versions that the nodes report; empty if the API does not answer."""
-    return node_versions(await _listed(context, "/api/v1/nodes"))
+    return node_versions(await _list_objects(context, "/api/v1/nodes"))
 
 
 def _refuse_unfinished(context: ClusterContext, nodes: NodeVersions, installed: Mapping[str, str]) -> None:
-    """Refuse the next minor version before the present one is complete; one that has begun must be able to end."""
-    wanted, present = minor_of(context.blueprint.cluster.version), minor_of(installed.get("kubernetes", ""))
+    """Refuse the next minor version until the current upgrade is complete; one in progress may finish."""
+    desired, current = minor_of(context.blueprint.cluster.version), minor_of(installed.get("kubernetes", ""))
     staying = {node.name for node in context.blueprint.layout.nodes if context.exists(node)}
-    if wanted != present and (
-        behind := [name for name in sorted(nodes_skipping_a_minor(nodes, wanted)) if name in staying]
+    if desired != current and (
+        behind := [name for name in sorted(nodes_skipping_a_minor(nodes, desired)) if name in staying]
     ):
         raise Refusal(
-            f"the upgrade to {present} is not finished on {', '.join(behind)}",
+            f"the upgrade to {current} is not finished on {', '.join(behind)}",
             where=context.name,
-            fix=f'deploy `version: "{present}"` until the condition VersionsMatch holds, then {wanted}',
+            fix=f'deploy `version: "{current}"` until the condition VersionsMatch holds, then {desired}',
         )
 
 
 async def _system_versions(context: ClusterContext) -> dict[str, str]:
-    versions = _image_versions(await _listed(context, _SYSTEM))
+    versions = _image_versions(await _list_objects(context, _SYSTEM_DEPLOYMENTS))
     return {name: version for name, version in versions.items() if name in _ESSENTIAL}
 
 
-async def _listed(context: ClusterContext, path: str) -> list[Object]:
+async def _list_objects(context: ClusterContext, path: str) -> list[Object]:
     if not context.api_exists:
         return []
     try:
-        async with asyncio.timeout(_PATIENCE):
-            listed = await (await context.api()).get(path)
+        async with asyncio.timeout(_API_TIMEOUT):
+            object_list = await (await context.api()).get(path)
     except (Trouble, OSError, Unknown):
         return []
-    return list((listed or {}).get("items", ()))
+    return list((object_list or {}).get("items", ()))
 
 
-def _is_ours(deployment: Object) -> bool:
+def _is_managed(deployment: Object) -> bool:
     return LABELS.items() <= dict(deployment["metadata"].get("labels") or {}).items()
 
 

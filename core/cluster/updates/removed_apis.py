@@ -1,4 +1,4 @@
-"""What users lose with a new minor version of Kubernetes, and what of it they still use."""
+"""What a new minor version of Kubernetes removes, and which of those APIs are still in use."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from core.model.schema.versions import minor_of, version_order
 
 
 def removal_notes(context: ClusterContext, installed: Mapping[str, str]) -> list[str]:
-    """A sentence with its source for everything that the minor versions on the way take away."""
+    """A note, with its source, for everything that the upgrade's minor versions remove."""
     before, after = map(version_order, _minors(context, installed))
     return [
-        f"Kubernetes {minor} ends {one.what} – {one.source}"
-        for minor, found in context.artifacts.table.removals.items()
+        f"Kubernetes {minor} removes {removal.what} – {removal.source}"
+        for minor, removals in context.artifacts.table.removals.items()
         if before < version_order(minor) <= after
-        for one in found
+        for removal in removals
     ]
 
 
@@ -32,8 +32,8 @@ async def removed_apis_in_use(context: ClusterContext, installed: Mapping[str, s
     if before == after:
         return []
     cluster = await context.api()
-    found = {api for text in await cluster.fetch_from_all("/metrics") for api in requested_apis(text.decode())}
-    return [await _describe(context, api) for api in sorted(found) if api.ends_with(after)]
+    requested = {api for text in await cluster.fetch_from_all("/metrics") for api in requested_apis(text.decode())}
+    return [await _describe(context, api) for api in sorted(requested) if api.ends_with(after)]
 
 
 async def _describe(context: ClusterContext, api: DeprecatedApi) -> str:

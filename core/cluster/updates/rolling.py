@@ -1,4 +1,4 @@
-"""The order in which the nodes of a running cluster are changed: one batch after another."""
+"""The order in which the nodes of a running cluster are updated, batch by batch."""
 
 from __future__ import annotations
 
@@ -21,47 +21,47 @@ from core.support.shared_requests import SharedRequest
 RESTARTING = ("runtime", "balancer", "kubelet", "network", "gateway")
 """The phases that restart a node's daemons."""
 
-_PATIENCE = 10.0
-"""Seconds for the API to say which nodes serve."""
+_API_TIMEOUT = 10.0
+"""Seconds to wait for the API's list of nodes."""
 
 NodeState = Literal["serving", "changing", "away"]
-"""What a registered node does: it serves, its change has begun, or it is not ready or does not answer."""
+"""A registered node is serving, changing (its update has begun), or away (not ready or unreachable)."""
 
 
 @dataclass(frozen=True, slots=True)
 class UpdateOrder:
-    """The names of the nodes that wait for each other; all others are changed at once."""
+    """The names of the nodes that are updated batch by batch; all others are changed at once."""
 
     batches: tuple[tuple[str, ...], ...] = ()
-    _places: Mapping[str, int] = field(default_factory=lambda: MappingProxyType({}))
+    _positions: Mapping[str, int] = field(default_factory=lambda: MappingProxyType({}))
 
     @classmethod
     def of(cls, batches: Sequence[Sequence[str]]) -> UpdateOrder:
-        places = {name: place for place, batch in enumerate(batches) for name in batch}
-        return cls(tuple(map(tuple, batches)), MappingProxyType(places))
+        positions = {name: position for position, batch in enumerate(batches) for name in batch}
+        return cls(tuple(map(tuple, batches)), MappingProxyType(positions))
 
     def __contains__(self, name: str) -> bool:
-        return name in self._places
+        return name in self._positions
 
-    def ahead(self, name: str) -> tuple[str, ...]:
-        """The batch in front of the one with this node."""
-        place = self._places[name]
-        return self.batches[place - 1] if place else ()
+    def previous_batch(self, name: str) -> tuple[str, ...]:
+        """The batch before the one with this node."""
+        position = self._positions[name]
+        return self.batches[position - 1] if position else ()
 
 
-def batch_nodes(nodes: Sequence[Node], standings: Mapping[str, NodeState], most: int) -> UpdateOrder:
-    """Nodes whose change has begun come first; then control planes, workers and gateways.
+def batch_nodes(nodes: Sequence[Node], states: Mapping[str, NodeState], max_unavailable: int) -> UpdateOrder:
+    """Nodes whose update has begun come first; then control planes, workers and gateways.
 
-    At most `most` workers are changed together, less those that are away, and never all of them: somebody has to take
-    the pods. Control planes and gateways leave one at a time. New nodes and those that are away lose nothing by a
-    change, so they do not wait, and nobody waits for them.
+    At most `max_unavailable` workers are updated together, minus those that are away, and never all of them, so that
+    evicted pods can run somewhere. Control planes and gateways go one at a time. New nodes and those that are away
+    serve nothing, so they neither wait nor are waited for.
     """
-    workers = [standings.get(node.name) for node in nodes if node.role == "worker"]
-    at_once = max(1, min(most - workers.count("away"), len(workers) - workers.count("away") - 1))
+    workers = [states.get(node.name) for node in nodes if node.role == "worker"]
+    batch_size = max(1, min(max_unavailable - workers.count("away"), len(workers) - workers.count("away") - 1))
     batches = list[Sequence[str]]()
-    for standing in ("changing", "serving"):
-        for role, size in (("control-plane", 1), ("worker", at_once), ("gateway", 1)):
-            names = [node.name for node in nodes if node.role == role and standings.get(node.name) == standing]
+    for state in ("changing", "serving"):
+        for role, size in (("control-plane", 1), ("worker", batch_size), ("gateway", 1)):
+            names = [node.name for node in nodes if node.role == role and states.get(node.name) == state]
             batches += _batches(names, size)
     return UpdateOrder.of(batches)
 
@@ -71,62 +71,66 @@ def _batches(names: Sequence[str], size: int) -> Iterator[Sequence[str]]:
 
 
 async def observe_update_order(context: ClusterContext) -> UpdateOrder:
-    """The line of the nodes as they are now; empty if the API does not answer, as nothing is ready then."""
+    """The order for the nodes' current state; empty if the API does not answer, as nothing is ready then."""
     if not context.api_exists or _has_moved(context):
         return UpdateOrder()
     try:
-        async with asyncio.timeout(_PATIENCE):
-            listed = await (await context.api()).get("/api/v1/nodes")
+        async with asyncio.timeout(_API_TIMEOUT):
+            node_list = await (await context.api()).get("/api/v1/nodes")
     except (Trouble, OSError, Unknown):
         return UpdateOrder()
-    standings = {item["metadata"]["name"]: _standing(context, item) for item in (listed or {}).get("items", [])}
-    return batch_nodes(context.blueprint.layout.nodes, standings, context.blueprint.cluster.updates.max_unavailable)
+    states = {live["metadata"]["name"]: _node_state(context, live) for live in (node_list or {}).get("items", [])}
+    return batch_nodes(context.blueprint.layout.nodes, states, context.blueprint.cluster.updates.max_unavailable)
 
 
 def _has_moved(context: ClusterContext) -> bool:
     """Whether the only API server has a new address: no node can reach it, so no pod would leave one."""
     blueprint, [first, *others] = context.blueprint, context.blueprint.layout.control_planes
-    known = context.store.machines.get(context.environment, first.name)
-    return not others and known is not None and known.address != blueprint.addresses.get(first.name)
+    record = context.store.machines.get(context.environment, first.name)
+    return not others and record is not None and record.address != blueprint.addresses.get(first.name)
 
 
-def _standing(context: ClusterContext, live: Object) -> NodeState:
+def _node_state(context: ClusterContext, live: Object) -> NodeState:
     if live["metadata"]["name"] not in context.blueprint.quirks:
         return "away"
     if UPDATING in live["metadata"].get("annotations", {}):
         return "changing"
     conditions = live.get("status", {}).get("conditions", ())
-    ready = any(one["type"] == "Ready" and one["status"] == "True" for one in conditions)
+    ready = any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
     return "serving" if ready else "away"
 
 
-def order_updates(context: ClusterContext, line: UpdateOrder, steps: Sequence[Step]) -> list[Step]:
-    """The cluster's steps, with a turn for each node in the line before its daemons are restarted.
+def order_updates(context: ClusterContext, order: UpdateOrder, steps: Sequence[Step]) -> list[Step]:
+    """The cluster's steps, with each ordered node's update begun before its daemons restart.
 
-    A turn ends when the node is ready: that step takes it into service again. API servers are changed before, one after
-    another, as no kubelet may be newer than any of them (kubernetes.io, version skew policy).
+    An update ends with the node's `ready` step, which uncordons it. API servers are updated first, one at a time, as no
+    kubelet may be newer than any of them (kubernetes.io, version skew policy).
     """
-    found = {step.id: step for step in steps}
-    # All others come after the head's anyway.
-    planes = [node for node in context.blueprint.layout.control_planes if node.name in line]
-    planes.sort(key=lambda node: node != context.first_control_plane)
-    servers = [context.id("control-plane", node) for node in planes]
-    for ahead, server in pairwise(servers):
-        found[server] = replace(found[server], behind=frozenset({ahead}))
+    steps_by_id = {step.id: step for step in steps}
+    # The others already come after the first control plane.
+    control_planes = [node for node in context.blueprint.layout.control_planes if node.name in order]
+    control_planes.sort(key=lambda node: node != context.first_control_plane)
+    servers = [context.id("control-plane", node) for node in control_planes]
+    for previous, server in pairwise(servers):
+        steps_by_id[server] = replace(steps_by_id[server], behind=frozenset({previous}))
     for node in context.blueprint.layout.nodes:
-        if node.name in line:
-            ahead_of_it = [f"{context.name}/{name}/ready" for name in line.ahead(node.name)] or servers
-            found |= {step.id: step for step in _turn(context, node, found, frozenset(ahead_of_it))}
-    return list(found.values())
+        if node.name in order:
+            predecessors = [f"{context.name}/{name}/ready" for name in order.previous_batch(node.name)] or servers
+            steps_by_id |= {
+                step.id: step for step in _update_steps(context, node, steps_by_id, frozenset(predecessors))
+            }
+    return list(steps_by_id.values())
 
 
-def _turn(context: ClusterContext, node: Node, found: Mapping[str, Step], behind: frozenset[str]) -> Iterator[Step]:
-    restarting = [found[name] for phase in RESTARTING if (name := context.id(phase, node)) in found]
-    # The turn asks the same as these steps: together, they ask once.
+def _update_steps(
+    context: ClusterContext, node: Node, steps_by_id: Mapping[str, Step], behind: frozenset[str]
+) -> Iterator[Step]:
+    restarting = [steps_by_id[name] for phase in RESTARTING if (name := context.id(phase, node)) in steps_by_id]
+    # The step that begins the update runs the same probes, so they share one request.
     restarting = [replace(step, probe=SharedRequest(step.probe).answer) for step in restarting]
-    turn = replace(begin_update_step(context, node, restarting), behind=behind)
-    yield turn
+    begin_update = replace(begin_update_step(context, node, restarting), behind=behind)
+    yield begin_update
     for step in restarting:
-        yield replace(step, requires=step.requires | {turn.id}, behind=behind)
-    ready = found[context.id("ready", node)]
+        yield replace(step, requires=step.requires | {begin_update.id}, behind=behind)
+    ready = steps_by_id[context.id("ready", node)]
     yield replace(ready, requires=ready.requires | {step.id for step in restarting}, behind=behind)

@@ -25,8 +25,8 @@ PHASE = "upgrade"
 
 def with_upgrade(context: ClusterContext, installed: Mapping[str, str], steps: Sequence[Step]) -> list[Step]:
     """The cluster's steps; if its machines get new versions, all changes of software come after the upgrade's step."""
-    wanted = context.blueprint.versions
-    if all(wanted.get(name, version) == version for name, version in installed.items()):
+    desired = context.blueprint.versions
+    if all(desired.get(name, version) == version for name, version in installed.items()):
         return list(steps)
     upgrade = _upgrade_step(context, installed)
     ssh = frozenset(step.id for step in steps if step.phase == "ssh")
@@ -34,36 +34,36 @@ def with_upgrade(context: ClusterContext, installed: Mapping[str, str], steps: S
 
 
 def _ordered(context: ClusterContext, step: Step, upgrade: Step) -> Step:
-    """A step in its place: software comes after the upgrade's step, and kubelets after all living API servers."""
+    """A step in its place: software comes after the upgrade's step, and kubelets after all reachable API servers."""
     if step.phase in ("runtime", "etcd"):
         return replace(step, requires=step.requires | {upgrade.id})
     if step.phase == "kubelet":
-        planes = [node for node in context.blueprint.layout.control_planes if context.is_reachable(node)]
-        return replace(step, behind=step.behind | {context.id("control-plane", node) for node in planes})
+        control_planes = [node for node in context.blueprint.layout.control_planes if context.is_reachable(node)]
+        return replace(step, behind=step.behind | {context.id("control-plane", node) for node in control_planes})
     return step
 
 
 def _upgrade_step(context: ClusterContext, installed: Mapping[str, str]) -> Step:
-    values, wanted = context.store.values, dict(context.blueprint.versions)
+    values, desired = context.store.values, dict(context.blueprint.versions)
 
     async def probe() -> Sequence[Change]:
-        if recorded_versions(values.all(context.environment, context.name)) == wanted:
+        if recorded_versions(values.all(context.environment, context.name)) == desired:
             return []
         return [
             Change("update", f"{name} {installed[name]} → {version}")
-            for name, version in wanted.items()
+            for name, version in desired.items()
             if installed.get(name, version) != version
         ]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         await download_programs(context)
         report("downloaded the new versions")
-        # An etcd that is still to be restored has its snapshot, and gives no other.
+        # An etcd with a pending restore already has its snapshot, and cannot give another.
         if not pending_restore(context):
             await take_snapshot(context, report)
             for text in await removed_apis_in_use(context, installed):
                 report(text, "warning")
-        values.set(context.environment, context.name, INSTALLED, wanted)
+        values.set(context.environment, context.name, INSTALLED, desired)
 
     async def advice() -> Sequence[str]:
         return [*await removed_apis_in_use(context, installed), *removal_notes(context, installed)]
@@ -77,7 +77,11 @@ async def download_programs(context: ClusterContext) -> None:
     nodes = [node for node in context.blueprint.layout.nodes if context.exists(node) and context.is_reachable(node)]
     facts = [await gather_host(await context.connect(node)) for node in nodes]
     artifacts = context.artifacts
-    wanted = needed_artifacts(context.blueprint, artifacts.table)
+    needed = needed_artifacts(context.blueprint, artifacts.table)
     await asyncio.gather(
-        *(artifacts.fetch(name, version, arch) for arch in {each.arch for each in facts} for name, version in wanted)
+        *(
+            artifacts.fetch(name, version, arch)
+            for arch in {machine.arch for machine in facts}
+            for name, version in needed
+        )
     )

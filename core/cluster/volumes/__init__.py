@@ -1,4 +1,4 @@
-"""Volumes whose data is on one node's disk: where it is, and how it moves to another node.
+"""Node-local volumes: where their data is, and how it moves to another node.
 
-The disks decide where the data is, whatever the PersistentVolumes say.
+The disks are the source of truth, so nothing here may trust a PersistentVolume about where its data is.
 """

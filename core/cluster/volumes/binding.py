@@ -26,12 +26,12 @@ from core.support.errors import Trouble
 _SELECTED_NODE = "volume.kubernetes.io/selected-node"
 _PROVISIONERS_NODE = "local.path.provisioner/selected-node"
 
-_BEYOND_GRACE = 60.0
+_TERMINATION_MARGIN = 60.0
 """Seconds that a pod may take to end, beyond its grace period."""
 
 
 async def withdraw(api: Cluster, volume: LocalVolume) -> None:
-    """Delete a PersistentVolume without its data; a note in the cluster keeps it until `bind`."""
+    """Delete a PersistentVolume without its data; a ConfigMap keeps its manifest until `bind`."""
     metadata = {"name": _note_name(volume), "namespace": "kube-system", "labels": {NOTE_LABEL: "true"}}
     data = {"manifest": json.dumps(_manifest(volume))}
     await api.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data})
@@ -48,30 +48,30 @@ async def bind(api: Cluster, volume: LocalVolume, node: str) -> None:
 
 
 async def stop_consumers(api: Cluster, volume: LocalVolume, report: Report, *, exclude: str = "") -> list[Object]:
-    """Delete the pods that mount a volume on any node `exclude` one, and return them."""
+    """Delete the pods that mount a volume on any node but `exclude`, and return them."""
     namespace = volume.claim.partition("/")[0]
     pods: Sequence[Object] = await api.list(paths.pods(namespace), dict) if namespace else []
-    placed = (pod for pod in pods if is_active(pod) and pod["spec"].get("nodeName", exclude) != exclude)
-    users = [pod for pod in placed if volume.claim in Pod(namespace, {}, pod["spec"]).claims]
-    for metadata in (pod["metadata"] for pod in users if "deletionTimestamp" not in pod["metadata"]):
+    scheduled = (pod for pod in pods if is_active(pod) and pod["spec"].get("nodeName", exclude) != exclude)
+    consumers = [pod for pod in scheduled if volume.claim in Pod(namespace, {}, pod["spec"]).claims]
+    for metadata in (pod["metadata"] for pod in consumers if "deletionTimestamp" not in pod["metadata"]):
         report(f"stopping pod {namespace}/{metadata['name']}, which uses {volume.title}")
         with suppress(Conflict):
             await api.delete(paths.pod(namespace, metadata["name"]), uid=metadata["uid"])
-    return users
+    return consumers
 
 
 async def wait_for_termination(api: Cluster, pod: Object, volume: LocalVolume) -> None:
     """Wait until a deleted pod is gone. Raises `Trouble` if it stays."""
     namespace, name, uid = (pod["metadata"][key] for key in ("namespace", "name", "uid"))
     try:
-        async with asyncio.timeout(pod["spec"].get("terminationGracePeriodSeconds", 30) + _BEYOND_GRACE):
+        async with asyncio.timeout(pod["spec"].get("terminationGracePeriodSeconds", 30) + _TERMINATION_MARGIN):
             await wait_until_deleted(api, paths.pods(namespace), name, uid)
     except TimeoutError:
-        what, node = (
-            f"pod {namespace}/{name} does not end, and may still write to {volume.title}",
+        message, node = (
+            f"pod {namespace}/{name} does not terminate, and may still write to {volume.title}",
             pod["spec"]["nodeName"],
         )
-        raise Trouble(what, where=node, fix="start the node's kubelet, or remove the pod's finalizers") from None
+        raise Trouble(message, where=node, fix="start the node's kubelet, or remove the pod's finalizers") from None
 
 
 async def _delete(api: Cluster, volume: LocalVolume) -> None:
@@ -91,7 +91,7 @@ async def _delete(api: Cluster, volume: LocalVolume) -> None:
 
 
 async def _select_node(api: Cluster, volume: LocalVolume, node: str) -> None:
-    """Keep the claim's annotation true; the change also spares it the wait for the controller's next round."""
+    """Update the claim's selected node, which also makes the controller sync it at once."""
     namespace, _, name = volume.claim.partition("/")
     path = paths.item("v1", "persistentvolumeclaims", namespace, name)
     claim = await api.get(path) if name else None
@@ -102,8 +102,8 @@ async def _select_node(api: Cluster, volume: LocalVolume, node: str) -> None:
 def _manifest(volume: LocalVolume) -> Object:
     """The PersistentVolume without what the server has added."""
     metadata = volume.manifest["metadata"]
-    kept = {key: metadata[key] for key in ("name", "labels", "annotations", "ownerReferences") if key in metadata}
-    return {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": kept, "spec": dict(volume.manifest["spec"])}
+    copied = {key: metadata[key] for key in ("name", "labels", "annotations", "ownerReferences") if key in metadata}
+    return {"apiVersion": "v1", "kind": "PersistentVolume", "metadata": copied, "spec": dict(volume.manifest["spec"])}
 
 
 def _note_name(volume: LocalVolume) -> str:

@@ -20,12 +20,14 @@ def volumes_condition(volumes: Sequence[LocalVolume], machines: Collection[str],
     if withdrawn := [volume.title for volume in volumes if volume.withdrawn]:
         message = f"the move of {', '.join(withdrawn)} is not finished; a deployment continues it"
         return ConditionStatus(TYPE, "False", "Moving", message)
-    if gone := [volume for volume in volumes if volume.movable and volume.node not in machines]:
-        texts = (f"{volume.title} has its data on {volume.node}, which does not exist any more" for volume in gone)
+    if orphaned := [volume for volume in volumes if volume.movable and volume.node not in machines]:
+        texts = (f"{volume.title} has its data on {volume.node}, which does not exist any more" for volume in orphaned)
         return ConditionStatus(TYPE, "False", "DataLost", "; ".join(texts))
     losses = [text for volume in volumes if (text := _recent_loss(volume, now))]
     parked = [
-        f"{each.title} is parked on {each.node}: no node suits its pod" for each in volumes if each.annotation(PARKED)
+        f"{volume.title} is parked on {volume.node}: no node suits its pod"
+        for volume in volumes
+        if volume.annotation(PARKED)
     ]
     if losses or parked:
         return ConditionStatus(TYPE, "True", "StartedEmpty" if losses else "Parked", "; ".join([*losses, *parked]))
@@ -35,7 +37,7 @@ def volumes_condition(volumes: Sequence[LocalVolume], machines: Collection[str],
 
 
 def reminders(condition: ConditionStatus) -> tuple[str, ...]:
-    """What the condition has to say although it holds."""
+    """The condition's message, if it deserves a warning although the condition holds."""
     return (condition.message,) if condition.reason in ("StartedEmpty", "Parked") else ()
 
 

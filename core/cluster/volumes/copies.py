@@ -1,7 +1,7 @@
 """Where the data of local volumes really is: on the machines' disks, whatever the PersistentVolumes say.
 
 Every copy that a move makes is stamped with the time and the claim's uid, and the one with the latest stamp is the
-data. So neither an interrupted move nor a restored etcd can make an older or an empty directory pass for it.
+data. So neither an interrupted move nor a restored etcd can make an older or an empty directory look current.
 """
 
 from __future__ import annotations
@@ -17,18 +17,18 @@ from core.machines.directory_trees import Tree, find_trees, new_stamp
 from core.support.errors import Trouble
 
 EMPTY_START = 1
-"""The time in the stamp of a directory that replaces lost data: should that data be found again, it is later."""
+"""The stamp time of a directory that replaces lost data, so that the data wins if it turns up again."""
 
-_PATIENCE = 30.0
+_SSH_TIMEOUT = 30.0
 
 
 @dataclass(frozen=True, slots=True)
 class Survey:
-    """A cluster's local volumes, their directories by machine, and why machines that exist were not looked at."""
+    """A cluster's local volumes, their directories by machine, and why machines that exist could not be inspected."""
 
     volumes: Sequence[LocalVolume]
     trees: Mapping[str, Mapping[str, Tree]]
-    silent: Mapping[str, str]
+    unreachable: Mapping[str, str]
 
     def copies(self, volume: LocalVolume) -> dict[str, Tree]:
         """The directories that are or were a volume's, by machine."""
@@ -38,7 +38,7 @@ class Survey:
     def holder(self, volume: LocalVolume) -> str:
         """The machine with a volume's data; empty if none of those that answered has it."""
         copies = self.copies(volume)
-        return max(copies, key=lambda name: (_time(volume, copies[name]), name == volume.node), default="")
+        return max(copies, key=lambda name: (_stamp_time(volume, copies[name]), name == volume.node), default="")
 
     def is_unused(self, volume: LocalVolume) -> bool:
         """Whether a volume's node answers, and has no directory for it only because no pod has mounted it yet."""
@@ -55,24 +55,26 @@ def empty_stamp(volume: LocalVolume) -> str:
 
 
 async def survey_volumes(context: ClusterContext) -> Survey:
-    """Look for the directories of all local volumes on all machines; without such volumes, no machine is asked."""
+    """Find the directories of all local volumes on all machines; without such volumes, no machine is asked."""
     volumes = await local_volumes(await context.api())
     directories = sorted({volume.directory for volume in volumes if volume.movable})
     layout = context.blueprint.layout
     nodes = [node for node in (*layout.nodes, *layout.leaving) if node.name in context.machines]
-    answers = await asyncio.gather(*(_look(context, node, directories) for node in nodes))
+    answers = await asyncio.gather(*(_find_directories(context, node, directories) for node in nodes))
     by_name = {node.name: answer for node, answer in zip(nodes, answers, strict=True)}
-    silent = {name: answer for name, answer in by_name.items() if isinstance(answer, str)}
-    return Survey(volumes, {name: answer for name, answer in by_name.items() if not isinstance(answer, str)}, silent)
+    unreachable = {name: answer for name, answer in by_name.items() if isinstance(answer, str)}
+    return Survey(
+        volumes, {name: answer for name, answer in by_name.items() if not isinstance(answer, str)}, unreachable
+    )
 
 
-async def _look(context: ClusterContext, node: Node, directories: Sequence[str]) -> dict[str, Tree] | str:
+async def _find_directories(context: ClusterContext, node: Node, directories: Sequence[str]) -> dict[str, Tree] | str:
     if not context.exists(node):
         return "it is not running or does not answer"
     if not context.is_reachable(node):
         return "it does not answer over SSH"
     try:
-        async with asyncio.timeout(_PATIENCE):
+        async with asyncio.timeout(_SSH_TIMEOUT):
             return await find_trees(await context.connect(node), directories)
     except (Trouble, OSError) as trouble:
         return str(trouble) or "it does not answer over SSH"
@@ -87,5 +89,5 @@ def _is_stamped_for(volume: LocalVolume, tree: Tree) -> bool:
     return bool(tree.stamp) and tree.stamp.partition(" ")[2] in ("", _claim_uid(volume))
 
 
-def _time(volume: LocalVolume, tree: Tree) -> int:
+def _stamp_time(volume: LocalVolume, tree: Tree) -> int:
     return tree.stamped if _is_stamped_for(volume, tree) else 0

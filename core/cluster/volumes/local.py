@@ -15,7 +15,7 @@ ROOTS = ("/var/lib/gondolier-volumes", "/var/lib/gondolier-data")
 """The directories with the volumes of the class local-path, and with those that documents get without a class."""
 
 PARKED = "gondolier.io/parked"
-"""Annotation of a volume that is on a node only to keep its data; it goes on when a node suits its pods."""
+"""Annotation of a volume that is on a node only to keep its data; it moves on once its pods fit on a node."""
 
 LOST = "gondolier.io/data-lost"
 """Annotation of a volume whose data was lost: its node then, and the time in seconds since the epoch, as JSON."""
@@ -30,7 +30,7 @@ NOTE_LABEL = "gondolier.io/withdrawn-volume"
 
 @dataclass(frozen=True, slots=True)
 class LocalVolume:
-    """A PersistentVolume and the node that it names. A `withdrawn` one exists only as its note."""
+    """A PersistentVolume and the node that it names. A `withdrawn` one exists only in a ConfigMap."""
 
     manifest: Object
     node: str
@@ -48,7 +48,7 @@ class LocalVolume:
 
     @property
     def movable(self) -> bool:
-        """Whether the directory is one of ours; any other may be a disk of its own, or a part of the system."""
+        """Whether Gondolier manages the directory; any other may be a separate disk or part of the system."""
         path = PurePosixPath(self.directory)
         return str(path.parent) in ROOTS and str(path) == self.directory and not path.name.startswith(".")
 
@@ -83,12 +83,14 @@ class LocalVolume:
         """The name with which a user accepts the loss of its data."""
         return f"{cluster}/{self.claim or self.name}"
 
-    def loss(self, cluster: str, why: str) -> Loss:
-        """The loss of its data; `why` ends a sentence about data that is ours to move."""
+    def loss(self, cluster: str, reason: str) -> Loss:
+        """The loss of its data; `reason` completes the message for a movable volume."""
         if self.movable:
-            return Loss("claim", self.loss_name(cluster), f"{self.title} starts empty: its data on {self.node} {why}")
-        what = f"{self.title} loses its data with {self.node}: only directories in {' and '.join(ROOTS)} are moved"
-        return Loss("claim", self.loss_name(cluster), what)
+            return Loss(
+                "claim", self.loss_name(cluster), f"{self.title} starts empty: its data on {self.node} {reason}"
+            )
+        message = f"{self.title} loses its data with {self.node}: only directories in {' and '.join(ROOTS)} are moved"
+        return Loss("claim", self.loss_name(cluster), message)
 
 
 async def local_volumes(api: Cluster) -> list[LocalVolume]:

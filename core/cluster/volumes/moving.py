@@ -42,32 +42,32 @@ async def plan_volume_moves(
 ) -> list[VolumeMove]:
     """A machine with enough space for each group of volumes, none of those to `avoid`.
 
-    Any machine will do if the pods can run on none; with `park`, also if those on which they can run are full.
+    Any machine is used if the pods can run on none or, with `park`, if all suitable ones are full.
 
     Raises:
         Refusal: no machine has enough space.
     """
-    places, moves = await read_placement(await context.api(), survey.volumes), list[VolumeMove]()
-    waiting, promised = {volume.name: volume for volume in volumes}, dict[str, int]()
+    placement, moves = await read_placement(await context.api(), survey.volumes), list[VolumeMove]()
+    waiting, reserved = {volume.name: volume for volume in volumes}, dict[str, int]()
     while waiting:
         first = next(iter(waiting.values()))
         source = survey.holder(first)
-        beside = (member for member in places.together(first) if survey.holder(member) == source)
-        group = [waiting.pop(member.name) for member in beside if member.name in waiting]
-        ranked = _ranked(context, survey, places, first, {*avoid, source})
-        suitable = [node for node in ranked if places.suits(first, node)]
-        target = await _first_with_space(context, survey, group, ranked if park or not suitable else suitable, promised)
+        colocated = (member for member in placement.colocated(first) if survey.holder(member) == source)
+        group = [waiting.pop(member.name) for member in colocated if member.name in waiting]
+        ranked = _ranked(context, survey, placement, first, {*avoid, source})
+        suitable = [node for node in ranked if placement.suits(first, node)]
+        target = await _first_with_space(context, survey, group, ranked if park or not suitable else suitable, reserved)
         moves.append(VolumeMove(group, source, target, target not in suitable))
-        places = places.moved({volume.name for volume in group}, target)
+        placement = placement.moved({volume.name for volume in group}, target)
     return moves
 
 
 def _ranked(
-    context: ClusterContext, survey: Survey, places: Placement, volume: LocalVolume, avoid: Collection[str]
+    context: ClusterContext, survey: Survey, placement: Placement, volume: LocalVolume, avoid: Collection[str]
 ) -> list[str]:
     layout = context.blueprint.layout
     candidates = [node.name for node in layout.nodes if node.name in survey.trees and node.name not in avoid]
-    return places.ranked(volume, candidates, [node.name for node in layout.of("worker")])
+    return placement.ranked(volume, candidates, [node.name for node in layout.of("worker")])
 
 
 async def _first_with_space(
@@ -75,23 +75,26 @@ async def _first_with_space(
     survey: Survey,
     group: Sequence[LocalVolume],
     nodes: Sequence[str],
-    promised: dict[str, int],
+    reserved: dict[str, int],
 ) -> str:
-    """The first of the nodes that can take the group, whose size is added to what is `promised` to it."""
+    """The first of the nodes that can take the group, whose size is added to what is `reserved` to it."""
     sizes = [
-        await directory_trees.used_bytes(await _connect(context, survey.holder(each)), each.directory) for each in group
+        await directory_trees.used_bytes(await _connect(context, survey.holder(volume)), volume.directory)
+        for volume in group
     ]
     free: dict[str, int] = {}
     for node in nodes:
-        free[node] = await directory_trees.free_bytes(await _connect(context, node), group[0].directory) - promised.get(
+        free[node] = await directory_trees.free_bytes(await _connect(context, node), group[0].directory) - reserved.get(
             node, 0
         )
         if free[node] >= sum(sizes) + RESERVE:
-            promised[node] = promised.get(node, 0) + sum(sizes)
+            reserved[node] = reserved.get(node, 0) + sum(sizes)
             return node
     offered = ", ".join(f"{node} has {_mebibytes(size)}" for node, size in free.items()) or "no other machine answers"
-    what = f"{', '.join(each.title for each in group)} cannot move: {_mebibytes(sum(sizes) + RESERVE)} must be free"
-    raise Refusal(f"{what}, but {offered}", where=survey.holder(group[0]), fix="free up disk space, or add a worker")
+    message = (
+        f"{', '.join(volume.title for volume in group)} cannot move: {_mebibytes(sum(sizes) + RESERVE)} must be free"
+    )
+    raise Refusal(f"{message}, but {offered}", where=survey.holder(group[0]), fix="free up disk space, or add a worker")
 
 
 def _mebibytes(size: int) -> str:
@@ -127,13 +130,13 @@ async def _move(context: ClusterContext, survey: Survey, volume: LocalVolume, mo
     _report_aside(volume, move.target, aside, report)
     await directory_trees.remove_tree(source, directory)
     # Until the last of a pod's volumes has arrived, the pod cannot run with the others.
-    waits = move.parked or volume != move.volumes[-1]
-    await _bind(api, volume.annotated({PARKED: "true" if waits else None}), move.target, report)
+    is_parked = move.parked or volume != move.volumes[-1]
+    await _bind(api, volume.annotated({PARKED: "true" if is_parked else None}), move.target, report)
     report(f"{volume.title}: its data is on {move.target} now, and was verified")
 
 
 async def unpark(context: ClusterContext, volume: LocalVolume) -> None:
-    """Let a parked volume stay where it is."""
+    """Remove a volume's parked annotation."""
     await (await context.api()).patch(f"{VOLUMES}/{volume.name}", {"metadata": {"annotations": {PARKED: None}}})
 
 
@@ -167,26 +170,26 @@ async def start_empty(
 
     Its data is lost, unless it never had any.
     """
-    places = await read_placement(await context.api(), survey.volumes)
+    placement = await read_placement(await context.api(), survey.volumes)
     for volume in volumes:
-        ranked = _ranked(context, survey, places, volume, avoid)
+        ranked = _ranked(context, survey, placement, volume, avoid)
         if not ranked:
             raise Trouble(f"no machine answers on which {volume.title} could start empty", where=context.name)
         node = volume.node if volume.node in ranked else ranked[0]
-        marks = {PARKED: "true"} if node != volume.node and not places.suits(volume, node) else {}
+        marks = {PARKED: "true"} if node != volume.node and not placement.suits(volume, node) else {}
         if volume.node not in avoid or not survey.is_unused(volume):
             marks[LOST] = _loss_mark(volume)
             report(f"claim {volume.loss_name(context.name)} starts empty on {node}", "warning")
         # Data that is given up with its machine stays so, even if an inventory gets that machine back.
-        given_up = volume.node in avoid and all(silent in avoid for silent in survey.silent)
+        given_up = volume.node in avoid and all(machine in avoid for machine in survey.unreachable)
         stamp = survey.next_stamp(volume) if given_up else empty_stamp(volume)
         await _start_empty(context, volume.annotated(marks), node, stamp, report)
-        places = places.moved({volume.name}, node)
+        placement = placement.moved({volume.name}, node)
 
 
 async def _start_empty(context: ClusterContext, volume: LocalVolume, node: str, stamp: str, report: Report) -> None:
     api = await context.api()
-    # The note has the mark of the loss before the directory exists, after which nothing else would show it.
+    # Record the loss in the ConfigMap before the directory exists; afterwards nothing else would show it.
     await binding.withdraw(api, volume)
     await binding.stop_consumers(api, volume, report)
     await directory_trees.create_tree(await _connect(context, node), volume.directory, stamp)
@@ -194,7 +197,7 @@ async def _start_empty(context: ClusterContext, volume: LocalVolume, node: str, 
 
 
 async def mark_lost(context: ClusterContext, volume: LocalVolume, report: Report) -> None:
-    """Record the loss of a volume that is not ours to create again."""
+    """Record the loss of a volume that Gondolier cannot recreate."""
     mark = {"metadata": {"annotations": {LOST: _loss_mark(volume)}}}
     await (await context.api()).patch(f"{VOLUMES}/{volume.name}", mark)
     report(f"claim {volume.loss_name(context.name)} has lost its data with {volume.node}", "warning")
@@ -206,7 +209,7 @@ def _loss_mark(volume: LocalVolume) -> str:
 
 async def _bind(api: Cluster, volume: LocalVolume, node: str, report: Report) -> None:
     await binding.bind(api, volume, node)
-    # The scheduler may have placed one by what it knew of the former volume; it could never mount this one.
+    # The scheduler may have placed a pod for the old volume's node, where it could never mount this one.
     await binding.stop_consumers(api, volume, report, exclude=node)
 
 

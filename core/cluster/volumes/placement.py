@@ -13,7 +13,7 @@ from core.cluster.volumes.scheduling import Pod, fits
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 
-_READ = (
+_KINDS = (
     ("v1", "nodes"),
     ("v1", "pods"),
     ("apps/v1", "deployments"),
@@ -32,59 +32,61 @@ class Placement:
     templates: Sequence[Pod]
     volumes: Sequence[LocalVolume]
 
-    def users(self, volume: LocalVolume) -> list[Pod]:
-        """What mounts a volume. A template comes first: it is there without replicas, and says what pods will be."""
+    def consumers(self, volume: LocalVolume) -> list[Pod]:
+        """The pods that mount a volume; templates win, as they exist without replicas and describe future pods."""
         templates = [template for template in self.templates if volume.claim in template.claims]
         return templates or [pod for pod in self.pods if volume.claim in pod.claims]
 
-    def together(self, volume: LocalVolume) -> list[LocalVolume]:
+    def colocated(self, volume: LocalVolume) -> list[LocalVolume]:
         """A volume and all that have to be on the same node, because pods mount several."""
         group = [volume]
         for member in group:
-            claims = {claim for user in self.users(member) for claim in user.claims}
-            known = {each.name for each in group}
-            group += [other for other in self.volumes if other.claim in claims and other.name not in known]
+            claims = {claim for consumer in self.consumers(member) for claim in consumer.claims}
+            names = {grouped.name for grouped in group}
+            group += [
+                candidate for candidate in self.volumes if candidate.claim in claims and candidate.name not in names
+            ]
         return group
 
     def suits(self, volume: LocalVolume, node: str) -> bool:
         """Whether all pods of a volume, and of those that belong with it, could run on a node."""
-        group = self.together(volume)
+        group = self.colocated(volume)
         claims = {member.claim for member in group}
-        others = [self._placed(pod) for pod in self.pods if not pod.claims & claims]
-        users = [user for member in group for user in self.users(member)]
-        return all(fits(user, node, self.nodes, others) for user in users or [_ANY_POD])
+        neighbours = [self._placed(pod) for pod in self.pods if not pod.claims & claims]
+        consumers = [consumer for member in group for consumer in self.consumers(member)]
+        return all(fits(consumer, node, self.nodes, neighbours) for consumer in consumers or [_ANY_POD])
 
     def ranked(self, volume: LocalVolume, candidates: Collection[str], workers: Collection[str]) -> list[str]:
         """The best node first: that of the pods' other volumes, one that suits, a worker, one with few volumes."""
-        shared = {member.node for member in self.together(volume)}
-        held = Counter(each.node for each in self.volumes)
+        shared = {member.node for member in self.colocated(volume)}
+        volume_counts = Counter(counted.node for counted in self.volumes)
 
         def rank(node: str) -> tuple[bool, bool, bool, int, str]:
-            return node not in shared, not self.suits(volume, node), node not in workers, held[node], node
+            return node not in shared, not self.suits(volume, node), node not in workers, volume_counts[node], node
 
         return sorted(candidates, key=rank)
 
     def strays(self, volume: LocalVolume, workers: Collection[str]) -> list[LocalVolume]:
         """Those of the volumes that belong together which are not on the best of their nodes."""
-        group = self.together(volume)
+        group = self.colocated(volume)
         best = self.ranked(volume, {member.node for member in group}, workers)[0]
         return [member for member in group if member.node != best]
 
     def moved(self, names: Collection[str], node: str) -> Placement:
         """The cluster after these volumes have moved to a node."""
         return replace(
-            self, volumes=[replace(each, node=node) if each.name in names else each for each in self.volumes]
+            self, volumes=[replace(volume, node=node) if volume.name in names else volume for volume in self.volumes]
         )
 
     def _placed(self, pod: Pod) -> Pod:
         """A pod with a local volume is, or will be, on that volume's node."""
-        return replace(pod, node=next((each.node for each in self.volumes if each.claim in pod.claims), pod.node))
+        return replace(pod, node=next((volume.node for volume in self.volumes if volume.claim in pod.claims), pod.node))
 
 
 async def read_placement(api: Cluster, volumes: Sequence[LocalVolume]) -> Placement:
-    """What decides where these volumes can go."""
-    listed = await asyncio.gather(*(api.list(paths.collection(*kind), dict) for kind in _READ))
-    nodes, pods, deployments, stateful_sets, cron_jobs = listed
+    """Read the objects that decide where these volumes can go."""
+    object_lists = await asyncio.gather(*(api.list(paths.collection(*kind), dict) for kind in _KINDS))
+    nodes, pods, deployments, stateful_sets, cron_jobs = object_lists
     templates = [_template(deployment, deployment["spec"]["template"]) for deployment in deployments]
     templates += [_template(job, job["spec"]["jobTemplate"]["spec"]["template"]) for job in cron_jobs]
     templates += [template for stateful in stateful_sets for template in _replicas(stateful, volumes)]
@@ -110,5 +112,7 @@ def _replicas(stateful: Object, volumes: Sequence[LocalVolume]) -> Iterator[Pod]
         return
     pattern = re.compile(rf"{template.namespace}/{re.escape(prefixes[0])}(\d+)")
     for ordinal in (match[1] for volume in volumes if (match := pattern.fullmatch(volume.claim))):
-        own = [{"persistentVolumeClaim": {"claimName": f"{prefix}{ordinal}"}} for prefix in prefixes]
-        yield replace(template, spec=template.spec | {"volumes": [*(template.spec.get("volumes") or ()), *own]})
+        claim_volumes = [{"persistentVolumeClaim": {"claimName": f"{prefix}{ordinal}"}} for prefix in prefixes]
+        yield replace(
+            template, spec=template.spec | {"volumes": [*(template.spec.get("volumes") or ()), *claim_volumes]}
+        )

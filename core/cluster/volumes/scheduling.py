@@ -16,7 +16,7 @@ from core.support.quantities import parse_quantity
 
 @dataclass(frozen=True, slots=True)
 class Pod:
-    """A pod, or a workload's template of one. `node` is where it runs or has to run; empty if that is open."""
+    """A pod, or a workload's template of one. `node` is where it runs or has to run; empty if undecided."""
 
     namespace: str
     labels: Mapping[str, str]
@@ -30,17 +30,17 @@ class Pod:
         return {f"{self.namespace}/{source['claimName']}" for source in sources if source}
 
 
-def fits(pod: Pod, node: str, nodes: Mapping[str, Object], others: Sequence[Pod]) -> bool:
-    """Whether the pod could run on this one of the `nodes`, beside the `others` in the cluster."""
+def fits(pod: Pod, node: str, nodes: Mapping[str, Object], neighbours: Sequence[Pod]) -> bool:
+    """Whether the pod could run on this one of the `nodes`, beside the `neighbours` in the cluster."""
     live = nodes.get(node)
     return (
         live is not None
         and not live["spec"].get("unschedulable")
         and all(_tolerates(pod, taint) for taint in live["spec"].get("taints") or ())
         and _selects_node(pod, live)
-        and _has_room(live, [pod, *(other for other in others if other.node == node)])
-        and not any(_repels(pod, other, live, nodes.get(other.node)) for other in others)
-        and not any(_repels(other, pod, live, nodes.get(other.node)) for other in others)
+        and _has_capacity(live, [pod, *(neighbour for neighbour in neighbours if neighbour.node == node)])
+        and not any(_repels(pod, neighbour, live, nodes.get(neighbour.node)) for neighbour in neighbours)
+        and not any(_repels(neighbour, pod, live, nodes.get(neighbour.node)) for neighbour in neighbours)
     )
 
 
@@ -71,10 +71,12 @@ def _labels(node: Object) -> Mapping[str, str]:
 
 def _selects(selector: Object, labels: Mapping[str, str]) -> bool:
     equal = all(labels.get(key) == value for key, value in (selector.get("matchLabels") or {}).items())
-    return equal and all(_holds(rule, labels.get(rule["key"])) for rule in selector.get("matchExpressions") or ())
+    return equal and all(
+        _matches_expression(rule, labels.get(rule["key"])) for rule in selector.get("matchExpressions") or ()
+    )
 
 
-def _holds(rule: Object, value: str | None) -> bool:
+def _matches_expression(rule: Object, value: str | None) -> bool:
     operator, values = rule["operator"], rule.get("values") or []
     if operator in ("Gt", "Lt"):
         if value is None or not all(text.removeprefix("-").isdecimal() for text in (value, values[0])):
@@ -84,12 +86,12 @@ def _holds(rule: Object, value: str | None) -> bool:
     return {"In": value in values, "NotIn": value not in values, "Exists": present}.get(operator, not present)
 
 
-def _has_room(node: Object, pods: Sequence[Pod]) -> bool:
+def _has_capacity(node: Object, pods: Sequence[Pod]) -> bool:
     """Whether the node has what the first pod requests, beside the others."""
     allocatable = node.get("status", {}).get("allocatable") or {}
     requests = [_requests(pod) for pod in pods]
     return all(
-        sum(each.get(name, 0.0) for each in requests) <= parse_quantity(str(allocatable.get(name, 0)))
+        sum(pod_requests.get(name, 0.0) for pod_requests in requests) <= parse_quantity(str(allocatable.get(name, 0)))
         for name, amount in requests[0].items()
         if amount
     )
@@ -99,19 +101,19 @@ def _requests(pod: Pod) -> dict[str, float]:
     total: dict[str, float] = {}
     for container in pod.spec.get("containers") or ():
         resources = container.get("resources") or {}
-        # In a template, a limit stands for the request that is left out.
+        # In a template, a missing request defaults to the limit.
         for name, amount in ((resources.get("limits") or {}) | (resources.get("requests") or {})).items():
             total[name] = total.get(name, 0.0) + parse_quantity(str(amount))
     return total
 
 
-def _repels(pod: Pod, other: Pod, node: Object, other_node: Object | None) -> bool:
+def _repels(pod: Pod, neighbour: Pod, node: Object, other_node: Object | None) -> bool:
     """Whether a pod's anti-affinity forbids that one of the two is on each of these nodes."""
     return other_node is not None and any(
         (domain := _labels(node).get(term["topologyKey"])) is not None
         and _labels(other_node).get(term["topologyKey"]) == domain
-        and ("namespaceSelector" in term or other.namespace in (term.get("namespaces") or [pod.namespace]))
+        and ("namespaceSelector" in term or neighbour.namespace in (term.get("namespaces") or [pod.namespace]))
         and "labelSelector" in term
-        and _selects(term["labelSelector"], other.labels)
+        and _selects(term["labelSelector"], neighbour.labels)
         for term in _required(pod, "podAntiAffinity") or ()
     )

@@ -30,10 +30,10 @@ _KUBELETS_MODE = 0o755
 
 @dataclass(frozen=True, slots=True)
 class DeploymentFacts:
-    """What the rest of a deployment means for a cluster's volumes.
+    """What a cluster's volume steps need to know about the rest of the deployment.
 
     `manifests` are the ids of the steps that apply raw objects, `waiting` of those that wait for pods with claims.
-    `replaced` are machines that a plan assumes to be gone: the steps that replace them see to their volumes.
+    `replaced` are machines that a plan assumes to be gone: the steps that replace them handle their volumes.
     """
 
     manifests: Collection[str]
@@ -42,27 +42,27 @@ class DeploymentFacts:
     restoring: bool
 
 
-def with_cluster_volumes(context: ClusterContext, around: DeploymentFacts, steps: Sequence[Step]) -> list[Step]:
+def with_cluster_volumes(context: ClusterContext, deployment: DeploymentFacts, steps: Sequence[Step]) -> list[Step]:
     """The steps of a deployment, with those for the volumes of a cluster that has run before."""
-    layout, lost = context.blueprint.layout, _Losing(context, around)
-    own = [
-        _step(context, BIND, _Binding(context, around), "access"),
+    layout, lost = context.blueprint.layout, _ReplaceLost(context, deployment)
+    volume_steps = [
+        _step(context, BIND, _Rebind(context, deployment), "access"),
         replace(_step(context, LOSE, lost, BIND), losses=lost.losses),
-        _step(context, UNPARK, _Unparking(context), LOSE),
+        _step(context, UNPARK, _Unpark(context), LOSE),
     ]
     guarded = {*_ids(context, "kubelet", _starting(context)), *_ids(context, "drain", layout.leaving)}
-    after = _order(context, around)
+    after = _order(context, deployment)
     return [
         replace(
             step,
             requires=step.requires | {context.id(LOSE)} if step.id in guarded else step.requires,
             after=step.after.union(after.get(step.id, ())),
         )
-        for step in (*steps, *own)
+        for step in (*steps, *volume_steps)
     ]
 
 
-def _order(context: ClusterContext, around: DeploymentFacts) -> dict[str, list[str]]:
+def _order(context: ClusterContext, deployment: DeploymentFacts) -> dict[str, list[str]]:
     """For steps by id, those that they come after."""
     layout = context.blueprint.layout
     starting = _starting(context)
@@ -75,8 +75,8 @@ def _order(context: ClusterContext, around: DeploymentFacts) -> dict[str, list[s
             for kubelet in (context.id(KUBELETS_PHASE), *_ids(context, "kubelet", layout.nodes))
         },
         **dict.fromkeys(moves, _ids(context, "ready", [node for node in starting if node.role == "worker"])),
-        context.id(UNPARK): [*_ids(context, "ready", serving), *moves, *around.manifests],
-        **{waiting: [context.id(UNPARK)] for waiting in (context.id("conditions"), *around.waiting)},
+        context.id(UNPARK): [*_ids(context, "ready", serving), *moves, *deployment.manifests],
+        **{waiting: [context.id(UNPARK)] for waiting in (context.id("conditions"), *deployment.waiting)},
     }
 
 
@@ -88,17 +88,17 @@ def _ids(context: ClusterContext, phase: str, nodes: Sequence[Node]) -> list[str
     return [context.id(phase, node) for node in nodes]
 
 
-def _step(context: ClusterContext, phase: str, part: _Binding | _Losing | _Unparking, before: str) -> Step:
+def _step(context: ClusterContext, phase: str, handler: _Rebind | _ReplaceLost | _Unpark, before: str) -> Step:
     requires = frozenset({context.id(before)})
-    return context.step(phase, _TITLES[phase], part.probe, part.apply, requires=requires, deadline=TREE_TIMEOUT)
+    return context.step(phase, _TITLES[phase], handler.probe, handler.apply, requires=requires, deadline=TREE_TIMEOUT)
 
 
 @dataclass(frozen=True, slots=True)
-class _Binding:
+class _Rebind:
     """Finishes an interrupted move, and corrects what a restored etcd says about volumes that have moved since."""
 
     context: ClusterContext
-    around: DeploymentFacts
+    deployment: DeploymentFacts
 
     async def probe(self) -> Sequence[Change]:
         if not self.context.api_exists:
@@ -106,29 +106,29 @@ class _Binding:
         survey = await survey_volumes(self.context)
         return [
             Change("update", volume.title, f"on {volume.node}", f"on {survey.holder(volume)}, where its data is")
-            for volume in self._astray(survey)
+            for volume in self._misbound(survey)
         ]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         survey = await survey_volumes(self.context)
-        for volume in self._astray(survey):
+        for volume in self._misbound(survey):
             await moving.bind_to_data(self.context, survey, volume, report)
 
-    def _astray(self, survey: Survey) -> list[LocalVolume]:
-        found = (
-            volume for volume in survey.volumes if volume.node not in self.around.replaced and survey.holder(volume)
+    def _misbound(self, survey: Survey) -> list[LocalVolume]:
+        with_data = (
+            volume for volume in survey.volumes if volume.node not in self.deployment.replaced and survey.holder(volume)
         )
-        # An older copy is set aside, too: it would pass for the data as soon as the volume's node does not answer.
-        return [volume for volume in found if volume.withdrawn or survey.copies(volume).keys() != {volume.node}]
+        # An older copy is set aside, too: it would count as the data as soon as the volume's node does not answer.
+        return [volume for volume in with_data if volume.withdrawn or survey.copies(volume).keys() != {volume.node}]
 
 
 @dataclass(frozen=True, slots=True)
-class _Losing:
-    """Announces the volumes whose data is on no machine. `told` are those that are not ours to create again."""
+class _ReplaceLost:
+    """Reports the volumes whose data is on no machine; `reported` are those that Gondolier cannot recreate."""
 
     context: ClusterContext
-    around: DeploymentFacts
-    told: set[str] = field(default_factory=set)
+    deployment: DeploymentFacts
+    reported: set[str] = field(default_factory=set)
 
     async def probe(self) -> Sequence[Change]:
         if not self.context.api_exists:
@@ -145,19 +145,21 @@ class _Losing:
         lost = [volume for volume in await self._lost(survey) if volume.title in announced]
         for volume in (volume for volume in lost if not volume.movable):
             await moving.mark_lost(self.context, volume, report)
-            self.told.add(volume.name)
+            self.reported.add(volume.name)
         await moving.start_empty(self.context, survey, [volume for volume in lost if volume.movable], (), report)
 
     async def _lost(self, survey: Survey) -> list[LocalVolume]:
         leaving = (node.name for node in self.context.blueprint.layout.leaving)
-        elsewhere = {*leaving, *self.around.replaced, *survey.silent}
-        asked = [volume for volume in survey.volumes if volume.node not in elsewhere and volume.name not in self.told]
-        return [volume for volume in asked if await self._is_lost(survey, volume)]
+        elsewhere = {*leaving, *self.deployment.replaced, *survey.unreachable}
+        candidates = [
+            volume for volume in survey.volumes if volume.node not in elsewhere and volume.name not in self.reported
+        ]
+        return [volume for volume in candidates if await self._is_lost(survey, volume)]
 
     async def _is_lost(self, survey: Survey, volume: LocalVolume) -> bool:
         if survey.holder(volume):
-            return self.around.restoring and _is_made_by_kubelet(survey, volume)
-        if volume.withdrawn and survey.silent:
+            return self.deployment.restoring and _is_created_by_kubelet(survey, volume)
+        if volume.withdrawn and survey.unreachable:
             return False
         if volume.movable and not survey.is_unused(volume):
             return True
@@ -171,14 +173,14 @@ class _Losing:
         return await (await self.context.connect(node)).read(_KUBELET_UNIT) is None
 
 
-def _is_made_by_kubelet(survey: Survey, volume: LocalVolume) -> bool:
+def _is_created_by_kubelet(survey: Survey, volume: LocalVolume) -> bool:
     """Whether a claim that a restore has brought back got an empty directory, its own having been deleted with it."""
     tree = survey.copies(volume)[survey.holder(volume)]
     return not volume.created_on_use and tree.empty and not tree.stamp and tree.mode == _KUBELETS_MODE
 
 
 @dataclass(frozen=True, slots=True)
-class _Unparking:
+class _Unpark:
     """Brings parked volumes to a node on which their pods can run."""
 
     context: ClusterContext
@@ -202,18 +204,22 @@ class _Unparking:
             await moving.unpark(self.context, volume)
 
     async def _plan(self, survey: Survey) -> tuple[list[LocalVolume], list[moving.VolumeMove]]:
-        """The parked volumes that are well where they are, and the moves of those for which there is a better node."""
-        places = await read_placement(await self.context.api(), survey.volumes)
+        """The parked volumes that can stay, and the moves of those for which there is a better node."""
+        placement = await read_placement(await self.context.api(), survey.volumes)
         parked = [volume for volume in survey.volumes if _is_parked(volume) and survey.holder(volume) == volume.node]
         layout = self.context.blueprint.layout
         nodes = [node.name for node in layout.nodes if node.name in survey.trees]
         workers = [node.name for node in layout.of("worker")]
         # A move that was interrupted between the volumes of one pod leaves them apart if their machine stays.
-        strays = [stray for volume in parked for stray in places.strays(volume, workers)]
-        going = [stray for stray in strays if survey.holder(stray) == stray.node]
-        staying = [volume for volume in parked if volume not in strays and places.suits(volume, volume.node)]
-        going += [each for each in parked if each not in staying and any(places.suits(each, node) for node in nodes)]
-        return staying, await moving.plan_volume_moves(self.context, survey, going, avoid=(), park=False)
+        strays = [stray for volume in parked for stray in placement.strays(volume, workers)]
+        to_move = [stray for stray in strays if survey.holder(stray) == stray.node]
+        staying = [volume for volume in parked if volume not in strays and placement.suits(volume, volume.node)]
+        to_move += [
+            volume
+            for volume in parked
+            if volume not in staying and any(placement.suits(volume, node) for node in nodes)
+        ]
+        return staying, await moving.plan_volume_moves(self.context, survey, to_move, avoid=(), park=False)
 
 
 def _is_parked(volume: LocalVolume) -> bool:

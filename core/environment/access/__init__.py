@@ -1,4 +1,4 @@
-"""How an environment's machines and existing clusters are reached: addresses, logins and SSH keys.
+"""How an environment reaches its machines or its existing cluster: addresses, logins, SSH keys and ownership marks.
 
-Nothing here changes them.
+Nothing here may change a machine or a cluster.
 """

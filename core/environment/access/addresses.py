@@ -22,7 +22,7 @@ class MachineAccess:
     """Access to an environment's machines.
 
     `records` lists their database records, `record` finds one by name, `former` the login of a host that an inventory
-    no longer has. Every use of a connection asks for its way: with many machines, the list of all is too long for that.
+    no longer has. Every use of a connection resolves its route, and listing all records each time would be too slow.
     """
 
     def __init__(
@@ -47,15 +47,15 @@ class MachineAccess:
         if record is None or record.address is None or record.host_key is None:
             raise Trouble("this machine has no address yet", where=name, fix="deploy the environment")
         declared = self._login(record.cloud_id)
-        found = self.route_to(record)
+        machine_route = self.route_to(record)
         access = Access(
             name=name,
-            address=found.address,
+            address=machine_route.address,
             port=record.port,
             user=record.user,
             host_key=record.host_key,
             login_key=self._keys / "login",
-            jump=self._jump(found.jump),
+            jump=self._jump(machine_route.jump),
         )
         return with_login(access, declared) if declared else access
 
@@ -68,13 +68,13 @@ class MachineAccess:
         return next((login for login in self._environment.provider.logins.values() if login.label == identity), None)
 
     def _login(self, identity: str | None) -> Login | None:
-        known = self._environment.provider.kind == "inventory" and identity
-        return self.declared(identity) or (self._former(identity) if known and identity else None)
+        is_inventory_host = self._environment.provider.kind == "inventory" and identity
+        return self.declared(identity) or (self._former(identity) if is_inventory_host and identity else None)
 
-    def pinned(self, machine: str, identity: str | None, known: str | None) -> str:
-        """The host key to expect: the declared one, the known one, or a new one."""
+    def pinned(self, machine: str, identity: str | None, recorded: str | None) -> str:
+        """The host key to expect: the declared one, the recorded one, or a new one."""
         declared = self.declared(identity)
-        return declared.host_key if declared else known or host_key(self._keys, machine)
+        return declared.host_key if declared else recorded or host_key(self._keys, machine)
 
     def _jump(self, label: str | None) -> Access | None:
         if label is None:

@@ -1,4 +1,4 @@
-"""The cluster of a kubeconfig's context: somebody else created it, and others use it, too."""
+"""The cluster of a kubeconfig context, which somebody else created and others also use."""
 
 from __future__ import annotations
 
@@ -21,25 +21,27 @@ from core.support.errors import Refusal, Trouble
 from core.workloads.tenant import Tenant
 
 _IDENTITY, _NAMESPACE = "cluster", "namespace"
-"""The store's keys, of the environment as a whole, for what it was deployed to."""
+"""Environment-wide keys in the store: the cluster and the namespace that it was deployed to."""
 
 
 class AnotherCluster(AlreadyOwned):
-    """The context leads to another cluster than at the last deployment; its name confirms that this is intended."""
+    """The context points to a different cluster than at the last deployment; its name confirms the switch."""
 
     def __init__(self, environment: str, context: str, server: str, before: str) -> None:
-        what = f"context {context} now leads to another cluster, at {server}: {environment} was deployed to {before}"
+        message = (
+            f"context {context} now points to another cluster, at {server}: {environment} was deployed to {before}"
+        )
         fix = (
             "correct the kubeconfig; or, to deploy there and leave what runs in the other cluster, "
             f"`gondolier deploy {environment} --take-over {context}`"
         )
-        Refusal.__init__(self, what, fix=fix)
+        Refusal.__init__(self, message, fix=fix)
         self.owners = {context: before}
 
 
 @dataclass(frozen=True, slots=True)
 class OpenedCluster:
-    """The API of the cluster, and what was found when it was opened."""
+    """The cluster's API, and what was learned on connecting to it."""
 
     api: Cluster
     identity: ClusterIdentity
@@ -49,15 +51,17 @@ class OpenedCluster:
 class ExistingCluster:
     """The cluster of one environment, opened when it is first used.
 
-    The first deployment determines the namespace and the cluster: a context may later get another namespace, or lead to
-    another cluster, which must not move the environment. `taken` are the names of contexts that the user confirmed.
+    The first deployment determines the namespace and the cluster: a context may later get another namespace, or point
+    to another cluster, which must not move the environment. `confirmed` are the contexts that the user confirmed.
     """
 
-    def __init__(self, store: Store, environment: Environment, provider: Kubeconfig, taken: Collection[str]) -> None:
+    def __init__(
+        self, store: Store, environment: Environment, provider: Kubeconfig, confirmed: Collection[str]
+    ) -> None:
         self.provider = provider
         self._store = store
         self._environment = environment.name
-        self._taken = taken
+        self._confirmed = confirmed
         self._context: KubeContext | None = None
         self._opened: OpenedCluster | None = None
         self._opening = asyncio.Lock()
@@ -95,33 +99,33 @@ class ExistingCluster:
 
     async def require_namespace(self) -> None:
         """Refuse a deployment to a namespace that neither exists nor is to be created; raises the errors of `api`."""
-        found = await self.opened()
-        if not found.has_namespace and not self.provider.create_namespace:
+        opened = await self.opened()
+        if not opened.has_namespace and not self.provider.create_namespace:
             fix = "create it, or set `provider.create_namespace: true`"
             raise Refusal(f"namespace {self.namespace} does not exist", where=self.provider.context, fix=fix)
 
     async def close(self) -> None:
-        """Close all connections; the next use finds out again what there is."""
+        """Close all connections; the next use connects and identifies the cluster again."""
         async with self._opening:
             opened, self._opened = self._opened, None
         if opened is not None:
             await opened.api.close()
 
-    def is_recorded(self, found: ClusterIdentity) -> bool:
+    def is_recorded(self, identity: ClusterIdentity) -> bool:
         """Whether the last deployment was to this cluster."""
         recorded = self._recorded_identity
-        return recorded is not None and recorded.is_same(found)
+        return recorded is not None and recorded.is_same(identity)
 
-    def record(self, found: ClusterIdentity) -> None:
+    def record(self, identity: ClusterIdentity) -> None:
         """Record the cluster and the namespace of a deployment."""
         namespace = self.namespace
-        self._store.values.set(self._environment, "", _IDENTITY, msgspec.to_builtins(found))
+        self._store.values.set(self._environment, "", _IDENTITY, msgspec.to_builtins(identity))
         self._store.values.set(self._environment, "", _NAMESPACE, namespace)
 
     @property
     def _recorded_identity(self) -> ClusterIdentity | None:
-        found = self._store.values.get(self._environment, "", _IDENTITY)
-        return msgspec.convert(found, ClusterIdentity) if found else None
+        identity = self._store.values.get(self._environment, "", _IDENTITY)
+        return msgspec.convert(identity, ClusterIdentity) if identity else None
 
     @property
     def _recorded_namespace(self) -> str:
@@ -141,19 +145,19 @@ class ExistingCluster:
         return OpenedCluster(cluster, identity, has_namespace)
 
     def _refuse_another_namespace(self) -> None:
-        before, wanted = self._recorded_namespace, self.provider.namespace
-        if before and wanted and wanted != before:
-            what = f"provider.namespace cannot be changed from {before} to {wanted} once it is deployed"
-            raise Refusal(what, where=self._environment, fix="undo the change, or use another environment name")
+        before, declared = self._recorded_namespace, self.provider.namespace
+        if before and declared and declared != before:
+            message = f"provider.namespace cannot be changed from {before} to {declared} once it is deployed"
+            raise Refusal(message, where=self._environment, fix="undo the change, or use another environment name")
 
-    def _refuse_another_cluster(self, found: ClusterIdentity) -> None:
+    def _refuse_another_cluster(self, identity: ClusterIdentity) -> None:
         before = self._recorded_identity
-        if before is not None and not before.is_same(found) and self.provider.context not in self._taken:
-            raise AnotherCluster(self._environment, self.provider.context, found.server, before.server)
+        if before is not None and not before.is_same(identity) and self.provider.context not in self._confirmed:
+            raise AnotherCluster(self._environment, self.provider.context, identity.server, before.server)
 
 
 def describe_location(store: Store, environment: Environment) -> str:
-    """Where the environment's objects are in a cluster that exists, in words; "" if it has machines instead."""
+    """The namespace and context of an environment in an existing cluster, as text; "" if it has machines."""
     provider = environment.provider
     if not isinstance(provider, Kubeconfig):
         return ""
@@ -169,12 +173,12 @@ def find_context(provider: Kubeconfig) -> KubeContext:
     """
     paths = [Path(provider.kubeconfig).expanduser()] if provider.kubeconfig else kubeconfig_paths()
     contexts = read_contexts(paths)
-    found, where = contexts.by_name.get(provider.context), ", ".join(map(str, paths))
-    if found is None:
-        what = "; ".join([f"there is no context {provider.context}", *contexts.errors])
+    context, where = contexts.by_name.get(provider.context), ", ".join(map(str, paths))
+    if context is None:
+        message = "; ".join([f"there is no context {provider.context}", *contexts.errors])
         names = ", ".join(list(contexts.by_name)[:10]) or "none"
         fix = f"name one of its contexts: {names}{suggestion(provider.context, contexts.by_name)}"
-        raise Trouble(what, where=where, fix=fix)
-    if found.trouble:
-        raise Trouble(found.trouble, fix="correct the kubeconfig")
-    return found
+        raise Trouble(message, where=where, fix=fix)
+    if context.trouble:
+        raise Trouble(context.trouble, fix="correct the kubeconfig")
+    return context

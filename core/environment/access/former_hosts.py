@@ -16,17 +16,17 @@ from core.support.errors import Trouble
 def former_hosts(
     records: Iterable[MachineRecord], machines: Mapping[str, CloudMachine], host_key: Callable[[CloudMachine], str]
 ) -> dict[str, CloudMachine]:
-    """The machines that are still what their records say, but that the document has exchanged for others.
+    """The recorded machines that the document has replaced with other hosts.
 
     `machines` are those of the document, `host_key` gives the declared key of one. A host with another address and
     another key is another host, even if the document gives it the same name.
     """
-    found = {}
+    former = {}
     for record in records:
-        now = machines.get(record.name)
-        same = now is not None and (now.address == record.address or host_key(now) == record.host_key)
+        declared = machines.get(record.name)
+        same = declared is not None and (declared.address == record.address or host_key(declared) == record.host_key)
         if record.cloud_id and not same:
-            found[record.name] = CloudMachine(
+            former[record.name] = CloudMachine(
                 record.name,
                 record.cloud_id,
                 "running",
@@ -36,7 +36,7 @@ def former_hosts(
                 record.floating,
                 jump=record.jump,
             )
-    return found
+    return former
 
 
 def former_login(store: Store, environment: str, label: str) -> Login | None:
@@ -44,6 +44,6 @@ def former_login(store: Store, environment: str, label: str) -> Login | None:
     for deployment in store.deployments.list(environment):
         with suppress(Trouble, ValueError):
             logins = parsed(deployment.document, environment).provider.logins.values()
-            if found := next((login for login in logins if login.label == label), None):
-                return found
+            if matching_login := next((login for login in logins if login.label == label), None):
+                return matching_login
     return None

@@ -17,7 +17,7 @@ from core.support.errors import Refusal
 Ask = Callable[[str], Awaitable[str]]
 """Asks the user at a terminal; the answer is not shown."""
 
-_TRIES = 3
+_ATTEMPTS = 3
 
 _typed: dict[str, str] = {}
 """Passphrases that the user typed, kept as long as this process runs."""
@@ -41,8 +41,8 @@ def with_login(access: Access, declared: Login) -> Access:
 
 def declared_access(name: str, declared: Login, jump: Access | None = None) -> Access:
     """Access to a machine whose address is declared."""
-    found = resolve_login(declared)
-    return with_login(Access(name, found.address, found.port, found.user, declared.host_key, None, jump), declared)
+    target = resolve_login(declared)
+    return with_login(Access(name, target.address, target.port, target.user, declared.host_key, None, jump), declared)
 
 
 async def refuse_unusable_keys(environment: Environment) -> None:
@@ -51,45 +51,45 @@ async def refuse_unusable_keys(environment: Environment) -> None:
     Raises:
         Refusal: with every unusable key and its machines.
     """
-    troubles: list[str] = []
-    for logins in _by_key(environment):
+    problems: list[str] = []
+    for logins in _logins_by_key(environment):
         try:
-            await _tried(logins[0])
+            await _load_keys(logins[0])
         except Refusal as refusal:
             names = ", ".join(login.label for login in logins)
-            troubles.append(str(Refusal(refusal.what, where=names, fix=refusal.fix)))
-    if troubles:
-        raise Refusal("; ".join(troubles))
+            problems.append(str(Refusal(refusal.what, where=names, fix=refusal.fix)))
+    if problems:
+        raise Refusal("; ".join(problems))
 
 
 async def unlock_keys(environment: Environment, ask: Ask) -> None:
     """Ask for the passphrases of key files that need one; other problems are reported elsewhere."""
-    for declared, *_ in _by_key(environment):
-        for _ in range(_TRIES):
-            if not declared.key_file or declared.passphrase or not await _locked(declared):
+    for declared, *_ in _logins_by_key(environment):
+        for _ in range(_ATTEMPTS):
+            if not declared.key_file or declared.passphrase or not await _needs_passphrase(declared):
                 break
             _typed[declared.key_file] = await ask(f"Passphrase of {declared.key_file}: ")
 
 
-async def _locked(declared: Login) -> bool:
+async def _needs_passphrase(declared: Login) -> bool:
     from core.machines.ssh.login_keys import PassphraseNeeded
 
     try:
-        await _tried(declared)
+        await _load_keys(declared)
     except Refusal as refusal:
         return isinstance(refusal, PassphraseNeeded)
     return False
 
 
-def _by_key(environment: Environment) -> Iterable[Sequence[Login]]:
+def _logins_by_key(environment: Environment) -> Iterable[Sequence[Login]]:
     """The declared logins, grouped by key."""
-    found: dict[object, list[Login]] = {}
+    groups: dict[object, list[Login]] = {}
     for login in environment.provider.logins.values():
-        found.setdefault((login.key_file, login.passphrase, login.agent), []).append(login)
-    return found.values()
+        groups.setdefault((login.key_file, login.passphrase, login.agent), []).append(login)
+    return groups.values()
 
 
-async def _tried(declared: Login) -> None:
+async def _load_keys(declared: Login) -> None:
     from core.machines.ssh.login_keys import login_keys
 
     async with login_keys(declared_access("", declared)):

@@ -15,28 +15,34 @@ from core.store.keys import keys_directory, read_private
 from core.store.store import Store
 
 IMPORT_COUNT, EXPORTED = "term", "exported"
-"""The store's keys, of the environment as a whole: how many homes had it before this one, and that another may have it
-by now.
-"""
+"""Environment-wide keys in the store: how often it was imported into another home, and whether it was exported."""
 
 
 def ownership_of(store: Store, environment: str, connections: Connections, taken: frozenset[str]) -> Ownership:
     """The ownership check of an environment; `taken` are the names of machines to take over."""
 
-    def known(machine: str) -> bool:
+    def is_recorded(machine: str) -> bool:
         record = store.machines.get(environment, machine)
         return record is not None and record.address is not None
 
-    return Ownership(partial(_mark, store, environment), known, partial(clean_up_machine, connections), taken)
+    return Ownership(partial(_mark, store, environment), is_recorded, partial(clean_up_machine, connections), taken)
 
 
 def _mark(store: Store, environment: str, component: str, machine: str) -> Mark:
     """This environment's mark for a machine; without a fingerprint until the cluster has an authority."""
     keys = keys_directory(store.home, environment) / "clusters" / component
     authority = read_private(keys / FIRST_AUTHORITY) or read_private(keys / "ca.crt")
-    known_by = fingerprint(authority) if authority else ""
-    term = int(store.values.get(environment, "", IMPORT_COUNT, 0))
-    return Mark(home_identity(store.home), home_location(store), environment, component, machine, known_by, term)
+    authority_fingerprint = fingerprint(authority) if authority else ""
+    import_count = int(store.values.get(environment, "", IMPORT_COUNT, 0))
+    return Mark(
+        home_identity(store.home),
+        home_location(store),
+        environment,
+        component,
+        machine,
+        authority_fingerprint,
+        import_count,
+    )
 
 
 def home_location(store: Store) -> str:

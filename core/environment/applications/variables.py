@@ -24,23 +24,23 @@ _INSTALLED = "installed:"
 
 
 def value_sources(context: EnvironmentContext) -> ValueSources:
-    """The surroundings of every component."""
+    """The sources from which the variables of all components are resolved."""
 
-    def found(key: str, prefix: str) -> str | None:
+    def read(key: str, prefix: str) -> str | None:
         value: str | None = context.store.values.get(context.name, key.partition("/")[0], f"{prefix}{key}")
         return value
 
-    def put(key: str, value: str, prefix: str) -> None:
+    def write(key: str, value: str, prefix: str) -> None:
         context.store.values.set(context.name, key.partition("/")[0], f"{prefix}{key}", value)
 
     return ValueSources(
         declaration=context.environment,
         recorded=lambda component: recorded_endpoints(context, component),
         vault=Vault(context.keys / "secrets"),
-        last_address=partial(found, prefix=_CONNECTION),
-        save_address=partial(put, prefix=_CONNECTION),
-        last_hook_digest=partial(found, prefix=_INSTALLED),
-        save_hook_digest=partial(put, prefix=_INSTALLED),
+        last_address=partial(read, prefix=_CONNECTION),
+        save_address=partial(write, prefix=_CONNECTION),
+        last_hook_digest=partial(read, prefix=_INSTALLED),
+        save_hook_digest=partial(write, prefix=_INSTALLED),
         previous_documents=cache(lambda: list(_former_documents(context))),
     )
 
@@ -49,7 +49,7 @@ def _former_documents(context: EnvironmentContext) -> Iterator[Environment]:
     """The documents of the environment's deployments: successful ones first, and among them the newest."""
     deployments = sorted(context.store.deployments.list(context.name), key=lambda run: run.state != "succeeded")
     for text in dict.fromkeys(deployment.document for deployment in deployments):
-        # One that this version or today's catalogue cannot read tells nothing.
+        # One that this version or today's catalogue cannot read is skipped.
         with suppress(Trouble):
             yield expand_applications(parsed(text, context.name))
 

@@ -1,4 +1,4 @@
 """Exports and backups: an environment in one encrypted file, optionally with snapshots and volumes.
 
-Going back to one is in `core.environment.restore`.
+Their files are written, listed and read here; the run that restores one belongs in `core.environment.restore`.
 """

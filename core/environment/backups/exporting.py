@@ -31,7 +31,7 @@ SNAPSHOTS = "snapshots/"
 
 
 def export_to(store: Store, environment: str, file: Path, passphrase: str, snapshots: Sequence[Path] = ()) -> str:
-    """Write the environment as it is between two runs; returns a sentence.
+    """Write the environment as it is between two runs; returns a message.
 
     Raises:
         Refusal: there is no such environment, or a run of it is live.
@@ -49,7 +49,7 @@ def export_to(store: Store, environment: str, file: Path, passphrase: str, snaps
 def export_archive(
     store: Store, environment: str, file: Path, passphrase: str, snapshots: Sequence[Path], *, volumes: int = 0
 ) -> Iterator[ZipFile]:
-    """Write the environment, whose lock the caller holds; the block adds so many `volumes` to the archive.
+    """Write the environment, whose lock the caller holds; the block adds that many `volumes` to the archive.
 
     Raises:
         Trouble: the file cannot be written; nothing is left of it.
@@ -74,7 +74,7 @@ def large_member(archive: ZipFile, name: str) -> IO[bytes]:
 
 
 def describe_file(environment: str, file: Path) -> str:
-    """The sentence about a new file."""
+    """The message about a newly written file."""
     return f"environment {environment} is in {file} with its keys: whoever has the file and the passphrase controls it"
 
 
@@ -103,5 +103,5 @@ def _manifest(store: Store, environment: str) -> dict[str, Any]:
 
 def _is_bound(store: Store, environment: str) -> bool:
     """Whether the environment's machines are files and processes of this home."""
-    on_this_box = (store.home / "nspawn" / environment).is_dir() or is_simulated(store, environment)
-    return on_this_box and bool(store.machines.list(environment))
+    is_local = (store.home / "nspawn" / environment).is_dir() or is_simulated(store, environment)
+    return is_local and bool(store.machines.list(environment))

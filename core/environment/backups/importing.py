@@ -38,7 +38,7 @@ class UnlockedExport:
         try:
             self._open = unlock(export, passphrase)
             with self._open() as archive:
-                self.members = [_inside(name) for name in archive.namelist()]
+                self.members = [_safe_name(name) for name in archive.namelist()]
             self._manifest: dict[str, Any] = json.loads(self.read(MANIFEST))
             self.environment = str(self._manifest["environment"])
             self._rows = self.read(ROWS)
@@ -60,12 +60,12 @@ class UnlockedExport:
     def keys(self) -> dict[str, bytes]:
         """The private files by their path below the environment's keys."""
         with self._open() as archive:
-            return {name: archive.read(f"{KEYS}{name}") for name in _Below(self, KEYS)}
+            return {name: archive.read(f"{KEYS}{name}") for name in _PrefixedMembers(self, KEYS)}
 
     @property
     def snapshots(self) -> Mapping[str, bytes]:
         """etcd's snapshots by file name, each read when it is asked for; an export has none."""
-        return _Below(self, SNAPSHOTS)
+        return _PrefixedMembers(self, SNAPSHOTS)
 
     def keep_snapshots(self, store: Store) -> None:
         """Store the snapshots in the home."""
@@ -74,20 +74,20 @@ class UnlockedExport:
             with self.member(f"{SNAPSHOTS}{name}") as content, private_draft(target) as file:
                 shutil.copyfileobj(content, file)
 
-    def import_into(self, store: Store, *, anew: bool = False) -> None:
+    def import_into(self, store: Store, *, recreate_machines: bool = False) -> None:
         """Store everything; the environment appears only with its keys, since it counts as lost without them.
 
         Args:
-            anew: machines that cannot be reached from here are forgotten, and made here by the next deployment.
+            recreate_machines: forget machines that are local to another home; the next deployment creates them here.
 
         Raises:
-            Refusal: it is here already, a later program made it, or its machines cannot be reached from here.
+            Refusal: it is here already, a newer version wrote it, or its machines cannot be reached from here.
         """
         # An environment that does not exist has no lock: the transaction keeps a second import out.
         with store.transaction():
-            self.refuse(store, anew=anew)
+            self.refuse(store, recreate_machines=recreate_machines)
             store.import_environment(self._rows)
-            self._note_the_way(store)
+            self._record_change_of_home(store)
             if self._is_elsewhere(store):
                 for machine in store.machines.list(self.environment):
                     store.machines.delete(self.environment, machine.name)
@@ -101,7 +101,7 @@ class UnlockedExport:
         """Whether the machines are part of another home."""
         return bool(self._manifest["bound"]) and self._manifest["home"] != home_identity(store.home)
 
-    def refuse(self, store: Store, *, anew: bool = False) -> None:
+    def refuse(self, store: Store, *, recreate_machines: bool = False) -> None:
         """Raises the `Refusal` that `import_into` would, and writes nothing."""
         name, keys = self.environment, keys_directory(store.home, self.environment)
         other_keys = self._keys_only_in(keys)
@@ -111,23 +111,23 @@ class UnlockedExport:
         if other_keys:
             raise Refusal(f"keys of an environment {name} exist already", where=str(keys), fix="move them away")
         read_rows(self._rows)
-        if self._is_elsewhere(store) and not anew:
-            what = f"its machines are part of the home that it comes from, {self._manifest['place']}"
+        if self._is_elsewhere(store) and not recreate_machines:
+            message = f"its machines are part of the home that it comes from, {self._manifest['place']}"
             fix = "operate it from there, or apply its document here and deploy it as a new environment"
-            raise Refusal(what, where=name, fix=fix)
+            raise Refusal(message, where=name, fix=fix)
 
     def _keys_only_in(self, directory: Path) -> list[str]:
         """The files of a directory that this file lacks, or has with another content."""
-        carried = self.keys
-        here = {path.relative_to(directory): path for path in sorted(directory.rglob("*")) if path.is_file()}
+        exported = self.keys
+        local_files = {path.relative_to(directory): path for path in sorted(directory.rglob("*")) if path.is_file()}
         return [
             name.as_posix()
-            for name, path in here.items()
-            if not is_scratch(name) and carried.get(name.as_posix()) != path.read_bytes()
+            for name, path in local_files.items()
+            if not is_scratch(name) and exported.get(name.as_posix()) != path.read_bytes()
         ]
 
-    def _note_the_way(self, store: Store) -> None:
-        """Another home than the one that had it: machines learn so by a higher term, clouds keep their marks."""
+    def _record_change_of_home(self, store: Store) -> None:
+        """Raise the import count, which the machines' marks carry; cloud objects keep their original marks."""
         if self._manifest["home"] == home_identity(store.home):
             return
         values, name = store.values, self.environment
@@ -136,15 +136,15 @@ class UnlockedExport:
         values.set(name, "", MADE_IN, values.get(name, "", MADE_IN, self._manifest["home"]))
 
 
-class _Below(Mapping[str, bytes]):
+class _PrefixedMembers(Mapping[str, bytes]):
     """The members with a prefix, by the rest of their names."""
 
-    def __init__(self, carried: UnlockedExport, prefix: str) -> None:
-        self._carried, self._prefix = carried, prefix
-        self._names = [name.removeprefix(prefix) for name in carried.members if name.startswith(prefix)]
+    def __init__(self, export: UnlockedExport, prefix: str) -> None:
+        self._export, self._prefix = export, prefix
+        self._names = [name.removeprefix(prefix) for name in export.members if name.startswith(prefix)]
 
     def __getitem__(self, name: str) -> bytes:
-        return self._carried.read(f"{self._prefix}{name}")
+        return self._export.read(f"{self._prefix}{name}")
 
     def __iter__(self) -> Iterator[str]:
         return iter(self._names)
@@ -153,7 +153,7 @@ class _Below(Mapping[str, bytes]):
         return len(self._names)
 
 
-def _inside(name: str) -> str:
+def _safe_name(name: str) -> str:
     """A member's name. Raises `ValueError` if the member would land outside the home."""
     if PurePosixPath(name).is_absolute() or ".." in PurePosixPath(name).parts or "//" in name:
         raise ValueError(f"{name} does not belong to an environment")
@@ -164,9 +164,9 @@ def _exists_already(name: str, other_keys: list[str]) -> Refusal:
     replace = f"`gondolier abandon {name}` forgets it here and leaves its machines; then import the file again"
     if not other_keys:
         return Refusal(f"environment {name} exists already", fix=replace)
-    shown = ", ".join(other_keys[:3]) + (f" and {len(other_keys) - 3} more" if other_keys[3:] else "")
+    examples = ", ".join(other_keys[:3]) + (f" and {len(other_keys) - 3} more" if other_keys[3:] else "")
     return Refusal(
-        f"environment {name} exists already, with keys that the file does not have and that may be newer ({shown})",
+        f"environment {name} exists already, with keys that the file does not have and that may be newer ({examples})",
         fix="to take its clusters back to a backup, use `gondolier restore`, which keeps them. Only if the file is "
         f"the newer one: save them with `gondolier export {name} FILE`; {replace}",
     )

@@ -1,4 +1,4 @@
-"""Finds backups and says what they are, without a passphrase."""
+"""Finds and describes backups without a passphrase."""
 
 from __future__ import annotations
 
@@ -23,18 +23,18 @@ class ListedBackup:
     problem: str = ""
 
 
-def list_backups(places: Iterable[Path]) -> list[ListedBackup]:
+def list_backups(locations: Iterable[Path]) -> list[ListedBackup]:
     """The named files, and the backups and exports in the named directories; the newest first."""
-    paths = [path for place in places for path in (_backups_in(place) if place.is_dir() else [place])]
-    listed = map(_listed, dict.fromkeys(paths))
-    return sorted(listed, key=lambda backup: -backup.label.time if backup.label else 0)
+    paths = [path for location in locations for path in (_backups_in(location) if location.is_dir() else [location])]
+    backups = map(_describe, dict.fromkeys(paths))
+    return sorted(backups, key=lambda backup: -backup.label.time if backup.label else 0)
 
 
 def _backups_in(directory: Path) -> list[Path]:
-    return [path for path in sorted(directory.iterdir()) if path.is_file() and _seems_backup(path)]
+    return [path for path in sorted(directory.iterdir()) if path.is_file() and _looks_like_backup(path)]
 
 
-def _seems_backup(path: Path) -> bool:
+def _looks_like_backup(path: Path) -> bool:
     """The name counts as well, so that a backup whose beginning is damaged is not overlooked."""
     try:
         return path.suffix == SUFFIX or is_export(path)
@@ -42,7 +42,7 @@ def _seems_backup(path: Path) -> bool:
         return False
 
 
-def _listed(path: Path) -> ListedBackup:
+def _describe(path: Path) -> ListedBackup:
     try:
         export = inspect(path)
         return ListedBackup(path, path.stat().st_size, export.format, export.label)

@@ -1,4 +1,4 @@
-"""Backups: an exported environment with snapshots of its clusters' etcd, and what a restore takes from them."""
+"""The source of a restore: a backup, a snapshot file, or a snapshot in the home."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ class RestoreSource:
     backup: UnlockedExport | None = None
     file: Path | None = None
     volumes: Sequence[Volume] = ()
-    """The volumes of the backup that go back as well."""
+    """The volumes of the backup that are restored as well."""
 
     def open(self, store: Store, snapshot: str) -> AbstractContextManager[IO[bytes]]:
         """The content of a snapshot."""
@@ -55,7 +55,7 @@ def snapshot_source(store: Store, file: Path) -> RestoreSource | None:
     """The source, if the file is a snapshot: one that this home keeps, or a copy of one.
 
     Raises:
-        Refusal: it is unknown which environment of this home it is of.
+        Refusal: it cannot be matched to an environment of this home.
     """
     directory = file.resolve().parent
     if cluster_of(file) and directory.parent == (store.home / "snapshots").resolve():
@@ -67,8 +67,8 @@ def snapshot_source(store: Store, file: Path) -> RestoreSource | None:
     if not cluster_of(Path(label.snapshot)) or "/" in label.snapshot:
         raise Refusal("the snapshot's label is damaged", where=str(file), fix="use another copy of it")
     if store.environments.get(label.environment) is None:
-        what = f"the snapshot is of environment {label.environment}, which is not in this home, and has no keys"
-        raise Refusal(what, where=str(file), fix="import the environment first, or restore a backup")
+        message = f"the snapshot is from environment {label.environment}, which is not in this home, and has no keys"
+        raise Refusal(message, where=str(file), fix="import the environment first, or restore a backup")
     return RestoreSource(label.environment, [label.snapshot], file=file)
 
 
@@ -77,8 +77,10 @@ def _only_owner(store: Store, snapshot: Path) -> str:
     cluster = cluster_of(snapshot)
     names = [record.name for record in store.environments.list() if store.machines.list(record.name, cluster)]
     if len(names) != 1:
-        what = f"the snapshot does not name its environment, and {len(names) or 'none'} here have a cluster {cluster}"
-        raise Refusal(what, where=str(snapshot), fix=f"copy it to {store.home / 'snapshots'}/ENVIRONMENT/")
+        message = (
+            f"the snapshot does not name its environment, and {len(names) or 'none'} here have a cluster {cluster}"
+        )
+        raise Refusal(message, where=str(snapshot), fix=f"copy it to {store.home / 'snapshots'}/ENVIRONMENT/")
     return names[0]
 
 
@@ -93,7 +95,7 @@ def backup_source(backup: UnlockedExport, *, with_volumes: bool = True) -> Resto
 
 def lost_keys(store: Store, backup: UnlockedExport, clusters: Collection[str]) -> dict[Path, bytes]:
     """The private files that these clusters or the environment's machines need, and only the backup still has."""
-    directory, carried = keys_directory(store.home, backup.environment), backup.keys
+    directory, backup_keys = keys_directory(store.home, backup.environment), backup.keys
     machines = {machine.name for machine in store.machines.list(backup.environment)}
 
     def is_needed(name: str) -> bool:
@@ -101,25 +103,29 @@ def lost_keys(store: Store, backup: UnlockedExport, clusters: Collection[str]) -
             case ["clusters", cluster, *_]:
                 # Files of other authorities would not fit those that are left.
                 authority = f"clusters/{cluster}/ca.crt"
-                fits = read_private(directory / authority) in (None, carried.get(authority))
-                return cluster in clusters and fits and bool(missing_authorities(Pki(directory / "clusters" / cluster)))
+                same_authority = read_private(directory / authority) in (None, backup_keys.get(authority))
+                return (
+                    cluster in clusters
+                    and same_authority
+                    and bool(missing_authorities(Pki(directory / "clusters" / cluster)))
+                )
             case ["hosts", machine]:
                 return not machines or machine.removesuffix(".pub") in machines
         return True
 
-    missing = (name for name in carried if not (directory / name).exists())
-    return {directory / name: carried[name] for name in missing if is_needed(name)}
+    missing = (name for name in backup_keys if not (directory / name).exists())
+    return {directory / name: backup_keys[name] for name in missing if is_needed(name)}
 
 
 @contextmanager
 def provisional_import(store: Store, source: RestoreSource, clusters: Collection[str]) -> Iterator[None]:
-    """Bring to the home what only the backup has: the environment, or lost keys. Nothing is replaced.
+    """Import what only the backup has, the environment or lost keys; nothing is overwritten.
 
-    Without these files, the machines could not be checked. They go again if the block raises before it records a run.
+    Without these files, the machines could not be checked. They are removed if the block raises before recording a run.
     """
     name, undo = source.environment, ExitStack()
     if source.backup is not None and store.environments.get(name) is None:
-        source.backup.import_into(store, anew=True)
+        source.backup.import_into(store, recreate_machines=True)
         undo.callback(_forget, store, name, source.snapshots)
     elif source.backup is not None:
         _write_locked(store, name, lost_keys(store, source.backup, clusters), undo)
@@ -143,7 +149,7 @@ def _write_locked(store: Store, environment: str, files: dict[Path, bytes], undo
 
 
 def _forget(store: Store, environment: str, snapshots: Collection[str]) -> None:
-    """Remove an environment that was just made from a file, which still has all of it."""
+    """Remove an environment that was just imported; the file still has all of it."""
     store.environments.delete(environment)
     discard_directory(keys_directory(store.home, environment))
     assignments_file(store.home, environment).unlink(missing_ok=True)

@@ -1,4 +1,4 @@
-"""Names the regular backups of an environment in a directory, and chooses those that are no longer kept."""
+"""Names an environment's scheduled backups, and selects those that have expired."""
 
 from __future__ import annotations
 
@@ -14,15 +14,15 @@ _DAY = 86400
 
 
 def scheduled_backup_name(environment: str) -> str:
-    """The name of a regular backup that is written now."""
+    """The name of a scheduled backup written now."""
     return f"{environment}-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}{SUFFIX}"
 
 
 def scheduled_backups(directory: Path, environment: str, identity: str) -> dict[Path, Label]:
-    """The complete backups of this very environment that have a regular name, the newest first."""
-    regular = re.compile(rf"{re.escape(environment)}-\d{{8}}T\d{{6}}Z{re.escape(SUFFIX)}")
-    listed = list_backups(path for path in directory.iterdir() if regular.fullmatch(path.name) and path.is_file())
-    return {backup.path: backup.label for backup in listed if backup.label and backup.label.id == identity}
+    """The complete scheduled backups of the environment with this id, the newest first."""
+    pattern = re.compile(rf"{re.escape(environment)}-\d{{8}}T\d{{6}}Z{re.escape(SUFFIX)}")
+    backups = list_backups(path for path in directory.iterdir() if pattern.fullmatch(path.name) and path.is_file())
+    return {backup.path: backup.label for backup in backups if backup.label and backup.label.id == identity}
 
 
 def expired_backups(labels: Sequence[Label], clusters: Collection[str], *, count: int, days: float) -> list[Label]:
@@ -33,4 +33,8 @@ def expired_backups(labels: Sequence[Label], clusters: Collection[str], *, count
     needed = [labels[0], next((label for label in labels if label.volumes), None)]
     needed += [next((label for label in labels if cluster in label.clusters), None) for cluster in clusters]
     oldest = labels[0].time - days * _DAY
-    return [label for at, label in enumerate(labels) if (at >= count or label.time < oldest) and label not in needed]
+    return [
+        label
+        for position, label in enumerate(labels)
+        if (position >= count or label.time < oldest) and label not in needed
+    ]

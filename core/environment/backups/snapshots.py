@@ -15,11 +15,11 @@ async def take_snapshots(context: EnvironmentContext, cluster: str, report: Repo
     """A new snapshot of one cluster, by default of each."""
     await context.observe()
     chosen = [named_cluster(context, cluster)] if cluster else context.clusters.values()
-    return [await take_snapshot(each, report) for each in chosen]
+    return [await take_snapshot(cluster_context, report) for cluster_context in chosen]
 
 
 def named_cluster(context: EnvironmentContext, name: str) -> ClusterContext:
-    """Raises `NotFound` if the environment has no such cluster."""
+    """The cluster with this name. Raises `NotFound` if there is none."""
     if name not in context.clusters:
         raise NotFound(f"there is no cluster {name} in environment {context.name}")
     return context.clusters[name]

@@ -1,4 +1,4 @@
-"""Proves that a backup could be restored, as far as that can be known without machines."""
+"""Verifies that a backup could be restored, as far as that is possible without machines."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def _volume_problems(backup: UnlockedExport, volume: Volume) -> Iterator[str]:
     try:
         with backup.member(volume.member) as content, tarfile.open(fileobj=content, mode="r|") as archive:
             while archive.next():
-                # It would remember every file of the volume.
+                # tarfile would otherwise keep an entry for every file of the volume.
                 archive.members.clear()  # type: ignore[attr-defined]
     except (tarfile.TarError, KeyError) as error:
         yield f"the archive of {volume.title} cannot be read: {error}"

@@ -1,4 +1,4 @@
-"""The volumes in a backup: a list, and a tar archive for each."""
+"""The volumes in a backup: an index, and a tar archive for each."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Literal
 from core.environment.backups.importing import UnlockedExport
 
 VOLUMES = "volumes.json"
-"""The member with the list; only a backup with volumes has it."""
+"""The member with the index; only a backup with volumes has it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +25,7 @@ class Volume:
 
     @property
     def path(self) -> str:
-        """Its name in the environment, as a loss has it."""
+        """Its name in the environment, as used in losses."""
         return f"{self.component}/{self.name}"
 
     @property

@@ -32,9 +32,13 @@ async def write_backup(
 
 
 async def write_scheduled_backup(
-    context: EnvironmentContext, snapshots: Sequence[Path], destination: Destination, keep: Retention, report: Report
+    context: EnvironmentContext,
+    snapshots: Sequence[Path],
+    destination: Destination,
+    retention: Retention,
+    report: Report,
 ) -> str:
-    """Write a regular backup, and only then delete those that are no longer kept; returns a sentence.
+    """Write a scheduled backup, and only then delete expired ones; returns a summary.
 
     Raises:
         Trouble: there is no new backup, or only one without the volumes that were asked for.
@@ -46,11 +50,11 @@ async def write_scheduled_backup(
     except Trouble as trouble:
         if not destination.volumes:
             raise
-        # Keys and snapshots are saved all the same. Nothing is deleted, or these would displace complete backups.
+        # Keys and snapshots are still saved. Nothing is deleted, or these would displace complete backups.
         await write_backup(context, file, passphrase, snapshots, volumes=(), report=report)
         raise Trouble(f"backup {file} has no volumes: {trouble}") from trouble
     await asyncio.to_thread(whole, file)
-    deleted = _thin_out(context, file, keep)
+    deleted = _prune(context, file, retention)
     saved = f", with {len(volumes)} {'volume' if len(volumes) == 1 else 'volumes'}" if destination.volumes else ""
     older = f"; {deleted} old {'one' if deleted == 1 else 'ones'} deleted" if deleted else ""
     return f"backup: {file}, {file.stat().st_size / 1e6:.1f} MB{saved}{older}"
@@ -65,12 +69,12 @@ async def _new_file(directory: Path, environment: str) -> Path:
     return file
 
 
-def _thin_out(context: EnvironmentContext, latest: Path, keep: Retention) -> int:
+def _prune(context: EnvironmentContext, latest: Path, retention: Retention) -> int:
     labels = scheduled_backups(latest.parent, context.name, context.store.environments.require(context.name).id)
     # The new one first, whatever the clock said when the others were written.
     labels = {latest: labels[latest]} | labels
-    unwanted = expired_backups([*labels.values()], context.clusters, count=keep.count, days=keep.days)
-    deleted = [path for path, label in labels.items() if label in unwanted]
+    expired = expired_backups([*labels.values()], context.clusters, count=retention.count, days=retention.days)
+    deleted = [path for path, label in labels.items() if label in expired]
     for path in deleted:
         path.unlink(missing_ok=True)
     return len(deleted)

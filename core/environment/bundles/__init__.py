@@ -1,4 +1,4 @@
-"""What an environment downloads, and the bundle that carries it into a closed network.
+"""What an environment downloads, and the bundle that carries it into an air-gapped network.
 
-The bundle's file format is in `core.machines.bundle`.
+The bundle's file format belongs in `core.machines.bundle`.
 """

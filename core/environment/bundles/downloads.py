@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from core.cluster.context import ClusterContext
-from core.cluster.daemons import downloads as cluster_needs
+from core.cluster.daemons import downloads as cluster_downloads
 from core.cluster.daemons.network import network_images
 from core.environment.context import EnvironmentContext
 from core.environment.docker_hosts import engine
@@ -20,7 +20,7 @@ from core.model.schema.image_names import full_name
 from core.model.schema.registry import Registry
 from core.support.errors import Refusal
 
-_SHOWN = 5
+_MAX_LISTED = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,39 +32,43 @@ class Downloads:
     images: dict[tuple[Engine, str], Registry] = field(default_factory=dict)
 
 
-def required_downloads(context: EnvironmentContext, further: tuple[str, ...]) -> Downloads:
-    """The needs of all components; `further` are images for every cluster.
+def required_downloads(context: EnvironmentContext, extra_images: tuple[str, ...]) -> Downloads:
+    """The downloads of all components; `extra_images` are images for every cluster.
 
     Raises:
         Refusal: a Docker host's image is named by its digest.
     """
-    found = Downloads()
+    downloads = Downloads()
     for cluster in context.clusters.values():
         blueprint = cluster.blueprint
-        found.artifacts.update(cluster_needs.needed_artifacts(blueprint, context.artifacts.table))
-        found.packages.update(cluster_needs.PACKAGES)
-        for image in (*pod_images(context, cluster, further), *network_images(blueprint)):
-            found.images["containerd", image] = blueprint.cluster.registry
+        downloads.artifacts.update(cluster_downloads.needed_artifacts(blueprint, context.artifacts.table))
+        downloads.packages.update(cluster_downloads.PACKAGES)
+        for image in (*pod_images(context, cluster, extra_images), *network_images(blueprint)):
+            downloads.images["containerd", image] = blueprint.cluster.registry
     for host in context.environment.hosts():
-        found.packages.update(engine.PACKAGES, engine.AGENT_PACKAGES)
+        downloads.packages.update(engine.PACKAGES, engine.AGENT_PACKAGES)
         for image in (application.image for application in host.applications):
             if "@" in image:
                 raise Refusal(f"Docker cannot load {image} from a file", where=host.name, fix="name it by a tag alone")
-            found.images["docker", full_name(image)] = host.registry
-    return found
+            downloads.images["docker", full_name(image)] = host.registry
+    return downloads
 
 
-def pod_images(context: EnvironmentContext, cluster: ClusterContext, further: tuple[str, ...]) -> list[str]:
+def pod_images(context: EnvironmentContext, cluster: ClusterContext, extra_images: tuple[str, ...]) -> list[str]:
     """The full names of all images that pods of a cluster have.
 
     Raises:
         Refusal: a kubelet would ask a registry for one of them.
     """
     declared = context.environment
-    containers = [{"image": one.image} for pod in declared.pods(cluster.name) for one in pod.applications]
-    containers += [one for part in declared.manifests(cluster.name) for one in containers_in(part.manifests)]
-    own = cluster_needs.pod_images(cluster.blueprint, enabled_addons(declared, cluster.name))
-    return list(dict.fromkeys((*own, *map(_loadable_image, containers), *further)))
+    containers = [
+        {"image": application.image} for pod in declared.pods(cluster.name) for application in pod.applications
+    ]
+    containers += [
+        container for component in declared.manifests(cluster.name) for container in containers_in(component.manifests)
+    ]
+    system_images = cluster_downloads.pod_images(cluster.blueprint, enabled_addons(declared, cluster.name))
+    return list(dict.fromkeys((*system_images, *map(_loadable_image, containers), *extra_images)))
 
 
 def _loadable_image(container: Mapping[str, Any]) -> str:
@@ -94,23 +98,28 @@ async def refuse_unfit_bundle(context: EnvironmentContext) -> None:
     if bundle is None:
         return
     if missing := _missing(context, bundle):
-        more = f" and {len(missing) - _SHOWN} more" if len(missing) > _SHOWN else ""
+        remainder = f" and {len(missing) - _MAX_LISTED} more" if len(missing) > _MAX_LISTED else ""
         fix = f"make a new one with `gondolier bundle {context.name} FILE`"
         if context.as_installed is not None:
             fix = "put the bundle with which these versions were deployed at this path"
-        raise Refusal(f"the bundle lacks {', '.join(missing[:_SHOWN])}{more}", where=str(bundle.path), fix=fix)
+        raise Refusal(
+            f"the bundle lacks {', '.join(missing[:_MAX_LISTED])}{remainder}", where=str(bundle.path), fix=fix
+        )
     for name, facts in context.facts.items():
         check_system(bundle, name, f"{facts.os_id} {facts.os_version}")
         if (arch := ARCHITECTURES.get(facts.arch, facts.arch)) != bundle.index.arch:
-            what = f"it has {arch}, and the bundle is for {bundle.index.arch}"
-            raise Refusal(what, where=name, fix=f"make the bundle with --arch {arch}")
+            message = f"it has {arch}, and the bundle is for {bundle.index.arch}"
+            raise Refusal(message, where=name, fix=f"make the bundle with --arch {arch}")
     await asyncio.to_thread(bundle.verify, context.artifacts.cache)
 
 
 def _missing(context: EnvironmentContext, bundle: Bundle) -> list[str]:
     index, table = bundle.index, context.artifacts.table
-    needs = required_downloads(context, index.further)
-    members = {image_member(*one): f"the image {one[1]}" for one in needs.images}
-    members |= {program_member(table.release(*one, index.arch).path): " ".join(one) for one in sorted(needs.artifacts)}
-    members |= {package_member(name): f"the package {name}" for name in sorted(needs.packages) if index.system}
-    return [words for member, words in members.items() if member not in index.members]
+    downloads = required_downloads(context, index.further)
+    members = {image_member(engine, image): f"the image {image}" for engine, image in downloads.images}
+    members |= {
+        program_member(table.release(*artifact, index.arch).path): " ".join(artifact)
+        for artifact in sorted(downloads.artifacts)
+    }
+    members |= {package_member(name): f"the package {name}" for name in sorted(downloads.packages) if index.system}
+    return [description for member, description in members.items() if member not in index.members]

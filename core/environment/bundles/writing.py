@@ -26,7 +26,7 @@ from core.support.errors import Refusal
 from core.support.scratch import scratch_directory
 
 
-async def make_bundle(context: EnvironmentContext, file: Path, order: BundleOptions, report: Report) -> str:
+async def make_bundle(context: EnvironmentContext, file: Path, options: BundleOptions, report: Report) -> str:
     """Write the bundle, completely or not at all, and describe it. No machine or cloud is asked.
 
     Raises:
@@ -36,39 +36,41 @@ async def make_bundle(context: EnvironmentContext, file: Path, order: BundleOpti
     context.load_components()
     if context.cloud.simulated or not (context.clusters or context.hosts):
         raise Refusal("it has no real machines, so it needs no bundle", where=context.name)
-    index = Index(order.arch, local_system() if order.packages else "", tuple(map(full_name, order.further)))
-    needs = required_downloads(context, index.further)
-    # Beside the bundle, where there has to be room anyway.
+    index = Index(options.arch, local_system() if options.packages else "", tuple(map(full_name, options.further)))
+    downloads = required_downloads(context, index.further)
+    # Beside the bundle, where there must be space anyway.
     with scratch_directory(file.absolute().parent) as folder:
-        files = await _images(needs, order.arch, folder, report) | await _programs(context, needs, order.arch, report)
-        if order.packages:
-            report(f"downloading packages of {index.system}: {', '.join(sorted(needs.packages))}")
-            files |= await download_packages(sorted(needs.packages), order.arch, folder / "apt")
+        files = await _images(downloads, options.arch, folder, report) | await _programs(
+            context, downloads, options.arch, report
+        )
+        if options.packages:
+            report(f"downloading packages of {index.system}: {', '.join(sorted(downloads.packages))}")
+            files |= await download_packages(sorted(downloads.packages), options.arch, folder / "apt")
         with private_draft(file) as stream:
             await asyncio.to_thread(write_bundle, stream, index, files)
     digest = await asyncio.to_thread(file_digest, file)
     packages = (
         f"{sum(name.endswith('.deb') for name in files)} packages of {index.system}" if index.system else "no packages"
     )
-    counts = f"{len(needs.artifacts)} programs, {len(needs.images)} images and {packages} for {order.arch}"
+    counts = f"{len(downloads.artifacts)} programs, {len(downloads.images)} images and {packages} for {options.arch}"
     return f"{file}: {counts}, {file.stat().st_size / 1e6:.0f} MB\nSHA-256 {digest}"
 
 
-async def _programs(context: EnvironmentContext, needs: Downloads, arch: str, report: Report) -> dict[str, Path]:
+async def _programs(context: EnvironmentContext, downloads: Downloads, arch: str, report: Report) -> dict[str, Path]:
     """From mirrors and publishers, even if the document already names the bundle."""
-    if needs.artifacts:
-        report(f"downloading {', '.join(' '.join(one) for one in sorted(needs.artifacts))}")
+    if downloads.artifacts:
+        report(f"downloading {', '.join(' '.join(artifact) for artifact in sorted(downloads.artifacts))}")
     artifacts = open_artifacts(read_settings(), context.artifacts.table)
     try:
-        files = await asyncio.gather(*(artifacts.fetch(*one, arch) for one in sorted(needs.artifacts)))
+        files = await asyncio.gather(*(artifacts.fetch(*artifact, arch) for artifact in sorted(downloads.artifacts)))
     finally:
         await artifacts.close()
     return {program_member(file.relative_to(artifacts.cache).as_posix()): file for file in files}
 
 
-async def _images(needs: Downloads, arch: str, folder: Path, report: Report) -> dict[str, Path]:
+async def _images(downloads: Downloads, arch: str, folder: Path, report: Report) -> dict[str, Path]:
     files = {}
-    for number, ((engine, image), registry) in enumerate(needs.images.items()):
+    for number, ((engine, image), registry) in enumerate(downloads.images.items()):
         report(f"downloading {image}")
         file = files[image_member(engine, image)] = folder / f"{number}.tar"
         await copy_image(image, list(image_sources(image, registry)), engine, arch, file)
@@ -82,8 +84,8 @@ def image_sources(image: str, registry: Registry) -> Iterator[ImageSource]:
         plain = registry.mirror.startswith("http://")
         yield ImageSource(name, plain, _authorities(name, registry), _login(registry.mirror_login))
     credentials = registry.credentials
-    is_known = credentials is not None and registry_name(credentials.server) == image.partition("/")[0]
-    yield ImageSource(image, False, _authorities(image, registry), _login(credentials if is_known else None))
+    has_login = credentials is not None and registry_name(credentials.server) == image.partition("/")[0]
+    yield ImageSource(image, False, _authorities(image, registry), _login(credentials if has_login else None))
 
 
 def _authorities(image: str, registry: Registry) -> bytes:

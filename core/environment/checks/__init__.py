@@ -1,5 +1,4 @@
-"""Checks of a valid document that need more than its text: the catalogue, the settings, its files, and what is
-deployed.
+"""Checks that need more than a document's text: the catalogue, the settings, referenced files, and what is deployed.
 
-They run before anything is created.
+They run before anything is created, and may not write.
 """

@@ -1,4 +1,4 @@
-"""Values that exist only in a deployed cluster."""
+"""Refuses requests for values that exist only once a cluster is deployed."""
 
 from __future__ import annotations
 
@@ -15,5 +15,5 @@ def requiring_deployment(cluster: str) -> Iterator[None]:
     try:
         yield
     except Unknown as unknown:
-        what = f"{unknown} is not known yet"
-        raise Refusal(what, where=cluster, fix="deploy the environment") from unknown
+        message = f"{unknown} is not known yet"
+        raise Refusal(message, where=cluster, fix="deploy the environment") from unknown

@@ -17,8 +17,8 @@ from core.support.errors import Refusal
 
 def find_mistakes(declaration: Declaration) -> list[Contradiction]:
     """The mistakes of a new document; raises `Refusal` if the settings cannot be read."""
-    found = catalogue.find_mistakes(declaration) or _host_paths(expand(declaration, library().entries))
-    return [*misleading_addresses(declaration), *found]
+    mistakes = catalogue.find_mistakes(declaration) or _host_paths(expand(declaration, library().entries))
+    return [*misleading_addresses(declaration), *mistakes]
 
 
 def refuse_host_paths(environment: Environment) -> None:
@@ -27,9 +27,9 @@ def refuse_host_paths(environment: Environment) -> None:
     Raises:
         Refusal: with every path that is not allowed.
     """
-    if found := _host_paths(environment):
-        said = "; ".join(f"{dotted_path(one.path)}: {one.found}" for one in found)
-        raise Refusal(f"host paths that are not allowed: {said}", where=environment.name, fix=found[0].allowed)
+    if mistakes := _host_paths(environment):
+        details = "; ".join(f"{dotted_path(mistake.path)}: {mistake.found}" for mistake in mistakes)
+        raise Refusal(f"host paths that are not allowed: {details}", where=environment.name, fix=mistakes[0].allowed)
 
 
 def _host_paths(declaration: Declaration) -> list[Contradiction]:

@@ -21,14 +21,14 @@ def refuse_unreadable(environment: Environment) -> None:
     Raises:
         Refusal: with every file and variable that cannot be used.
     """
-    troubles: dict[str, None] = {}
+    problems: dict[str, None] = {}
     for read in _readers(environment):
         try:
             read()
         except Refusal as refusal:
-            troubles[str(refusal)] = None
-    if troubles:
-        raise Refusal("; ".join(troubles), where=environment.name)
+            problems[str(refusal)] = None
+    if problems:
+        raise Refusal("; ".join(problems), where=environment.name)
 
 
 def _readers(part: object) -> Iterator[Callable[[], object]]:

@@ -21,26 +21,28 @@ def refuse_changes(store: Store, environment: Environment) -> None:
     Raises:
         Refusal: with every reason.
     """
-    moved = list(_moves(store, environment))
-    if moved:
+    provider_changes = list(_provider_changes(store, environment))
+    if provider_changes:
         fix = (
             "undo the change, or use another environment name; or destroy this environment and apply the document again"
         )
-        raise Refusal("; ".join(moved), where=environment.name, fix=fix)
-    if exchanged := list(_changed_kinds(store, environment)):
+        raise Refusal("; ".join(provider_changes), where=environment.name, fix=fix)
+    if kind_changes := list(_changed_kinds(store, environment)):
         fix = "choose another name, or first deploy the document without it"
-        raise Refusal("; ".join(exchanged), where=environment.name, fix=fix)
-    found = [reason for cluster in environment.clusters() for reason in _reasons(store, environment.name, cluster)]
-    found += _taken_names(store, environment)
-    if found:
-        downgrade = all(DOWNGRADE in reason for reason in found)
+        raise Refusal("; ".join(kind_changes), where=environment.name, fix=fix)
+    reasons = [
+        reason for cluster in environment.clusters() for reason in _cluster_changes(store, environment.name, cluster)
+    ]
+    reasons += _name_conflicts(store, environment)
+    if reasons:
+        downgrade = all(DOWNGRADE in reason for reason in reasons)
         fix = downgrade_advice(environment.name) if downgrade else "undo the change, or create another cluster"
-        raise Refusal("; ".join(found), where=environment.name, fix=fix)
+        raise Refusal("; ".join(reasons), where=environment.name, fix=fix)
 
 
-def _moves(store: Store, environment: Environment) -> Iterator[str]:
-    """Changes of fixed provider fields."""
-    before, after = _deployed(store, environment.name), environment.provider
+def _provider_changes(store: Store, environment: Environment) -> Iterator[str]:
+    """Changes of immutable provider fields."""
+    before, after = _deployed_provider(store, environment.name), environment.provider
     if before is None:
         return
     names = ("kind",) if before.kind != after.kind else after.FIXED
@@ -50,7 +52,7 @@ def _moves(store: Store, environment: Environment) -> Iterator[str]:
             yield f"provider.{name} cannot be changed from {old or 'none'} to {new or 'none'} once it is deployed"
 
 
-def _deployed(store: Store, environment: str) -> Provider | None:
+def _deployed_provider(store: Store, environment: str) -> Provider | None:
     """The provider of the newest deployment, whether it succeeded or not."""
     record = store.environments.get(environment)
     if record is None or record.document is None:
@@ -62,7 +64,7 @@ def _deployed(store: Store, environment: str) -> Provider | None:
         return None
 
 
-def _reasons(store: Store, environment: str, cluster: KubernetesCluster) -> Iterator[str]:
+def _cluster_changes(store: Store, environment: str, cluster: KubernetesCluster) -> Iterator[str]:
     for reason in forbidden_changes(cluster, store.values.all(environment, cluster.name)):
         yield f"{cluster.name}: {reason}"
 
@@ -77,9 +79,9 @@ def _changed_kinds(store: Store, environment: Environment) -> Iterator[str]:
             yield f"{cluster.name} is a Docker host, and cannot become a cluster"
 
 
-def _taken_names(store: Store, environment: Environment) -> Iterator[str]:
+def _name_conflicts(store: Store, environment: Environment) -> Iterator[str]:
     owners = {record.name: record.component for record in store.machines.list(environment.name)}
     for component, names in declared_machines(environment).items():
         for owner in sorted({owners[name] for name in names if name in owners} - {component}):
-            taken = ", ".join(name for name in names if owners.get(name) == owner)
-            yield f"{component}: {taken} belongs to {owner} as long as that one's machines are not removed"
+            conflicting = ", ".join(name for name in names if owners.get(name) == owner)
+            yield f"{component}: {conflicting} belongs to {owner} as long as that one's machines are not removed"

@@ -1,4 +1,4 @@
-"""The Docker hosts of an environment: their steps, status, actions and the moves of their volumes.
+"""The Docker hosts of an environment: their engines, steps, status, actions and volume moves.
 
-Their containers are in `core.workloads.docker`.
+Their containers belong in `core.workloads.docker`.
 """

@@ -8,7 +8,7 @@ from contextlib import aclosing
 from core.api.status import UsageStatus
 from core.engine.step import Report
 from core.environment.context import EnvironmentContext
-from core.environment.docker_hosts.steps import host_site
+from core.environment.docker_hosts.steps import docker_context
 from core.kube.logs.lines import LogItem
 from core.model.schema.container import Application
 from core.support.errors import Refusal, Trouble
@@ -26,8 +26,8 @@ HOST_ACTIONS: dict[str, Work] = {
 
 async def act_on_host(context: EnvironmentContext, host: str, application: str, action: str, report: Report) -> None:
     """Run an action on one application of a host, or on all."""
-    site = await _site(context, host)
-    await HOST_ACTIONS[action](site, _chosen(site, application), report)
+    docker = await _running_host(context, host)
+    await HOST_ACTIONS[action](docker, _select_applications(docker, application), report)
 
 
 async def log_of_host(
@@ -40,38 +40,40 @@ async def log_of_host(
     tail: int | None = None,
 ) -> AsyncGenerator[Sequence[LogItem], None]:
     """The log of one application of a host, or of all; see `host_log`."""
-    site = await _site(context, host)
-    names = [one.name for one in _chosen(site, application)]
-    async with aclosing(host_log(site, names, following, since=since, tail=tail)) as batches:
+    docker = await _running_host(context, host)
+    names = [candidate.name for candidate in _select_applications(docker, application)]
+    async with aclosing(host_log(docker, names, following, since=since, tail=tail)) as batches:
         async for batch in batches:
             yield batch
 
 
 async def usage_of_host(context: EnvironmentContext, host: str, application: str) -> list[UsageStatus]:
     """The resource usage of one application of a host, or of all."""
-    site = await _site(context, host)
-    return await container_usage(site, _chosen(site, application))
+    docker = await _running_host(context, host)
+    return await container_usage(docker, _select_applications(docker, application))
 
 
-async def _site(context: EnvironmentContext, host: str) -> DockerHostContext:
+async def _running_host(context: EnvironmentContext, host: str) -> DockerHostContext:
     await context.observe()
-    site = host_site(context, context.hosts[host])
-    if not site.exists():
-        there = context.hosts[host].node.name in context.machines
-        if there:
-            raise Trouble(f"machine {site.host.machine} does not answer", where=host, fix="see `status`")
+    docker = docker_context(context, context.hosts[host])
+    if not docker.exists():
+        machine_exists = context.hosts[host].node.name in context.machines
+        if machine_exists:
+            raise Trouble(f"machine {docker.host.machine} does not answer", where=host, fix="see `status`")
         raise Refusal("the host's machine does not exist", where=host, fix="deploy the environment first")
-    return site
+    return docker
 
 
-def _chosen(site: DockerHostContext, application: str) -> list[Application]:
+def _select_applications(docker: DockerHostContext, application: str) -> list[Application]:
     """The application of this name, or all of the host.
 
     Raises:
         Refusal: there is none of this name.
     """
-    found = [one for one in site.host.applications if application in ("", one.name)]
-    if application and not found:
-        known = ", ".join(one.name for one in site.host.applications) or "it has none"
-        raise Refusal(f"there is no application {application}", where=site.host.name, fix=f"its applications: {known}")
-    return found
+    selected = [candidate for candidate in docker.host.applications if application in ("", candidate.name)]
+    if application and not selected:
+        names = ", ".join(candidate.name for candidate in docker.host.applications) or "it has none"
+        raise Refusal(
+            f"there is no application {application}", where=docker.host.name, fix=f"its applications: {names}"
+        )
+    return selected

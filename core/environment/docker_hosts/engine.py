@@ -113,9 +113,9 @@ def check_mirror(mirror: str | None, release: str, machine: str) -> None:
     Before 25.0 it does not (`ValidateMirror` in moby's registry/config.go); Debian 12 has 20.10, Debian 11 too.
     """
     if release in _OLD_DOCKER and urlsplit(mirror or "").path.strip("/"):
-        what = f"Docker on {release} does not start with a mirror that has a path: {mirror}"
+        message = f"Docker on {release} does not start with a mirror that has a path: {mirror}"
         raise Refusal(
-            what, where=machine, fix="write its path as /v2/PROJECT, or use a machine with Debian 13 or Ubuntu"
+            message, where=machine, fix="write its path as /v2/PROJECT, or use a machine with Debian 13 or Ubuntu"
         )
 
 
@@ -128,9 +128,9 @@ def engine_state(
         Refusal: the registry's authority cannot be read.
     """
     # The label changes the settings when the proxy goes: a file that is only deleted restarts nothing.
-    said = daemon_settings(registry, quirks, bridge) | ({"labels": ["gondolier.io/proxy=true"]} if proxy else {})
+    daemon_json = daemon_settings(registry, quirks, bridge) | ({"labels": ["gondolier.io/proxy=true"]} if proxy else {})
     drop_ins = (File(_PROXY, "\n".join(["[Service]", *proxy, ""]).encode()),) if proxy else ()
-    settings = File(DAEMON, (json.dumps(said, indent=2, sort_keys=True) + "\n").encode())
+    settings = File(DAEMON, (json.dumps(daemon_json, indent=2, sort_keys=True) + "\n").encode())
     authority = _authority_files(registry)
     return DesiredState(
         directories=(Directory("/etc/docker"), *(Directory(f"{_CERTS}/{authority_host(registry)}") for _ in authority)),
@@ -142,26 +142,26 @@ def engine_state(
 
 def daemon_settings(registry: Registry, quirks: Quirks, bridge: str | None = None) -> dict[str, Any]:
     """The content of daemon.json: logs rotate, and containers keep running while the engine restarts."""
-    found: dict[str, Any] = {
+    settings: dict[str, Any] = {
         "live-restore": True,
         "log-driver": "json-file",
         "log-opts": {"max-size": "10m", "max-file": "3"},
     }
     if registry.mirror:
         if not registry.mirror_needs_names:
-            found["registry-mirrors"] = [registry.mirror]
+            settings["registry-mirrors"] = [registry.mirror]
         mirror = urlsplit(registry.mirror)
         if mirror.scheme == "http":
-            found["insecure-registries"] = [mirror.netloc]
+            settings["insecure-registries"] = [mirror.netloc]
     if quirks.cgroup_root:
-        found["exec-opts"] = [f"native.cgroupdriver={quirks.cgroup_driver}"]
-        found["cgroup-parent"] = cgroup_parent(quirks)
+        settings["exec-opts"] = [f"native.cgroupdriver={quirks.cgroup_driver}"]
+        settings["cgroup-parent"] = cgroup_parent(quirks)
     if mtu := smaller_mtu(quirks):
-        found["mtu"] = mtu
+        settings["mtu"] = mtu
     if bridge:
         network = IPv4Network(bridge)
-        found["bip"] = f"{network[1]}/{network.prefixlen}"
-    return found
+        settings["bip"] = f"{network[1]}/{network.prefixlen}"
+    return settings
 
 
 def smaller_mtu(quirks: Quirks) -> int:

@@ -13,7 +13,7 @@ from core.environment.host_context import HostContext
 from core.machines.ssh.connection import Connection
 from core.store.machines import MachineRecord
 
-_EXCHANGED = "exchanged-machines"
+_REPLACED = "exchanged-machines"
 """Key in the store: the records of an inventory's machines whose name another machine has taken."""
 
 
@@ -23,10 +23,10 @@ def former_machines(context: EnvironmentContext, host: HostContext) -> list[Mach
     renamed = [record for record in records if record.name != host.node.name]
     inherited = [
         record
-        for gone in volumes_by_former_owner(context, host.component)
-        for record in context.store.machines.list(context.name, gone)
+        for former_host in volumes_by_former_owner(context, host.component)
+        for record in context.store.machines.list(context.name, former_host)
     ]
-    return [*renamed, *inherited, *_kept(context, host), *being_replaced(context, host)]
+    return [*renamed, *inherited, *_still_replaced(context, host), *being_replaced(context, host)]
 
 
 def being_replaced(context: EnvironmentContext, host: HostContext) -> list[MachineRecord]:
@@ -34,25 +34,25 @@ def being_replaced(context: EnvironmentContext, host: HostContext) -> list[Machi
     record = context.store.machines.get(context.name, host.node.name)
     if record is None or not context.cloud.keeps_machines or record in _stored(context, host):
         return []
-    gone = former_hosts(
+    replaced = former_hosts(
         [record], context.machines, lambda machine: context.machine_access.pinned(machine.name, machine.id, "")
     )
-    return [record] if gone else []
+    return [record] if replaced else []
 
 
 def remember_replaced(context: EnvironmentContext, host: HostContext) -> None:
-    """Keep the way to a machine whose record is about to be replaced."""
+    """Remember how to reach a machine whose record is about to be replaced."""
     records = [*_stored(context, host), *being_replaced(context, host)]
-    context.store.values.set(context.name, host.component, _EXCHANGED, [asdict(record) for record in records])
+    context.store.values.set(context.name, host.component, _REPLACED, [asdict(record) for record in records])
 
 
 def forget_replaced(context: EnvironmentContext, host: HostContext) -> None:
-    """Forget the exchanged machines, once nothing of the host is only on them."""
-    context.store.values.delete(context.name, host.component, _EXCHANGED)
+    """Forget the replaced machines, once they hold nothing that the host needs."""
+    context.store.values.delete(context.name, host.component, _REPLACED)
 
 
 def has_replaced(context: EnvironmentContext, host: HostContext) -> bool:
-    """Whether exchanged machines are remembered."""
+    """Whether replaced machines are remembered."""
     return bool(_stored(context, host))
 
 
@@ -67,12 +67,10 @@ async def connect_former(context: EnvironmentContext, record: MachineRecord) -> 
 
 
 def _stored(context: EnvironmentContext, host: HostContext) -> list[MachineRecord]:
-    return [
-        MachineRecord(**fields) for fields in context.store.values.get(context.name, host.component, _EXCHANGED, [])
-    ]
+    return [MachineRecord(**fields) for fields in context.store.values.get(context.name, host.component, _REPLACED, [])]
 
 
-def _kept(context: EnvironmentContext, host: HostContext) -> list[MachineRecord]:
+def _still_replaced(context: EnvironmentContext, host: HostContext) -> list[MachineRecord]:
     """The remembered machines, except one that the host has got back."""
-    present = context.machines.get(host.node.name)
-    return [record for record in _stored(context, host) if present is None or present.address != record.address]
+    current = context.machines.get(host.node.name)
+    return [record for record in _stored(context, host) if current is None or current.address != record.address]

@@ -29,16 +29,20 @@ from core.workloads.docker.steps import host_steps
 def all_host_steps(context: EnvironmentContext) -> list[Step]:
     """The steps of every declared Docker host; the engines of hosts that serve are restarted one after another."""
     steps: list[Step] = []
-    ahead = frozenset[str]()
+    previous = frozenset[str]()
     for host in context.hosts.values():
         machine = machine_steps(host, partial(context.machine_spec, host.host))
-        inside = host_steps(host_site(context, host), frozenset({machine[-1].id}))
-        own = with_host_volumes(context, host, [*machine, *inside, *_open_ports(context, host.host, inside)])
+        container_steps = host_steps(docker_context(context, host), frozenset({machine[-1].id}))
+        steps_of_host = with_host_volumes(
+            context, host, [*machine, *container_steps, *_open_ports(context, host.host, container_steps)]
+        )
         if _serves(host):
-            restarting = frozenset(step.id for step in own if step.phase in _RESTARTING)
-            own = [replace(step, behind=ahead) if step.id in restarting else step for step in own]
-            ahead = restarting
-        steps += own
+            restarting = frozenset(step.id for step in steps_of_host if step.phase in _RESTARTING)
+            steps_of_host = [
+                replace(step, behind=previous) if step.id in restarting else step for step in steps_of_host
+            ]
+            previous = restarting
+        steps += steps_of_host
     return steps
 
 
@@ -51,20 +55,20 @@ def _serves(host: HostContext) -> bool:
     return host.quirks is not None and host.store.machines.get(host.environment, host.node.name) is not None
 
 
-def _open_ports(context: EnvironmentContext, host: DockerStandaloneHost, inside: Sequence[Step]) -> list[Step]:
-    known = [step.id for step in inside if step.phase in ("removed", "endpoints")]
-    return ports_steps(context, host.name, lambda: published_ports(context, [host.name]), known)
+def _open_ports(context: EnvironmentContext, host: DockerStandaloneHost, container_steps: Sequence[Step]) -> list[Step]:
+    prerequisites = [step.id for step in container_steps if step.phase in ("removed", "endpoints")]
+    return ports_steps(context, host.name, lambda: published_ports(context, [host.name]), prerequisites)
 
 
-def host_site(context: EnvironmentContext, host: HostContext) -> DockerHostContext:
-    """The place of a host's applications."""
+def docker_context(context: EnvironmentContext, host: HostContext) -> DockerHostContext:
+    """The context of a host's applications."""
     return DockerHostContext(
         sources=value_sources(context),
         host=host.host,
         connect=lambda: host.connect(host.node),
         exists=lambda: host.exists(host.node) and host.quirks is not None,
         machine=lambda: _addresses(host),
-        record=lambda component, found: record_endpoints(context, component, found),
+        record=lambda component, endpoints: record_endpoints(context, component, endpoints),
         cgroup_parent=lambda: cgroup_parent(host.known_quirks),
         mtu=lambda: smaller_mtu(host.known_quirks),
         ports=context.cloud.gateway_ports,
@@ -84,18 +88,20 @@ async def probe_host(context: HostContext) -> ComponentStatus:
         missing = ConditionStatus("Ready", "False", "NotDeployed", "the host's machine does not exist")
         return host_status(host, (missing,))
     try:
-        async with open_engine(await context.connect(node)) as found:
-            containers = await found.containers(Owner(context.environment, host.name))
-            restarts = await asyncio.gather(*(found.restarts(one.name) for one in containers))
+        async with open_engine(await context.connect(node)) as engine:
+            containers = await engine.containers(Owner(context.environment, host.name))
+            restarts = await asyncio.gather(*(engine.restarts(container.name) for container in containers))
     except Trouble as trouble:
         unknown = ConditionStatus("EngineReady", "Unknown", "CannotLook", str(trouble))
-        status = host_status(host, (_summary((unknown,)), unknown), (_node(context, node, str(trouble)),))
+        status = host_status(host, (_summary((unknown,)), unknown), (_node_status(context, node, str(trouble)),))
         return replace(status, seen=0.0)
     answering = ConditionStatus("EngineReady", "True", "Answers", "the Docker engine answers")
-    running = _applications(host, containers)
-    instances = tuple(_instance(node, one, count) for one, count in zip(containers, restarts, strict=True))
+    running = _applications_condition(host, containers)
+    instances = tuple(
+        _instance_status(node, container, count) for container, count in zip(containers, restarts, strict=True)
+    )
     conditions = (answering, running, *lost_volumes_condition(context))
-    return host_status(host, (_summary(conditions), *conditions), (_node(context, node),), instances)
+    return host_status(host, (_summary(conditions), *conditions), (_node_status(context, node),), instances)
 
 
 def host_status(
@@ -110,15 +116,17 @@ def host_status(
         kind=host.kind,
         conditions=conditions,
         replicas=len(host.applications),
-        ready_replicas=sum(one.ready for one in instances),
+        ready_replicas=sum(instance.ready for instance in instances),
         nodes=nodes,
         instances=instances,
     )
 
 
-def _applications(host: DockerStandaloneHost, containers: Sequence[Container]) -> ConditionStatus:
-    states = {one.labels.get(APPLICATION): _words(one) for one in containers}
-    missing = {name: states.get(name, "no container") for name in (one.name for one in host.applications)}
+def _applications_condition(host: DockerStandaloneHost, containers: Sequence[Container]) -> ConditionStatus:
+    states = {container.labels.get(APPLICATION): _container_state(container) for container in containers}
+    missing = {
+        name: states.get(name, "no container") for name in (application.name for application in host.applications)
+    }
     failing = [f"{name}: {state}" for name, state in missing.items() if state != "running"]
     count = len(host.applications)
     if failing:
@@ -126,28 +134,28 @@ def _applications(host: DockerStandaloneHost, containers: Sequence[Container]) -
     return ConditionStatus("ApplicationsReady", "True", "AllRunning", f"{count} of {count} applications run")
 
 
-def _words(container: Container) -> str:
+def _container_state(container: Container) -> str:
     return container.health if container.running and container.health == "unhealthy" else container.state
 
 
 def _summary(conditions: tuple[ConditionStatus, ...]) -> ConditionStatus:
-    failing = [one for one in conditions if one.status != "True"]
+    failing = [condition for condition in conditions if condition.status != "True"]
     if not failing:
         return ConditionStatus("Ready", "True", "AllConditionsHold", f"all {len(conditions)} conditions hold")
-    status: Truth = "False" if any(one.status == "False" for one in failing) else "Unknown"
+    status: Truth = "False" if any(condition.status == "False" for condition in failing) else "Unknown"
     return ConditionStatus("Ready", status, "ConditionsMissing", f"{failing[0].type}: {failing[0].message}")
 
 
-def _node(context: HostContext, node: Node, note: str = "") -> NodeStatus:
+def _node_status(context: HostContext, node: Node, note: str = "") -> NodeStatus:
     address = context.machines[node.name].address or ""
     return NodeStatus(node.name, "docker-host", not note, address, note)
 
 
-def _instance(node: Node, container: Container, restarts: int) -> InstanceStatus:
+def _instance_status(node: Node, container: Container, restarts: int) -> InstanceStatus:
     return InstanceStatus(
         name=container.name,
-        status=_words(container),
-        ready=_words(container) == "running",
+        status=_container_state(container),
+        ready=_container_state(container) == "running",
         node=node.name,
         restarts=restarts,
         age_seconds=container.age_seconds,

@@ -1,4 +1,4 @@
-"""The volumes of a Docker host that has left the document go to the host that claims them now, as after a rename."""
+"""Hands the volumes of a removed Docker host to the host that now claims them, as after a rename."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from core.support.errors import Trouble
 
 
 def volumes_by_new_owner(context: EnvironmentContext, former: str) -> dict[str, set[str]]:
-    """The names of the volumes that each declared host takes over; not those that it had of its own already."""
+    """The names of the volumes that each declared host takes over; not those that it already had."""
     before = _claims_when_declared(context, former)
     claimed = {host.name: _claims(host) - before.get(host.name, set()) for host in context.environment.hosts()}
     return {host: names for host, new in claimed.items() if (names := new & before.get(former, set()))}
@@ -21,8 +21,8 @@ def volumes_by_former_owner(context: EnvironmentContext, host: str) -> dict[str,
     recorded = {
         record.component for record in context.store.machines.list(context.name) if record.role == "docker-host"
     }
-    gone = sorted(recorded - {declared.name for declared in context.environment.hosts()})
-    return {former: names for former in gone if (names := volumes_by_new_owner(context, former).get(host))}
+    removed = sorted(recorded - {declared.name for declared in context.environment.hosts()})
+    return {former: names for former in removed if (names := volumes_by_new_owner(context, former).get(host))}
 
 
 def _claims_when_declared(context: EnvironmentContext, former: str) -> dict[str, set[str]]:

@@ -33,7 +33,7 @@ from core.workloads.docker.volumes import volume_directories
 _LOST = "lost-volumes"
 """Key in the store: the names of the volumes that were lost last, their machine, and the time."""
 
-_DOCKERS = "/var/lib/docker/volumes"
+_DOCKER_VOLUMES = "/var/lib/docker/volumes"
 _ANONYMOUS = re.compile(r"[0-9a-f]{64}")
 
 
@@ -48,9 +48,9 @@ def with_host_volumes(context: EnvironmentContext, host: HostContext, steps: Seq
     is_gone = record is not None and bool(record.cloud_id) and host.node.name not in context.machines
     if not (is_gone or former.former_machines(context, host) or former.has_replaced(context, host)):
         return list(steps)
-    note, moving = (
-        _note_step(context, host, vanished=is_gone and not context.cloud.keeps_machines),
-        _Move(context, host),
+    record_step, moving = (
+        _record_step(context, host, vanished=is_gone and not context.cloud.keeps_machines),
+        _VolumeMove(context, host),
     )
     title, engine = f"move volumes to {host.node.name}", frozenset({host.id("engine", host.node)})
     move = host.step(
@@ -63,8 +63,12 @@ def with_host_volumes(context: EnvironmentContext, host: HostContext, steps: Seq
         deadline=directory_trees.TREE_TIMEOUT,
     )
     move = replace(move, after=frozenset(step.id for step in steps if step.phase == "image"), losses=moving.losses)
-    needs = {"create": {note.id}, "container": {move.id}}
-    return [note, move, *(replace(step, requires=step.requires.union(needs.get(step.phase, ()))) for step in steps)]
+    needs = {"create": {record_step.id}, "container": {move.id}}
+    return [
+        record_step,
+        move,
+        *(replace(step, requires=step.requires.union(needs.get(step.phase, ()))) for step in steps),
+    ]
 
 
 def lost_volumes_condition(host: HostContext) -> list[ConditionStatus]:
@@ -76,15 +80,15 @@ def lost_volumes_condition(host: HostContext) -> list[ConditionStatus]:
     return [ConditionStatus(TYPE, "True", "StartedEmpty", "; ".join(texts))]
 
 
-def _note_step(context: EnvironmentContext, host: HostContext, *, vanished: bool) -> Step:
+def _record_step(context: EnvironmentContext, host: HostContext, *, vanished: bool) -> Step:
     """Before a new machine gets the name, record what is known of the one that had it."""
     missing = _claimed(host) if vanished and not is_restoring_volumes(context.store, context.name) else []
 
     async def probe() -> Sequence[Change]:
-        exchanged = [
-            Change("update", f"record of machine {each.name}") for each in former.being_replaced(context, host)
+        replaced = [
+            Change("update", f"record of machine {record.name}") for record in former.being_replaced(context, host)
         ]
-        return [*exchanged, *(Change("update", f"volume {name}", after="starts empty") for name in missing)]
+        return [*replaced, *(Change("update", f"volume {name}", after="starts empty") for name in missing)]
 
     async def losses() -> Sequence[Loss]:
         return [_loss(host, name, f"{host.node.name} does not exist any more") for name in missing]
@@ -95,7 +99,7 @@ def _note_step(context: EnvironmentContext, host: HostContext, *, vanished: bool
         _record_loss(host, missing, host.node.name, report)
         missing.clear()
 
-    step = host.step("lost-data", f"look for the volumes of {host.node.name}", probe, apply, node=host.node)
+    step = host.step("lost-data", f"check the volumes of {host.node.name}", probe, apply, node=host.node)
     return step if context.as_installed else replace(step, losses=losses)
 
 
@@ -104,8 +108,8 @@ def _claimed(host: HostContext) -> list[str]:
     return sorted({volume.claim for volume in volumes if isinstance(volume, ClaimVolume)})
 
 
-def _loss(host: HostContext, name: str, why: str) -> Loss:
-    return Loss("volume", f"{host.component}/{name}", f"volume {name} loses its data: {why}")
+def _loss(host: HostContext, name: str, reason: str) -> Loss:
+    return Loss("volume", f"{host.component}/{name}", f"volume {name} loses its data: {reason}")
 
 
 def _record_loss(host: HostContext, names: Sequence[str], machine: str, report: Report) -> None:
@@ -127,131 +131,137 @@ class _Volume:
 
 
 @dataclass(frozen=True, slots=True)
-class _Former:
-    """What is on a former machine; `absent` says why that cannot be seen. `others` are volumes of somebody else."""
+class _FormerMachine:
+    """The contents of a former machine; `absent` says why they cannot be read."""
 
     record: MachineRecord
     absent: str = ""
     containers: Sequence[Container] = ()
     volumes: Sequence[_Volume] = ()
-    others: Sequence[str] = ()
+    foreign_volumes: Sequence[str] = ()
 
 
 @dataclass(frozen=True, slots=True)
-class _Move:
-    """Probe, losses and apply. `told` are the volumes whose loss was reported."""
+class _VolumeMove:
+    """Probe, losses and apply. `reported` are the volumes whose loss was reported."""
 
     context: EnvironmentContext
     host: HostContext
-    told: set[str] = field(default_factory=set)
+    reported: set[str] = field(default_factory=set)
 
     async def probe(self) -> Sequence[Change]:
-        formers, present = await self._formers(), await self._present()
+        old_machines, current = await self._former_machines(), await self._current_volumes()
         changes = [
-            Change("delete", f"container {each.name} on {old.record.name}")
-            for old in formers
-            for each in old.containers
+            Change("delete", f"container {container.name} on {old.record.name}")
+            for old in old_machines
+            for container in old.containers
         ]
-        for volume in _later(formers, present):
+        for volume in _newer_volumes(old_machines, current):
             changes.append(
                 Change("update", f"volume {volume.name}", f"on {volume.connection.name}", f"on {self.host.node.name}")
             )
-        changes += [Change("delete", f"data of volume {name}") for name in self._lost(formers, present)]
+        changes += [Change("delete", f"data of volume {name}") for name in self._lost(old_machines, current)]
         remembered = former.has_replaced(self.context, self.host)
         return changes or ([Change("delete", "record of the former machine")] if remembered else [])
 
     async def losses(self) -> Sequence[Loss]:
-        lost = self._lost(await self._formers(), await self._present())
-        return [_loss(self.host, name, why) for name, (_, why) in lost.items()]
+        lost = self._lost(await self._former_machines(), await self._current_volumes())
+        return [_loss(self.host, name, reason) for name, (_, reason) in lost.items()]
 
     async def apply(self, changes: Sequence[Change], report: Report) -> None:
-        for old in await self._formers():
+        for old in await self._former_machines():
             await self._remove_containers(old, report)
-        formers, present = await self._formers(), await self._present()
-        lost = self._lost(formers, present)
+        old_machines, current = await self._former_machines(), await self._current_volumes()
+        lost = self._lost(old_machines, current)
         if {f"data of volume {name}" for name in lost} - {change.subject for change in changes}:
             raise Unreachable("a former machine has stopped answering", where=self.host.component)
-        for volume in _later(formers, present):
-            await self._copy(volume, present.get(volume.name), report)
-        ours = [name for name in lost if name in _claimed(self.host)]
-        _record_loss(self.host, ours, ", ".join(sorted({lost[name][0] for name in ours})), report)
-        for sentence in self._fallbacks(formers, present):
-            report(sentence, "warning")
-        self.told.update(lost)
+        for volume in _newer_volumes(old_machines, current):
+            await self._copy(volume, current.get(volume.name), report)
+        claimed = [name for name in lost if name in _claimed(self.host)]
+        _record_loss(self.host, claimed, ", ".join(sorted({lost[name][0] for name in claimed})), report)
+        for warning in self._fallbacks(old_machines, current):
+            report(warning, "warning")
+        self.reported.update(lost)
         former.forget_replaced(self.context, self.host)
 
     @property
     def _owner(self) -> Owner:
         return Owner(self.context.name, self.host.component)
 
-    def _lost(self, formers: Sequence[_Former], present: Mapping[str, _Volume]) -> dict[str, tuple[str, str]]:
+    def _lost(
+        self, old_machines: Sequence[_FormerMachine], current: Mapping[str, _Volume]
+    ) -> dict[str, tuple[str, str]]:
         """The machine and the reason for each volume that does not arrive."""
-        safe = {*present, *(volume.name for old in formers for volume in old.volumes)}
+        safe = {*current, *(volume.name for old in old_machines for volume in old.volumes)}
         lost: dict[str, tuple[str, str]] = {}
-        for old in formers:
+        for old in old_machines:
             machine = old.record.name
             missing = [name for name in _claimed(self.host) if old.absent and name not in safe]
             lost |= dict.fromkeys(missing, (machine, f"it cannot be copied from {machine}, which {old.absent}"))
-            lost |= dict.fromkeys(old.others, (machine, f"it is not the host's own, and is deleted with {machine}"))
-        return {name: cause for name, cause in lost.items() if name not in self.told}
+            lost |= dict.fromkeys(
+                old.foreign_volumes, (machine, f"it is not the host's own, and is deleted with {machine}")
+            )
+        return {name: cause for name, cause in lost.items() if name not in self.reported}
 
-    def _fallbacks(self, formers: Sequence[_Former], present: Mapping[str, _Volume]) -> list[str]:
-        """A sentence for each volume that goes on with the copy on the host's machine, since a former one is dead."""
+    def _fallbacks(self, old_machines: Sequence[_FormerMachine], current: Mapping[str, _Volume]) -> list[str]:
+        """A sentence for each volume that falls back to the copy on the host's machine, since a former one is dead."""
         return [
-            f"volume {self.host.component}/{name} goes on with the copy on {self.host.node.name}: "
+            f"volume {self.host.component}/{name} falls back to the copy on {self.host.node.name}: "
             f"whatever was written since on the former machine is lost, because it {old.absent}"
-            for old in formers
+            for old in old_machines
             for name in _claimed(self.host)
-            if old.absent and name in present
+            if old.absent and name in current
         ]
 
-    async def _formers(self) -> list[_Former]:
+    async def _former_machines(self) -> list[_FormerMachine]:
         return [
-            await self._look(record) for record in former.former_machines(self.context, self.host) if record.cloud_id
+            await self._inspect(record) for record in former.former_machines(self.context, self.host) if record.cloud_id
         ]
 
-    async def _look(self, record: MachineRecord) -> _Former:
+    async def _inspect(self, record: MachineRecord) -> _FormerMachine:
         """Raises `Unreachable` if a machine that runs, and would be deleted, does not answer."""
-        keeps, machine = self.context.cloud.keeps_machines, self.context.machines.get(record.name)
-        if not keeps and (machine is None or machine.status != "running"):
-            return _Former(record, "is not running" if machine else "does not exist any more")
+        keeps_machines, machine = self.context.cloud.keeps_machines, self.context.machines.get(record.name)
+        if not keeps_machines and (machine is None or machine.status != "running"):
+            return _FormerMachine(record, "is not running" if machine else "does not exist any more")
         try:
             connection = await former.connect_former(self.context, record)
-            if not await directory_trees.find_trees(connection, [_DOCKERS]):
-                return _Former(record)
+            if not await directory_trees.find_trees(connection, [_DOCKER_VOLUMES]):
+                return _FormerMachine(record)
         except Trouble as trouble:
-            if keeps:
-                return _Former(record, "does not answer")
-            what = f"its volumes cannot be moved: {trouble.what}"
+            if keeps_machines:
+                return _FormerMachine(record, "does not answer")
+            message = f"its volumes cannot be moved: {trouble.what}"
             raise Unreachable(
-                what, where=record.name, fix="try again when it answers, or stop it to give them up"
+                message, where=record.name, fix="try again when it answers, or stop it to give them up"
             ) from trouble
         return await self._contents(record, connection)
 
-    async def _contents(self, record: MachineRecord, connection: Connection) -> _Former:
+    async def _contents(self, record: MachineRecord, connection: Connection) -> _FormerMachine:
         owner = Owner(self.context.name, record.component)
         async with open_engine(connection) as engine:
             containers, names = await engine.containers(owner), await engine.volume_names()
             directories = await volume_directories(engine, owner, self.host.host.applications)
-        others = [name for name in names if name not in directories and not _ANONYMOUS.fullmatch(name)]
+        foreign_volumes = [name for name in names if name not in directories and not _ANONYMOUS.fullmatch(name)]
         if inherited := volumes_by_former_owner(self.context, self.host.component).get(record.component):
             # The rest is lost with the former host, whose removal says so.
-            directories, others = {name: path for name, path in directories.items() if name in inherited}, []
+            directories, foreign_volumes = {name: path for name, path in directories.items() if name in inherited}, []
         volumes = await _with_content(connection, directories)
-        return _Former(record, "", containers, volumes, () if self.context.cloud.keeps_machines else others)
+        return _FormerMachine(
+            record, "", containers, volumes, () if self.context.cloud.keeps_machines else foreign_volumes
+        )
 
-    async def _present(self) -> dict[str, _Volume]:
+    async def _current_volumes(self) -> dict[str, _Volume]:
         """The volumes of the host's own machine; none before it has an engine."""
         if not self.host.exists(self.host.node) or former.being_replaced(self.context, self.host):
             return {}
         connection = await self.host.connect(self.host.node)
-        if not await directory_trees.find_trees(connection, [_DOCKERS]):
+        if not await directory_trees.find_trees(connection, [_DOCKER_VOLUMES]):
             return {}
         async with open_engine(connection) as engine:
             directories = {volume["Name"]: volume["Mountpoint"] for volume in await engine.volumes()}
         return {volume.name: volume for volume in await _with_content(connection, directories)}
 
-    async def _remove_containers(self, old: _Former, report: Report) -> None:
+    async def _remove_containers(self, old: _FormerMachine, report: Report) -> None:
         for container in old.containers:
             async with open_engine(await former.connect_former(self.context, old.record)) as engine:
                 await engine.remove(container.id, container.name)
@@ -277,18 +287,18 @@ async def _with_content(connection: Connection, directories: Mapping[str, str]) 
     return [volume for volume in volumes if volume.tree.stamp or not volume.tree.empty]
 
 
-def _later(formers: Iterable[_Former], present: Mapping[str, _Volume]) -> list[_Volume]:
+def _newer_volumes(old_machines: Iterable[_FormerMachine], current: Mapping[str, _Volume]) -> list[_Volume]:
     """For each name, the latest volume of the former machines, if it is later than the present one.
 
     Raises:
         Refusal: both have content, and neither is a copy of the other.
     """
-    by_time = sorted((volume for old in formers for volume in old.volumes), key=lambda volume: volume.tree.stamped)
-    later = []
+    by_time = sorted((volume for old in old_machines for volume in old.volumes), key=lambda volume: volume.tree.stamped)
+    newer = []
     for name, volume in {volume.name: volume for volume in by_time}.items():
-        if name not in present or volume.tree.stamped > present[name].tree.stamped:
-            later.append(volume)
-        elif volume.tree.stamped == present[name].tree.stamped:
-            what = f"volume {name} has data here and on {volume.connection.name}"
-            raise Refusal(what, where=present[name].connection.name, fix="remove the one that is not needed")
-    return later
+        if name not in current or volume.tree.stamped > current[name].tree.stamped:
+            newer.append(volume)
+        elif volume.tree.stamped == current[name].tree.stamped:
+            message = f"volume {name} has data here and on {volume.connection.name}"
+            raise Refusal(message, where=current[name].connection.name, fix="remove the one that is not needed")
+    return newer

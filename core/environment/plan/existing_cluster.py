@@ -1,4 +1,4 @@
-"""The steps of an environment on a cluster that exists: its namespace, its pods and raw objects, and their removal."""
+"""The steps of an environment on an existing cluster: its namespace, pods and raw objects, and their removal."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from core.engine.step import Change, Report, Step
 from core.environment.access.existing_cluster import ExistingCluster
-from core.environment.applications.pod_sites import existing_site
+from core.environment.applications.workload_contexts import existing_workload_context
 from core.environment.context import EnvironmentContext
 from core.kube.client.api import Object
 from core.workloads.manifests.foreign_objects import reasons_to_keep
@@ -22,20 +22,20 @@ from core.workloads.tenant import SOLE_TENANT
 
 def existing_cluster_steps(context: EnvironmentContext, existing: ExistingCluster) -> list[Step]:
     """All steps of the environment's components."""
-    site, first = existing_site(context, existing), _place_step(context, existing)
-    raw = manifest_steps(site, frozenset({first.id}))
+    workloads, first = existing_workload_context(context, existing), _namespace_step(context, existing)
+    raw = manifest_steps(workloads, frozenset({first.id}))
     # Pods may need raw objects, such as service accounts.
-    return [first, *raw, *pod_steps(site, frozenset({raw[-1].id}))]
+    return [first, *raw, *pod_steps(workloads, frozenset({raw[-1].id}))]
 
 
 def removal_steps(context: EnvironmentContext, existing: ExistingCluster) -> list[Step]:
     """The removal of everything that the environment has in the cluster, and of nothing else."""
-    site = existing_site(context, existing)
-    nothing = site.declaration.model_copy(update={"components": ()})
-    site = replace(site, sources=replace(site.sources, declaration=nothing))
-    pods = pod_steps(site)
-    raw = manifest_steps(site, frozenset({pods[-1].id}))
-    claims = ClaimRemoval(site)
+    workloads = existing_workload_context(context, existing)
+    nothing = workloads.declaration.model_copy(update={"components": ()})
+    workloads = replace(workloads, sources=replace(workloads.sources, declaration=nothing))
+    pods = pod_steps(workloads)
+    raw = manifest_steps(workloads, frozenset({pods[-1].id}))
+    claims = ClaimRemoval(workloads)
     name, before = context.name, frozenset({raw[-1].id})
     title = "remove volume claims"
     last = Step(
@@ -44,28 +44,28 @@ def removal_steps(context: EnvironmentContext, existing: ExistingCluster) -> lis
     return [*pods, *raw, last, _namespace_removal(context, existing, frozenset({last.id}))]
 
 
-def _place_step(context: EnvironmentContext, existing: ExistingCluster) -> Step:
-    """The namespace exists, and this home knows the cluster again."""
+def _namespace_step(context: EnvironmentContext, existing: ExistingCluster) -> Step:
+    """Create the namespace, and record the cluster's identity in the home."""
     name, provider = context.name, existing.provider
 
     async def probe() -> Sequence[Change]:
-        found = await existing.opened()
+        opened = await existing.opened()
         changes: list[Change] = []
-        if not found.has_namespace:
+        if not opened.has_namespace:
             changes.append(Change("create", f"namespace {existing.namespace}"))
-        if not existing.is_recorded(found.identity):
-            where = f"namespace {existing.namespace} of context {provider.context} ({found.identity.server})"
+        if not existing.is_recorded(opened.identity):
+            where = f"namespace {existing.namespace} of context {provider.context} ({opened.identity.server})"
             changes.append(Change("create", f"environment {name}", after=where))
         return changes
 
     async def apply(_: Sequence[Change], report: Report) -> None:
-        found = await existing.opened()
-        if not found.has_namespace:
+        opened = await existing.opened()
+        if not opened.has_namespace:
             labels = existing.tenant.labels(name)
             body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": existing.namespace, "labels": labels}}
-            await apply_owned(found.api, body, existing.tenant.owns)
+            await apply_owned(opened.api, body, existing.tenant.owns)
             report(f"namespace {existing.namespace} created")
-        existing.record(found.identity)
+        existing.record(opened.identity)
         await existing.close()
 
     return Step(f"{name}/place", name, name, "place", f"namespace {existing.namespace}", probe, apply)
@@ -76,20 +76,20 @@ def _namespace_removal(context: EnvironmentContext, existing: ExistingCluster, r
     name, tenant = context.name, existing.tenant
     namespace = ObjectRef("v1", "Namespace", SOLE_TENANT.namespace, tenant.namespace)
 
-    def is_ours(_: ObjectRef, live: Object) -> bool:
+    def is_owned(_: ObjectRef, live: Object) -> bool:
         return tenant.owns(labels_of(live))
 
     async def removable() -> list[ObjectRef]:
         cluster = await existing.api()
         live = await find_live(cluster, [namespace] if existing.provider.create_namespace else [])
-        ours = {name: thing for name, thing in live.items() if is_ours(name, thing)}
-        return list(ours.keys() - await reasons_to_keep(cluster, ours, is_ours))
+        owned = {name: manifest for name, manifest in live.items() if is_owned(name, manifest)}
+        return list(owned.keys() - await reasons_to_keep(cluster, owned, is_owned))
 
     async def probe() -> Sequence[Change]:
-        return [Change("delete", f"namespace {each.name}") for each in await removable()]
+        return [Change("delete", f"namespace {removable_name.name}") for removable_name in await removable()]
 
     async def apply(_: Sequence[Change], report: Report) -> None:
-        await remove(await existing.api(), is_ours, await removable(), report)
+        await remove(await existing.api(), is_owned, await removable(), report)
 
     title = f"remove namespace {tenant.namespace}"
     return Step(f"{name}/namespace/removed", name, name, "remove", title, probe, apply, requires)

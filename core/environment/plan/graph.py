@@ -27,7 +27,7 @@ from core.cluster.updates.upgrade import with_upgrade
 from core.engine.plan import PlannedStep, plan
 from core.engine.step import Graph, Step
 from core.environment.access.logins import refuse_unusable_keys
-from core.environment.applications.pod_sites import pod_site
+from core.environment.applications.workload_contexts import workload_context
 from core.environment.backups.volumes.restore_request import VolumeRestore, refuse_unfinished_volumes
 from core.environment.backups.volumes.restore_steps import with_volume_restore
 from core.environment.bundles.downloads import pod_images, refuse_unfit_bundle
@@ -58,10 +58,10 @@ from core.workloads.pods.claims import claim_manifests
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.steps import pod_steps
 
-_LOOKS, _LOOK_PAUSE = 3, 2.0
+_QUORUM_CHECKS, _RETRY_PAUSE = 3, 2.0
 """How often etcd is checked before a membership change is refused, and the seconds between two checks."""
 
-_CONCERNED = {
+_ADDONS_BY_KIND = {
     "APIService": ("metrics",),
     "StorageClass": ("storage", "cinder"),
     "CSIDriver": ("cinder",),
@@ -69,26 +69,28 @@ _CONCERNED = {
     "VolumeSnapshot": ("snapshots",),
     "VolumeSnapshotClass": ("snapshots",),
 }
-"""The kinds of a document's objects that need an add-on, or for which it may have to make way."""
+"""The kinds of a document's objects that need an add-on, or may replace one."""
 
 
 async def deployment_graph(context: EnvironmentContext, volumes: VolumeRestore | None = None) -> Graph:
-    """All steps of a deployment, which may put a backup's `volumes` back.
+    """All steps of a deployment, which may restore a backup's `volumes`.
 
     Raises:
-        Refusal: something stands in the way before anything is created.
+        Refusal: a preflight check fails.
     """
     await context.observe()
     await preflight(context)
     steps = [step for cluster in context.clusters.values() for step in await _cluster_steps(context, cluster)]
     if context.as_installed is None:
         return Graph.of(
-            with_volume_restore(context, [*await _with_the_rest(context, steps), *removed_component_steps(context)])
+            with_volume_restore(
+                context, [*await _with_other_components(context, steps), *removed_component_steps(context)]
+            )
         )
     if context.as_installed.rebuild:
         return Graph.of(
             with_volume_restore(
-                context, restrict_steps(context.name, await _with_the_rest(context, steps), ()), volumes
+                context, restrict_steps(context.name, await _with_other_components(context, steps), ()), volumes
             )
         )
     for cluster in context.clusters.values():
@@ -104,28 +106,32 @@ def absent_nodes(context: EnvironmentContext) -> list[str]:
 
 async def _cluster_steps(context: EnvironmentContext, cluster: ClusterContext) -> list[Step]:
     spec = partial(context.machine_spec, cluster.blueprint.cluster)
-    members, line = await asyncio.gather(observed_members(cluster, context.assumed_gone), observe_update_order(cluster))
+    members, order = await asyncio.gather(
+        observed_members(cluster, context.assumed_gone), observe_update_order(cluster)
+    )
     installed: Mapping[str, str] = {}
     if cluster.as_installed:
         await pin_running_versions(cluster)
     else:
         installed = await resolve_versions(cluster, members or ())
-    own = cluster_steps(cluster, spec, members, line)
+    steps = cluster_steps(cluster, spec, members, order)
     if bundle := context.artifacts.bundle:
-        own = with_bundled_images(cluster, bundle, pod_images(context, cluster, bundle.index.further), line, own)
-    return with_restore(cluster, with_upgrade(cluster, installed, own))
+        steps = with_bundled_images(cluster, bundle, pod_images(context, cluster, bundle.index.further), order, steps)
+    return with_restore(cluster, with_upgrade(cluster, installed, steps))
 
 
-async def _with_the_rest(context: EnvironmentContext, of_clusters: Sequence[Step]) -> list[Step]:
+async def _with_other_components(context: EnvironmentContext, of_clusters: Sequence[Step]) -> list[Step]:
     """The steps of the clusters, with those of the provider's network, Docker hosts, add-ons, manifests and pods."""
     existing = existing_cluster_steps(context, context.existing) if context.existing else []
     steps = with_network_step(context, [*existing, *of_clusters, *all_host_steps(context)])
     for cluster in context.clusters.values():
-        site = pod_site(context, cluster)
-        raw = manifest_steps(site, _before_pods(cluster))
+        workloads = workload_context(context, cluster)
+        raw = manifest_steps(workloads, _before_pods(cluster))
         # Pods may need raw objects, such as storage classes and service accounts.
-        pods = _after_new_workers(cluster, ready_after_known_nodes(cluster, pod_steps(site, frozenset({raw[-1].id}))))
-        steps += await _with_addons(cluster, site, raw, _after_forced_drains(cluster, site, pods))
+        pods = _after_new_workers(
+            cluster, ready_after_known_nodes(cluster, pod_steps(workloads, frozenset({raw[-1].id})))
+        )
+        steps += await _with_addons(cluster, workloads, raw, _after_forced_drains(cluster, workloads, pods))
         steps += published_steps(context, cluster)
         steps += _open_ports(context, cluster)
     return with_volume_steps(context, steps)
@@ -137,7 +143,7 @@ async def planned_steps(
     """What a run would change: first the removal of machines that are replaced, then the deployment without them.
 
     Raises:
-        Refusal: something stands in the way.
+        Refusal: a preflight check fails.
     """
     if context.cloud.keeps_machines:
         await context.find_machines()
@@ -145,12 +151,12 @@ async def planned_steps(
         return await plan(await deployment_graph(context))
     await context.observe()
     await preflight(context)
-    places = replacement_groups(context)
-    removal = await plan(await replacement_graph(context, places))
-    context.assumed_gone = frozenset(node.name for _, nodes in places for node in nodes)
-    known = {planned.step.id for planned in removal}
+    groups = replacement_groups(context)
+    removal = await plan(await replacement_graph(context, groups))
+    context.assumed_gone = frozenset(node.name for _, nodes in groups for node in nodes)
+    planned_ids = {planned.step.id for planned in removal}
     return removal + [
-        planned for planned in await plan(await deployment_graph(context)) if planned.step.id not in known
+        planned for planned in await plan(await deployment_graph(context)) if planned.step.id not in planned_ids
     ]
 
 
@@ -158,9 +164,11 @@ def _open_ports(context: EnvironmentContext, cluster: ClusterContext) -> list[St
     """Open the ports that gateways publish, and close those that they no longer do."""
     pods = [pod.name for pod in context.environment.pods(cluster.name)]
     requires = [f"{cluster.name}/pods/removed", *(f"{pod}/endpoints" for pod in pods)]
-    further = [(one.port, str(one.protocol)) for one in cluster.blueprint.cluster.gateways.open_ports]
-    further += [(port, "TCP") for port in ingress_ports(context.environment, cluster.name)]
-    return ports_steps(context, cluster.name, lambda: published_ports(context, pods, further), requires)
+    extra_ports = [
+        (open_port.port, str(open_port.protocol)) for open_port in cluster.blueprint.cluster.gateways.open_ports
+    ]
+    extra_ports += [(port, "TCP") for port in ingress_ports(context.environment, cluster.name)]
+    return ports_steps(context, cluster.name, lambda: published_ports(context, pods, extra_ports), requires)
 
 
 def _before_pods(cluster: ClusterContext) -> frozenset[str]:
@@ -175,20 +183,24 @@ def _before_pods(cluster: ClusterContext) -> frozenset[str]:
 
 
 async def _with_addons(
-    cluster: ClusterContext, site: WorkloadContext, raw: Sequence[Step], pods: Sequence[Step]
+    cluster: ClusterContext, workloads: WorkloadContext, raw: Sequence[Step], pods: Sequence[Step]
 ) -> list[Step]:
     """The steps of add-ons, manifests and pods; only those that use an add-on, or may take its place, wait for it."""
     # An add-on may take the place of raw objects, too: the first of their steps removes them.
-    addons = [replace(step, after=step.after | {raw[0].id}) for step in await addon_steps(cluster, site.declaration)]
+    addons = [
+        replace(step, after=step.after | {raw[0].id}) for step in await addon_steps(cluster, workloads.declaration)
+    ]
     needs = {
-        f"{part.name}/manifests": {name for thing in part.manifests for name in _CONCERNED.get(thing["kind"], ())}
-        for part in site.manifests
+        f"{component.name}/manifests": {
+            name for manifest in component.manifests for name in _ADDONS_BY_KIND.get(manifest["kind"], ())
+        }
+        for component in workloads.manifests
     }
-    needs |= {f"{pod.name}/claims": {"storage", "cinder"} for pod in site.pods if any(claim_manifests(pod))}
-    needs |= {f"{pod.name}/publish": {"ingress"} for pod in site.pods if pod.has_hosts}
-    known = {step.id for step in addons}
+    needs |= {f"{pod.name}/claims": {"storage", "cinder"} for pod in workloads.pods if any(claim_manifests(pod))}
+    needs |= {f"{pod.name}/publish": {"ingress"} for pod in workloads.pods if pod.has_hosts}
+    addon_ids = {step.id for step in addons}
     return addons + [
-        replace(step, requires=step.requires | known & {*map(cluster.id, needs.get(step.id, ()))})
+        replace(step, requires=step.requires | addon_ids & {*map(cluster.id, needs.get(step.id, ()))})
         for step in (*raw, *pods)
     ]
 
@@ -196,11 +208,11 @@ async def _with_addons(
 def ready_after_known_nodes(cluster: ClusterContext, steps: Sequence[Step]) -> list[Step]:
     """Check pods after the steps of the machines that existed before.
 
-    Of the pods on a machine that was lost, Kubernetes goes on saying what held there, until the kubelet of the one in
-    its place has spoken, or for 40 s (kube-controller-manager, `--node-monitor-grace-period`).
+    Kubernetes keeps reporting the last status of the pods on a lost machine until the kubelet of its replacement has
+    reported, or for 40 s (kube-controller-manager, `--node-monitor-grace-period`).
     """
-    known = cluster.store.machines
-    nodes = [node for node in cluster.blueprint.layout.nodes if known.get(cluster.environment, node.name)]
+    records = cluster.store.machines
+    nodes = [node for node in cluster.blueprint.layout.nodes if records.get(cluster.environment, node.name)]
     after = frozenset(cluster.id("ready", node) for node in nodes)
     return [replace(step, after=after) if step.phase == "ready" else step for step in steps]
 
@@ -212,10 +224,10 @@ def _after_new_workers(cluster: ClusterContext, steps: Sequence[Step]) -> list[S
     return [replace(step, after=after) if step.phase == "workload" else step for step in steps]
 
 
-def _after_forced_drains(cluster: ClusterContext, site: WorkloadContext, steps: Sequence[Step]) -> list[Step]:
+def _after_forced_drains(cluster: ClusterContext, workloads: WorkloadContext, steps: Sequence[Step]) -> list[Step]:
     """Create the document's pods without a controller when no drain can delete them any more."""
     forced = cluster.blueprint.cluster.updates.drain.force
-    bare = {f"{pod.name}/workload" for pod in site.pods if forced and pod.effective_workload == "Pod"}
+    bare = {f"{pod.name}/workload" for pod in workloads.pods if forced and pod.effective_workload == "Pod"}
     after = frozenset(cluster.id("ready", node) for node in cluster.blueprint.layout.nodes)
     return [replace(step, after=after) if step.id in bare else step for step in steps]
 
@@ -259,22 +271,22 @@ async def _refuse_blocked_drains(context: EnvironmentContext) -> None:
     steps += (await replacement_graph(context, replacement_groups(context))).steps
     probes = (step.probe() for step in steps if step.phase in ("turn", "drain"))
     # Whatever else a probe raises may pass, or is reported by the run.
-    results = await asyncio.gather(*probes, return_exceptions=True)
-    if blocked := [result for result in results if isinstance(result, BlockedDrain)]:
+    outcomes = await asyncio.gather(*probes, return_exceptions=True)
+    if blocked := [outcome for outcome in outcomes if isinstance(outcome, BlockedDrain)]:
         fixes = dict.fromkeys(drain.fix for drain in blocked)
         raise Refusal("; ".join(drain.what for drain in blocked), where=blocked[0].where, fix="; ".join(fixes))
 
 
 async def _may_drain(cluster: ClusterContext) -> bool:
     """Whether machines leave or get new versions; only a run that failed can have left nodes with older ones."""
-    store, wanted = cluster.store, cluster.blueprint.versions
+    store, desired = cluster.store, cluster.blueprint.versions
     recorded = recorded_versions(store.values.all(cluster.environment, cluster.name))
     if not recorded:
         return False
-    if cluster.blueprint.layout.leaving or any(wanted[name] != version for name, version in recorded.items()):
+    if cluster.blueprint.layout.leaving or any(desired[name] != version for name, version in recorded.items()):
         return True
     failed = store.environments.require(cluster.environment).status not in ("ready", "pending")
-    return failed and bool(version_lags(await running_versions(cluster), wanted["kubernetes"]))
+    return failed and bool(version_lags(await running_versions(cluster), desired["kubernetes"]))
 
 
 async def preflight(context: EnvironmentContext) -> None:
@@ -289,7 +301,7 @@ async def preflight(context: EnvironmentContext) -> None:
     await refuse_unfit_bundle(context)
     for cluster in context.clusters.values():
         await installed_addons(cluster, context.environment)
-    # A cloud has room for a replaced machine's successor; an inventory needs another host.
+    # A cloud reuses a replaced machine's quota; an inventory needs another host.
     replaced = {node.name for _, nodes in replacement_groups(context) for node in nodes if context.cloud.keeps_machines}
     missing = [spec for spec in context.machine_specs() if spec.name not in context.machines.keys() - replaced]
     obstacles, others = list[Obstacle](), dict[str, str]()
@@ -309,7 +321,7 @@ async def preflight(context: EnvironmentContext) -> None:
 async def observed_members(cluster: ClusterContext, assumed_gone: Collection[str] = ()) -> Sequence[Member] | None:
     """etcd's members; None if it was never started. If it was and does not answer, no machine may leave.
 
-    Machines that a plan only assumes to be gone are replaced one after another: they take no quorum.
+    Machines that a plan only assumes to be gone are replaced one after another: they cost no quorum.
 
     Raises:
         Refusal: a machine is to be removed, and etcd needs its member or does not answer.
@@ -318,45 +330,45 @@ async def observed_members(cluster: ClusterContext, assumed_gone: Collection[str
         return [Member("", restore.node, "", leader=True)]
     was_up = bool(cluster.store.values.get(cluster.environment, cluster.name, ETCD_STARTED))
     try:
-        found = await _list_patiently(cluster) if was_up else await _list(cluster)
+        members = await _list_members_with_retry(cluster) if was_up else await _list_members(cluster)
     except (Trouble, OSError, TimeoutError) as trouble:
         if not was_up:
             return None
         if lost := [name for name in lost_voters(cluster) if name not in {*cluster.machines, *assumed_gone}]:
             fix = f"`gondolier recover {cluster.environment}/{cluster.name}`, or `gondolier restore FILE` with a backup"
-            what = f"etcd has lost its quorum: the machines of {', '.join(lost)} do not exist any more"
-            raise Refusal(what, where=cluster.name, fix=fix) from trouble
-        _refuse_departures(cluster, str(trouble) or "no answer")
+            message = f"etcd has lost its quorum: the machines of {', '.join(lost)} do not exist any more"
+            raise Refusal(message, where=cluster.name, fix=fix) from trouble
+        _refuse_removals(cluster, str(trouble) or "no answer")
         return ()
-    if not (was_up or all_voters_started(found)):
+    if not (was_up or all_voters_started(members)):
         return None
     if cluster.blueprint.layout.leaving:
-        await _quorum_stays(cluster, found)
-    return found
+        await _refuse_quorum_loss(cluster, members)
+    return members
 
 
-async def _list_patiently(cluster: ClusterContext) -> Sequence[Member]:
-    """Ask twice: members that answer are changed one after another, silent ones all at once."""
+async def _list_members_with_retry(cluster: ClusterContext) -> Sequence[Member]:
+    """Ask twice: members that answer are updated one at a time, unreachable ones all at once."""
     with suppress(Trouble, OSError, TimeoutError):
-        return await _list(cluster)
-    await asyncio.sleep(_LOOK_PAUSE)
-    return await _list(cluster)
+        return await _list_members(cluster)
+    await asyncio.sleep(_RETRY_PAUSE)
+    return await _list_members(cluster)
 
 
-async def _list(cluster: ClusterContext) -> Sequence[Member]:
+async def _list_members(cluster: ClusterContext) -> Sequence[Member]:
     async with asyncio.timeout(30):
         return await cluster.ask_voter(list_members)
 
 
-async def _quorum_stays(cluster: ClusterContext, found: Sequence[Member]) -> None:
+async def _refuse_quorum_loss(cluster: ClusterContext, members: Sequence[Member]) -> None:
     """Refuse a change before machines are drained for it; a member that fails briefly gets time to recover."""
-    for _ in range(_LOOKS):
-        reason = first_unsafe_change(found, etcd_member_changes(cluster, found))
+    for _ in range(_QUORUM_CHECKS):
+        reason = first_unsafe_change(members, etcd_member_changes(cluster, members))
         if reason is None:
             return
-        await asyncio.sleep(_LOOK_PAUSE)
+        await asyncio.sleep(_RETRY_PAUSE)
         with suppress(Trouble, OSError):
-            found = await cluster.ask_voter(list_members)
+            members = await cluster.ask_voter(list_members)
     leaving = ", ".join(node.name for node in cluster.blueprint.layout.leaving)
     raise Refusal(
         f"{leaving} cannot leave: {reason}",
@@ -365,7 +377,7 @@ async def _quorum_stays(cluster: ClusterContext, found: Sequence[Member]) -> Non
     )
 
 
-def _refuse_departures(cluster: ClusterContext, trouble: str) -> None:
+def _refuse_removals(cluster: ClusterContext, trouble: str) -> None:
     """A machine must not leave while it is unknown whether etcd needs it."""
     if leaving := ", ".join(node.name for node in cluster.blueprint.layout.leaving):
         raise Refusal(

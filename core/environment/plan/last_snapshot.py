@@ -12,12 +12,12 @@ from core.environment.context import EnvironmentContext
 from core.environment.plan.removal_losses import last_declaration
 from core.support.errors import Trouble
 
-_PATIENCE = 30.0
+_OBSERVE_TIMEOUT = 30.0
 """Seconds to find the machines that answer; each of them gets less."""
 
 
 def last_snapshot_steps(context: EnvironmentContext, cluster: str, requires: frozenset[str]) -> list[Step]:
-    """The step, if the cluster has run and still has machines. A cluster that gives none is removed all the same."""
+    """The step, if the cluster has run and still has machines. A failed snapshot does not stop the removal."""
     store, tried = context.store, False
     if not (store.values.get(context.name, cluster, ETCD_STARTED) and store.machines.list(context.name, cluster)):
         return []
@@ -31,7 +31,7 @@ def last_snapshot_steps(context: EnvironmentContext, cluster: str, requires: fro
             async with asyncio.timeout(SNAPSHOT_TIMEOUT):
                 await _take(context, cluster, report)
         except (Trouble, OSError) as trouble:
-            report(f"{cluster} gives no last snapshot: {str(trouble) or 'no answer'}", "warning")
+            report(f"cannot take a last snapshot of {cluster}: {str(trouble) or 'no answer'}", "warning")
         tried = True
 
     name, title = f"{cluster}/last-snapshot", f"take a last snapshot of {cluster}"
@@ -41,9 +41,9 @@ def last_snapshot_steps(context: EnvironmentContext, cluster: str, requires: fro
 async def _take(context: EnvironmentContext, name: str, report: Report) -> None:
     former = EnvironmentContext(context.store, last_declaration(context, name), removing=True)
     try:
-        async with asyncio.timeout(_PATIENCE):
+        async with asyncio.timeout(_OBSERVE_TIMEOUT):
             await former.observe()
-        # Silent machines are not waited for again, and one that was taken over has another cluster's etcd.
+        # Unreachable machines are not waited for again, and one that was taken over has another cluster's etcd.
         for machine in list(former.machines):
             if machine not in former.facts or former.ownership.owner(name, machine, former.facts[machine]):
                 del former.machines[machine]

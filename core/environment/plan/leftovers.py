@@ -25,9 +25,11 @@ def forget_step(context: EnvironmentContext, cluster: str, requires: frozenset[s
     keys = context.cluster_keys(cluster)
 
     async def probe() -> Sequence[Change]:
-        kept = keys.exists() or context.store.values.all(context.name, cluster)
+        has_remains = keys.exists() or context.store.values.all(context.name, cluster)
         return (
-            [Change("delete", f"keys of cluster {cluster}", after=f"kept in the trash for {DAYS} days")] if kept else []
+            [Change("delete", f"keys of cluster {cluster}", after=f"kept in the trash for {DAYS} days")]
+            if has_remains
+            else []
         )
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
@@ -41,14 +43,14 @@ def endpoints_step(context: EnvironmentContext) -> Step:
     """Delete the recorded endpoints of pods that left the document."""
     declared = application_hosts(context.environment).keys()
 
-    def left() -> list[str]:
+    def stale_components() -> list[str]:
         return sorted({entry.component for entry in context.store.endpoints.list(context.name)} - declared)
 
     async def probe() -> Sequence[Change]:
-        return [Change("delete", f"endpoints of {component}") for component in left()]
+        return [Change("delete", f"endpoints of {component}") for component in stale_components()]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        for component in left():
+        for component in stale_components():
             context.store.endpoints.replace(context.name, component, [])
 
     name = context.name

@@ -40,15 +40,17 @@ def published_steps(context: EnvironmentContext, cluster: ClusterContext) -> lis
 
 
 def _published_step(context: EnvironmentContext, statuses: Statuses, pod: KubernetesPod) -> Step:
-    """A pod's ports are open on every gateway; what was recorded as its endpoints says which."""
+    """Wait until every gateway serves the ports of the pod's recorded endpoints."""
 
     services = _services(pod)
 
     async def probe() -> Sequence[Change]:
-        wanted = _ports(context, pod)
-        asked = statuses.items() if wanted else ()
-        found = await asyncio.gather(*(_missing(name, status, wanted, services) for name, status in asked))
-        return [change for changes in found for change in changes]
+        desired = _ports(context, pod)
+        gateways = statuses.items() if desired else ()
+        changes_by_gateway = await asyncio.gather(
+            *(_missing(name, status, desired, services) for name, status in gateways)
+        )
+        return [change for changes in changes_by_gateway for change in changes]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         reasons, pauses = WaitReasons(report), Backoff()
@@ -84,28 +86,28 @@ def _services(pod: KubernetesPod) -> set[str]:
 
 
 async def _missing(
-    gateway: str, status: SharedRequest[bytes | None], wanted: set[tuple[int, str]], services: set[str]
+    gateway: str, status: SharedRequest[bytes | None], desired: set[tuple[int, str]], services: set[str]
 ) -> list[Change]:
     try:
         raw = await status.answer()
     except (Trouble, Unknown) as trouble:
         return [Change("wait", f"gateway {gateway}", after=str(trouble))]
-    return unserved(gateway, raw, wanted, services)
+    return unserved(gateway, raw, desired, services)
 
 
 def unserved(
-    gateway: str, status: bytes | None, wanted: set[tuple[int, str]], services: Collection[str]
+    gateway: str, status: bytes | None, desired: set[tuple[int, str]], services: Collection[str]
 ) -> list[Change]:
-    """The ports that a gateway does not serve for these Services, by what its agent last said (None: nothing yet).
+    """The ports that a gateway does not serve for these Services, according to its agent's status, if any.
 
-    Another Service may ask for the same port: what the gateway says of that one is not about ours.
+    Another Service may ask for the same port: its state is ignored.
     """
     rows = json.loads(status)["services"] if status else []
-    ours = [row for row in rows if f"{row['namespace']}/{row['name']}" in services]
-    states = {(row["port"], row["protocol"]): _state(row) for row in ours}
+    matching = [row for row in rows if f"{row['namespace']}/{row['name']}" in services]
+    states = {(row["port"], row["protocol"]): _state(row) for row in matching}
     return [
         Change("wait", f"port {port}/{protocol} on {gateway}", after=states.get((port, protocol), "not seen"))
-        for port, protocol in sorted(wanted)
+        for port, protocol in sorted(desired)
         if states.get((port, protocol)) != SERVED
     ]
 

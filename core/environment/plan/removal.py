@@ -23,13 +23,15 @@ from core.store.keys import delete_host_key
 
 def removed_component_steps(context: EnvironmentContext) -> list[Step]:
     """Steps for clusters that left the document: release their machines, then move their keys to the trash."""
-    steps = [endpoints_step(context), *_renamed(context)]
+    steps = [endpoints_step(context), *_renamed_host_steps(context)]
     for cluster in removed_components(context):
         records = context.store.machines.list(context.name, cluster)
-        heirs = [host for host in context.environment.hosts() if cluster in volumes_by_former_owner(context, host.name)]
-        gate = replace(removal_gate(context, cluster), requires=frozenset(map(move_id, heirs)))
+        new_owners = [
+            host for host in context.environment.hosts() if cluster in volumes_by_former_owner(context, host.name)
+        ]
+        gate = replace(removal_gate(context, cluster), requires=frozenset(map(move_id, new_owners)))
         before = [gate, *last_snapshot_steps(context, cluster, frozenset({gate.id}))]
-        released = [_after(before, _release(context, cluster, record.name)) for record in records]
+        released = [_after(before, _release_step(context, cluster, record.name)) for record in records]
         released += cleanup_steps(context, cluster, [step.id for step in released])
         steps += [*before, *released, forget_step(context, cluster, frozenset(step.id for step in released))]
     return steps
@@ -39,10 +41,10 @@ def _after(before: Sequence[Step], step: Step) -> Step:
     return replace(step, requires=step.requires | {earlier.id for earlier in before})
 
 
-def _renamed(context: EnvironmentContext) -> list[Step]:
+def _renamed_host_steps(context: EnvironmentContext) -> list[Step]:
     """Steps that release the machines which Docker hosts had under another name, once their volumes have moved."""
     return [
-        replace(_release(context, host.name, record.name), requires=frozenset({move_id(host)}))
+        replace(_release_step(context, host.name, record.name), requires=frozenset({move_id(host)}))
         for host in context.environment.hosts()
         for record in context.store.machines.list(context.name, host.name)
         if record.name != host.machine
@@ -50,34 +52,38 @@ def _renamed(context: EnvironmentContext) -> list[Step]:
 
 
 async def destroy_graph(context: EnvironmentContext) -> Graph:
-    """Steps that release every machine or remove all objects in a cluster that exists, then the provider's rest."""
+    """Steps that release every machine or remove all objects in an existing cluster, then the provider's leftovers."""
     await context.find_machines()
     owners = {record.name: record.component for record in context.store.machines.list(context.name)}
     names = sorted(owners.keys() | context.machines.keys())
-    # Any machine may be the way to the others, as a jump host.
-    saved = [step for part in sorted({*owners.values()}) for step in last_snapshot_steps(context, part, frozenset())]
-    machines = [_after(saved, _release(context, owners.get(name, context.name), name)) for name in names]
+    # Any machine may be the jump host for the others.
+    saved = [
+        step
+        for component in sorted({*owners.values()})
+        for step in last_snapshot_steps(context, component, frozenset())
+    ]
+    machines = [_after(saved, _release_step(context, owners.get(name, context.name), name)) for name in names]
     objects: list[Step] = []
     if context.existing is not None:
         await context.existing.opened()
         objects = removal_steps(context, context.existing)
     return Graph.of(
-        [*saved, *machines, *objects, _clear(context, frozenset(step.id for step in (*machines, *objects)))]
+        [*saved, *machines, *objects, _clear_step(context, frozenset(step.id for step in (*machines, *objects)))]
     )
 
 
-def _release(context: EnvironmentContext, component: str, name: str) -> Step:
+def _release_step(context: EnvironmentContext, component: str, name: str) -> Step:
     async def probe() -> Sequence[Change]:
-        known = context.store.machines.get(context.name, name)
-        if known is None and name not in await context.cloud.machines():
+        record = context.store.machines.get(context.name, name)
+        if record is None and name not in await context.cloud.machines():
             return []
         return [Change("delete", f"machine {name}")]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        if whose := await current_owner(context, component, name):
+        if owner := await current_owner(context, component, name):
             if not context.cloud.keeps_machines:
-                raise AlreadyOwned({name: whose}, fix="only its owner can remove it")
-            report(f"{name} is not touched: it belongs to {whose}", "warning")
+                raise AlreadyOwned({name: owner}, fix="only its owner can remove it")
+            report(f"{name} is not touched: it belongs to {owner}", "warning")
         elif context.cloud.keeps_machines and name in context.machines:
             await clean_up_machine(context.connections, context.name, name, report)
         await context.connections.drop(name)
@@ -89,7 +95,7 @@ def _release(context: EnvironmentContext, component: str, name: str) -> Step:
     return Step(f"{component}/{name}/delete", component, name, "delete", f"delete {name}", probe, apply, deadline=300)
 
 
-def _clear(context: EnvironmentContext, requires: frozenset[str]) -> Step:
+def _clear_step(context: EnvironmentContext, requires: frozenset[str]) -> Step:
     cleared = False
 
     async def probe() -> Sequence[Change]:

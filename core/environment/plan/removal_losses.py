@@ -17,7 +17,7 @@ from core.store.documents import parsed
 from core.support.errors import Trouble
 from core.workloads.docker.engine import open_engine
 
-_PATIENCE = 15.0
+_LIST_TIMEOUT = 15.0
 """Seconds to wait for the list of a component's claims or volumes."""
 
 
@@ -81,10 +81,10 @@ async def _volumes(context: EnvironmentContext, name: str) -> list[str]:
 
 @asynccontextmanager
 async def _as_deployed(context: EnvironmentContext, component: str) -> AsyncIterator[EnvironmentContext]:
-    """The environment as it was when it had the component, for a short look."""
+    """The environment as it was when it had the component, for one short query."""
     former = EnvironmentContext(context.store, last_declaration(context, component), removing=True)
     try:
-        async with asyncio.timeout(_PATIENCE):
+        async with asyncio.timeout(_LIST_TIMEOUT):
             await former.find_machines()
             former.load_components()
             yield former

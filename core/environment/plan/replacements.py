@@ -17,21 +17,21 @@ from core.store.replacements import is_unwanted, unwanted
 from core.support.errors import Refusal, Trouble
 
 ReplacementGroup = tuple[ClusterContext, tuple[Node, ...]]
-"""Nodes of a cluster whose machines go together."""
+"""Nodes of a cluster whose machines are replaced together."""
 
 
 def replacement_groups(context: EnvironmentContext) -> list[ReplacementGroup]:
-    """The nodes whose machines have to go although they stay declared: all that are dead, then each that lives.
+    """The declared nodes whose machines must be replaced: all dead ones together, then each running one.
 
     The environment must have been observed.
     """
-    places: list[ReplacementGroup] = []
+    groups: list[ReplacementGroup] = []
     for cluster in context.clusters.values():
-        nodes = [node for node in cluster.blueprint.layout.nodes if _must_go(context, cluster, node)]
+        nodes = [node for node in cluster.blueprint.layout.nodes if _needs_replacement(context, cluster, node)]
         dead = tuple(node for node in nodes if node.name not in context.facts)
-        places += [(cluster, dead)] if dead else []
-        places += [(cluster, (node,)) for node in nodes if node not in dead]
-    return places
+        groups += [(cluster, dead)] if dead else []
+        groups += [(cluster, (node,)) for node in nodes if node not in dead]
+    return groups
 
 
 def has_replacement_request(context: EnvironmentContext) -> bool:
@@ -40,7 +40,7 @@ def has_replacement_request(context: EnvironmentContext) -> bool:
     return context.replacing is not None or any(stored)
 
 
-def _must_go(context: EnvironmentContext, cluster: ClusterContext, node: Node) -> bool:
+def _needs_replacement(context: EnvironmentContext, cluster: ClusterContext, node: Node) -> bool:
     record = context.store.machines.get(context.name, node.name)
     if record is None or node.name not in context.machines:
         return False
@@ -49,14 +49,14 @@ def _must_go(context: EnvironmentContext, cluster: ClusterContext, node: Node) -
     return node.name in context.former or record == context.replacing or is_unwanted(context.store, record)
 
 
-async def replacement_graph(context: EnvironmentContext, places: Sequence[ReplacementGroup]) -> Graph:
-    """The steps that free these places.
+async def replacement_graph(context: EnvironmentContext, groups: Sequence[ReplacementGroup]) -> Graph:
+    """The steps that remove the machines of these groups.
 
     Raises:
         Refusal: etcd needs one of the machines, or does not answer.
     """
     steps = []
-    for cluster, nodes in places:
+    for cluster, nodes in groups:
         members = await _members(cluster, nodes)
         for node in nodes:
             if node.name not in context.facts:
@@ -79,10 +79,10 @@ async def _members(cluster: ClusterContext, nodes: Sequence[Node]) -> Sequence[M
         return None
     try:
         async with asyncio.timeout(30):
-            found = await list_members(await cluster.voter(exclude=nodes[0].name))
+            members = await list_members(await cluster.voter(exclude=nodes[0].name))
     except (Trouble, OSError, TimeoutError) as trouble:
-        what = f"{names} cannot be replaced while etcd does not answer: {trouble or 'no answer'}"
-        raise Refusal(what, where=cluster.name, fix="start etcd again on enough voters for a quorum") from trouble
-    if reason := first_unsafe_change(found, replacement_member_changes(nodes, found)):
+        message = f"{names} cannot be replaced while etcd does not answer: {trouble or 'no answer'}"
+        raise Refusal(message, where=cluster.name, fix="start etcd again on enough voters for a quorum") from trouble
+    if reason := first_unsafe_change(members, replacement_member_changes(nodes, members)):
         raise Refusal(f"{names} cannot be replaced: {reason}", where=cluster.name, fix="repair the other voters first")
-    return found
+    return members

@@ -13,26 +13,28 @@ from core.cluster.volumes.evacuation import Evacuation
 from core.cluster.volumes.local import local_volumes
 from core.cluster.volumes.steps import LOSE, DeploymentFacts, with_cluster_volumes
 from core.engine.step import Step
-from core.environment.applications.pod_sites import pod_site
+from core.environment.applications.workload_contexts import workload_context
 from core.environment.context import EnvironmentContext
 from core.environment.plan.replacements import replacement_groups
 from core.model.schema.container import ClaimVolume
 from core.model.schema.pod import KubernetesPod
 from core.support.errors import Refusal, Trouble
 
-_PATIENCE = 15.0
+_API_TIMEOUT = 15.0
 
 
 def with_volume_steps(context: EnvironmentContext, steps: Sequence[Step]) -> list[Step]:
     """The steps of a deployment, with those that keep the volumes of each cluster with their data."""
-    known = {step.id for step in steps}
+    step_ids = {step.id for step in steps}
     for cluster in filter(_has_run, context.clusters.values()):
-        manifests = known & {f"{part.name}/manifests" for part in pod_site(context, cluster).manifests}
+        manifests = step_ids & {
+            f"{component.name}/manifests" for component in workload_context(context, cluster).manifests
+        }
         waiting = [f"{pod.name}/ready" for pod in context.environment.pods(cluster.name) if _has_claims(pod)]
-        around = DeploymentFacts(
+        deployment = DeploymentFacts(
             manifests, waiting, context.assumed_gone, restoring=pending_restore(cluster) is not None
         )
-        steps = with_cluster_volumes(cluster, around, steps)
+        steps = with_cluster_volumes(cluster, deployment, steps)
     if context.as_installed and context.as_installed.rebuild:
         # What a restore finds missing was lost before it; the step still has to name the claims, and mark them.
         return [replace(step, losses=None) if step.phase == LOSE else step for step in steps]
@@ -69,7 +71,7 @@ async def refuse_stranded_volumes(context: EnvironmentContext) -> None:
 async def nodes_with_data(context: EnvironmentContext, cluster: str) -> set[str]:
     """The nodes of a cluster that have local volumes; none if its API does not answer."""
     with suppress(Trouble, OSError):
-        async with asyncio.timeout(_PATIENCE):
+        async with asyncio.timeout(_API_TIMEOUT):
             await context.find_machines()
             context.load_components()
             if context.clusters[cluster].api_exists:

@@ -1,1 +1,4 @@
-"""The way back to a snapshot: what is checked before, and the run that takes it."""
+"""Restores from snapshots and backups, quorum recovery, and the rollback of upgrades.
+
+Their checks and stages are here; the steps on etcd's members belong in `core.cluster.plan.restore`.
+"""

@@ -1,4 +1,4 @@
-"""What a restore would do, and all that stands in its way; nothing here writes."""
+"""What a restore would do, and what prevents it; nothing here writes."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from core.support.errors import Refusal, Trouble
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """A cluster, the snapshot that it goes back to with its label, and the keys of the Secrets in it."""
+    """A cluster, the snapshot to restore with its label, and the keys of the Secrets in it."""
 
     cluster: str
     snapshot: str
@@ -60,38 +60,44 @@ def _target(cluster: ClusterContext, source: RestoreSource, snapshot: str) -> Ta
         if not is_intact(content):
             raise Refusal("the snapshot is damaged or incomplete", where=snapshot, fix="use another copy of it")
         content.seek(0)
-        return Target(cluster.name, snapshot, label, required_keys(content, _at_hand(cluster, source, snapshot, label)))
+        return Target(
+            cluster.name, snapshot, label, required_keys(content, _available_keys(cluster, source, snapshot, label))
+        )
 
 
-def _at_hand(cluster: ClusterContext, source: RestoreSource, snapshot: str, label: SnapshotLabel | None) -> list[Key]:
-    """The keys among which a snapshot's are looked for. Without a label they go by name, which every cluster uses."""
-    carried = keys_in(source.backup.keys, cluster.name) if source.backup else []
-    own = Keyring(cluster.blueprint.pki.directory).known
+def _available_keys(
+    cluster: ClusterContext, source: RestoreSource, snapshot: str, label: SnapshotLabel | None
+) -> list[Key]:
+    """The candidates for a snapshot's keys; without a label they match by name, which all clusters share."""
+    backup_keys = keys_in(source.backup.keys, cluster.name) if source.backup else []
+    home_keys = Keyring(cluster.blueprint.pki.directory).known
     if label is not None:
-        return [*own, *carried, *keys_below(cluster.store.home / "trash")]
-    return carried or ([] if taken_at(Path(snapshot)) < cluster_created_at(cluster.blueprint.pki) else own)
+        return [*home_keys, *backup_keys, *keys_below(cluster.store.home / "trash")]
+    return backup_keys or ([] if taken_at(Path(snapshot)) < cluster_created_at(cluster.blueprint.pki) else home_keys)
 
 
 def _refuse_unfit(cluster: ClusterContext, target: Target) -> None:
     if missing := ", ".join(target.needs.missing):
-        what = f"its Secrets are encrypted with a key that this home does not have ({missing} of that time)"
+        message = f"its Secrets are encrypted with a key that this home does not have ({missing} of that time)"
         fix = "restore a newer snapshot, or a file of `gondolier backup`, which has its keys"
-        raise Refusal(what, where=target.snapshot, fix=fix)
+        raise Refusal(message, where=target.snapshot, fix=fix)
     if target.label is None:
         return
-    then, now = target.label.options, immutable_options(cluster.blueprint.cluster)
-    if other := ", ".join(f"{name}: {then[name]}" for name in now if then.get(name, now[name]) != now[name]):
+    in_snapshot, current = target.label.options, immutable_options(cluster.blueprint.cluster)
+    if differing := ", ".join(
+        f"{name}: {in_snapshot[name]}" for name in current if in_snapshot.get(name, current[name]) != current[name]
+    ):
         fix = "restore it into a cluster with these settings, or restore its backup in another home"
-        raise Refusal(f"it is of an earlier cluster {cluster.name} with {other}", where=target.snapshot, fix=fix)
+        raise Refusal(f"it is from an earlier cluster {cluster.name} with {differing}", where=target.snapshot, fix=fix)
     installed = cluster.blueprint.versions["kubernetes"]
-    written = minor_of(target.label.versions.get("kubernetes", installed))
-    if version_order(written) > version_order(minor_of(installed)):
-        what = f"Kubernetes {written} has written it, and cluster {cluster.name} has {installed}"
-        raise Refusal(what, where=target.snapshot, fix="upgrade the cluster first, or restore an older snapshot")
+    snapshot_minor = minor_of(target.label.versions.get("kubernetes", installed))
+    if version_order(snapshot_minor) > version_order(minor_of(installed)):
+        message = f"Kubernetes {snapshot_minor} wrote it, and cluster {cluster.name} has {installed}"
+        raise Refusal(message, where=target.snapshot, fix="upgrade the cluster first, or restore an older snapshot")
 
 
 async def restore_losses(cluster: ClusterContext, target: Target) -> list[Loss]:
-    """What a restore takes from a cluster: its changes, and the claims that the snapshot does not have."""
+    """What a cluster loses in a restore: its changes, and the claims that the snapshot does not have."""
     if not any(map(cluster.exists, cluster.blueprint.layout.nodes)):
         return []
     moment = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(taken_at(Path(target.snapshot))))

@@ -1,4 +1,4 @@
-"""The way back from an upgrade: a snapshot from before it, together with the programs that wrote it.
+"""Rolls back an upgrade: a snapshot from before it, together with the versions that wrote it.
 
 Neither works alone: older programs may not read what newer ones have stored, and a snapshot changes no program.
 """
@@ -22,23 +22,27 @@ from core.support.errors import Refusal
 
 
 def former_versions(target: Target) -> Mapping[str, str]:
-    """The versions that were installed when the snapshot was taken. Raises `Refusal` if it does not tell them."""
+    """The versions that were installed when the snapshot was taken. Raises `Refusal` if they are unknown."""
     if target.label is None or not target.label.versions:
-        what = "the snapshot does not say which versions were installed"
-        raise Refusal(what, where=target.snapshot, fix="restore it without --roll-back, which keeps the present ones")
+        message = "the snapshot does not say which versions were installed"
+        raise Refusal(
+            message, where=target.snapshot, fix="restore it without --roll-back, which keeps the present ones"
+        )
     return target.label.versions
 
 
 def version_changes(cluster: ClusterContext, target: Target) -> str:
-    """The components whose versions differ from the snapshot's, "" if none does or it does not tell."""
-    now, then = cluster.blueprint.versions, target.label.versions if target.label else {}
+    """The components whose versions differ from the snapshot's, "" if none does or they are unknown."""
+    current, in_snapshot = cluster.blueprint.versions, target.label.versions if target.label else {}
     return ", ".join(
-        f"{name} {now[name]} → {version}" for name, version in then.items() if now.get(name, version) != version
+        f"{name} {current[name]} → {version}"
+        for name, version in in_snapshot.items()
+        if current.get(name, version) != version
     )
 
 
 def former_document(declared: Environment, targets: Sequence[Target]) -> str:
-    """The deployed document with the snapshots' Kubernetes versions, as exact as it names its own."""
+    """The deployed document with the snapshots' Kubernetes versions, as precise as its own."""
     versions = {target.cluster: former_versions(target)["kubernetes"] for target in targets}
 
     def lowered(cluster: KubernetesCluster) -> KubernetesCluster:
@@ -46,8 +50,8 @@ def former_document(declared: Environment, targets: Sequence[Target]) -> str:
         return cluster.model_copy(update={"version": version if pinned else minor_of(version)})
 
     components = tuple(
-        lowered(part) if isinstance(part, KubernetesCluster) and part.name in versions else part
-        for part in declared.components
+        lowered(component) if isinstance(component, KubernetesCluster) and component.name in versions else component
+        for component in declared.components
     )
     return dump(declared.model_copy(update={"components": components}))
 

@@ -25,25 +25,25 @@ from core.support.errors import Trouble
 async def prepare_restores(
     context: EnvironmentContext, source: RestoreSource, targets: Sequence[Target], report: Report
 ) -> dict[str, Restore]:
-    """Save the present state, and take snapshots and their keys into the home; returns the restores by cluster.
+    """Save the current state, and copy snapshots and their keys to the home; returns the restores by cluster.
 
     All this only adds, and changes nothing in a cluster.
     """
-    await _look(context, report)
+    await _observe(context, report)
     restores = {}
     for target in targets:
         cluster = context.clusters[target.cluster]
         snapshot = source.keep(context.store, target.snapshot)
-        await _save_present(cluster, report, with_volumes=bool(source.volumes))
+        await _save_current_state(cluster, report, with_volumes=bool(source.volumes))
         _keyring(cluster).borrow(target.needs.keys)
         restores[target.cluster] = await new_restore(cluster, snapshot)
     return restores
 
 
 def restore_stages(context: EnvironmentContext, source: RestoreSource, targets: Sequence[Target]) -> list[Stage]:
-    """Go back to the snapshots, with their keys beside the present ones until the Secrets are written again."""
+    """Restore the snapshots, with their keys beside the current ones until the Secrets are re-encrypted."""
 
-    async def go_back(report: Report) -> Graph:
+    async def start_restore(report: Report) -> Graph:
         restores, volumes = (
             await prepare_restores(context, source, targets, report),
             await plan_volume_restore(context, source),
@@ -54,30 +54,30 @@ def restore_stages(context: EnvironmentContext, source: RestoreSource, targets: 
             record_volume_restore(context, volumes)
         return await deployment_graph(context, volumes)
 
-    return [go_back, *_settling(context, [target.cluster for target in targets])]
+    return [start_restore, *_reencryption_stages(context, [target.cluster for target in targets])]
 
 
 def requested_restore_stages(
     context: EnvironmentContext, names: Sequence[str], volumes: VolumeRestore | None
 ) -> list[Stage]:
-    """The same for clusters whose restores are ordered already."""
-    return [lambda report: deployment_graph(context, volumes), *_settling(context, names)]
+    """The stages for clusters whose restores are already requested."""
+    return [lambda report: deployment_graph(context, volumes), *_reencryption_stages(context, names)]
 
 
 def recovery_stages(context: EnvironmentContext, name: str) -> list[Stage]:
-    """Start a cluster's etcd anew from the member with the latest state."""
+    """Start a cluster's etcd again from the member with the latest state."""
 
-    async def go_on(report: Report) -> Graph:
-        await _look(context, report)
+    async def start_recovery(report: Report) -> Graph:
+        await _observe(context, report)
         snapshot, member = await recovery_snapshot(context.clusters[name], report)
-        report(f"etcd of {name} begins anew with the state of {member}, revision {revision_of(snapshot)}")
+        report(f"etcd of {name} restarts from the state of {member}, revision {revision_of(snapshot)}")
         request_restore(context.clusters[name], await new_restore(context.clusters[name], snapshot))
         return await deployment_graph(context)
 
-    return [go_on, *_settling(context, [name])]
+    return [start_recovery, *_reencryption_stages(context, [name])]
 
 
-async def _look(context: EnvironmentContext, report: Report) -> None:
+async def _observe(context: EnvironmentContext, report: Report) -> None:
     if context.cloud.simulated:
         report(SIMULATED)
     await context.observe()
@@ -85,8 +85,8 @@ async def _look(context: EnvironmentContext, report: Report) -> None:
     await adopt_encryption_keys(context, report)
 
 
-async def _save_present(cluster: ClusterContext, report: Report, *, with_volumes: bool) -> None:
-    """Take a snapshot with which the restore can be undone; a cluster that gives none may be why it is asked for."""
+async def _save_current_state(cluster: ClusterContext, report: Report, *, with_volumes: bool) -> None:
+    """Take a snapshot that undoes the restore; failure is only a warning, as a broken etcd may be the reason."""
     if not (cluster.boot_ids and cluster.store.values.get(cluster.environment, cluster.name, ETCD_STARTED)):
         return
     if pending_restore(cluster):
@@ -99,22 +99,22 @@ async def _save_present(cluster: ClusterContext, report: Report, *, with_volumes
         report(f"`gondolier restore {snapshot}` undoes this restore{', except in volumes' if with_volumes else ''}")
 
 
-def _settling(context: EnvironmentContext, names: Sequence[str]) -> list[Stage]:
-    """Write the Secrets with the key in use, and take the other keys from the API servers again."""
+def _reencryption_stages(context: EnvironmentContext, names: Sequence[str]) -> list[Stage]:
+    """Re-encrypt the Secrets with the active key, then remove the borrowed keys from the API servers."""
 
     def borrowers() -> list[ClusterContext]:
         return [context.clusters[name] for name in names if _keyring(context.clusters[name]).borrowed]
 
-    async def write_again(report: Report) -> Graph:
+    async def reencrypt(report: Report) -> Graph:
         return Graph.of(map(reencryption_step, borrowers()))
 
-    async def give_back(report: Report) -> Graph:
+    async def drop_borrowed_keys(report: Report) -> Graph:
         keyrings = [_keyring(cluster) for cluster in borrowers()]
         for keyring in keyrings:
             keyring.configure(keyring.active)
         return await deployment_graph(context) if keyrings else Graph.of(())
 
-    return [write_again, give_back]
+    return [reencrypt, drop_borrowed_keys]
 
 
 def _keyring(cluster: ClusterContext) -> Keyring:

@@ -1,4 +1,4 @@
-"""The status of an environment, from the database alone or probed, and notice of its changes.
+"""The status of an environment, from the database alone or probed, and a watcher for its changes.
 
-Nothing here changes the environment.
+Nothing here may change the environment.
 """

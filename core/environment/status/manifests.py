@@ -17,7 +17,7 @@ from core.workloads.manifests.objects import desired_objects, differs
 from core.workloads.pods.ownership import labels_of
 from core.workloads.tenant import Tenant
 
-_PATIENCE = 15.0
+_API_TIMEOUT = 15.0
 
 
 def manifest_status(component: KubernetesManifest, condition: ConditionStatus, ready: int = 0) -> ComponentStatus:
@@ -33,7 +33,7 @@ def manifest_status(component: KubernetesManifest, condition: ConditionStatus, r
 
 
 def cluster_unavailable(context: EnvironmentContext, cluster: str) -> ConditionStatus | None:
-    """A condition if the API of a component's cluster cannot answer, as its machines tell."""
+    """A condition if the API of a component's cluster cannot answer, judging by its machines."""
     if context.existing is not None:
         return None
     return api_unavailable(context.clusters[cluster], f"cluster {cluster} does not exist")
@@ -41,34 +41,34 @@ def cluster_unavailable(context: EnvironmentContext, cluster: str) -> ConditionS
 
 async def probe_manifest(context: EnvironmentContext, component: KubernetesManifest) -> ComponentStatus:
     """The current status of a component's raw objects."""
-    if away := cluster_unavailable(context, component.cluster):
-        return replace(manifest_status(component, away), seen=None if away.status == "False" else 0.0)
+    if unavailable := cluster_unavailable(context, component.cluster):
+        return replace(manifest_status(component, unavailable), seen=None if unavailable.status == "False" else 0.0)
     try:
-        async with asyncio.timeout(_PATIENCE):
-            lacking = await _lacking(await context.api(component.cluster)(), context.tenant, component)
+        async with asyncio.timeout(_API_TIMEOUT):
+            problems = await _object_problems(await context.api(component.cluster)(), context.tenant, component)
     except (Trouble, OSError, TimeoutError, Unknown) as trouble:
-        words = str(trouble) or "the API does not answer"
-        return replace(manifest_status(component, ConditionStatus("Ready", "Unknown", "CannotLook", words)), seen=0.0)
+        message = str(trouble) or "the API does not answer"
+        return replace(manifest_status(component, ConditionStatus("Ready", "Unknown", "CannotLook", message)), seen=0.0)
     count = len(component.manifests)
-    ready = count - len(lacking)
-    said = f"{ready} of {count} objects are as declared"
-    if lacking:
-        words = f"{said}; {', '.join(lacking)}"
-        return manifest_status(component, ConditionStatus("Ready", "False", "ObjectsDiffer", words), ready)
-    return manifest_status(component, ConditionStatus("Ready", "True", "AllApplied", said), ready)
+    ready = count - len(problems)
+    summary = f"{ready} of {count} objects are as declared"
+    if problems:
+        message = f"{summary}; {', '.join(problems)}"
+        return manifest_status(component, ConditionStatus("Ready", "False", "ObjectsDiffer", message), ready)
+    return manifest_status(component, ConditionStatus("Ready", "True", "AllApplied", summary), ready)
 
 
-async def _lacking(cluster: Cluster, tenant: Tenant, component: KubernetesManifest) -> list[str]:
+async def _object_problems(cluster: Cluster, tenant: Tenant, component: KubernetesManifest) -> list[str]:
     """The problems, by object."""
-    wanted, is_ours = desired_objects(component, tenant), tenant.owned_by_manifest(component.name)
-    live = await find_live(cluster, [one.name for one in wanted])
-    words = []
-    for one in wanted:
-        there = live.get(one.name)
-        if there is None:
-            words.append(f"{one.name} is not there")
-        elif not is_ours(labels_of(there)):
-            words.append(f"{one.name} is somebody else's")
-        elif differs(one, there):
-            words.append(f"{one.name} is another one")
-    return words
+    desired, is_owned = desired_objects(component, tenant), tenant.owned_by_manifest(component.name)
+    live = await find_live(cluster, [declared.name for declared in desired])
+    problems = []
+    for declared in desired:
+        live_object = live.get(declared.name)
+        if live_object is None:
+            problems.append(f"{declared.name} is missing")
+        elif not is_owned(labels_of(live_object)):
+            problems.append(f"{declared.name} is somebody else's")
+        elif differs(declared, live_object):
+            problems.append(f"{declared.name} differs")
+    return problems

@@ -28,13 +28,15 @@ from core.store.environments import EnvironmentRecord
 from core.support.errors import Trouble
 from core.workloads.tenant import Tenant
 
-PATIENCE = 15.0
+PROBE_TIMEOUT = 15.0
 
 
 def declared_status(record: EnvironmentRecord, environment: Environment | None) -> EnvironmentStatus:
     """The status from the database: components as declared, without live facts."""
-    unknown = ConditionStatus("Ready", "Unknown", "NotLooked", "not looked at yet")
-    components = tuple(_declared(component, unknown) for component in environment.components) if environment else ()
+    unknown = ConditionStatus("Ready", "Unknown", "NotLooked", "not checked yet")
+    components = (
+        tuple(_unprobed_status(component, unknown) for component in environment.components) if environment else ()
+    )
     if environment is not None:
         components = _in_namespace(components, environment.provider.namespace_of_pods)
     return EnvironmentStatus(
@@ -51,7 +53,7 @@ def declared_status(record: EnvironmentRecord, environment: Environment | None) 
     )
 
 
-def _declared(component: Component, unknown: ConditionStatus) -> ComponentStatus:
+def _unprobed_status(component: Component, unknown: ConditionStatus) -> ComponentStatus:
     if isinstance(component, KubernetesCluster):
         return _cluster_status(component, (unknown,))
     if isinstance(component, KubernetesPod):
@@ -63,17 +65,21 @@ def _declared(component: Component, unknown: ConditionStatus) -> ComponentStatus
 
 async def live_status(context: EnvironmentContext, record: EnvironmentRecord) -> EnvironmentStatus:
     """The current status of every component; what does not answer becomes a condition."""
-    found = declared_status(record, context.environment)
+    declared = declared_status(record, context.environment)
     try:
-        async with asyncio.timeout(PATIENCE * 2):
+        async with asyncio.timeout(PROBE_TIMEOUT * 2):
             await context.observe()
     except (Trouble, OSError, TimeoutError) as trouble:
-        unknown = ConditionStatus("Ready", "Unknown", "CannotLook", "its provider does not tell of its machines")
-        unseen = tuple(replace(_declared(one, unknown), seen=0.0) for one in context.environment.components)
-        return replace(found, components=unseen, trouble=str(trouble) or "the provider does not answer")
-    parts = await asyncio.gather(*(_component(context, component) for component in context.environment.components))
+        unknown = ConditionStatus("Ready", "Unknown", "CannotLook", "its provider cannot list its machines")
+        unseen = tuple(
+            replace(_unprobed_status(component, unknown), seen=0.0) for component in context.environment.components
+        )
+        return replace(declared, components=unseen, trouble=str(trouble) or "the provider does not answer")
+    parts = await asyncio.gather(
+        *(_probe_component(context, component) for component in context.environment.components)
+    )
     namespace = context.tenant.namespace
-    return replace(found, components=_in_namespace(parts, namespace), taken=time.time())
+    return replace(declared, components=_in_namespace(parts, namespace), taken=time.time())
 
 
 def _in_namespace(components: Sequence[ComponentStatus], namespace: str) -> tuple[ComponentStatus, ...]:
@@ -82,25 +88,27 @@ def _in_namespace(components: Sequence[ComponentStatus], namespace: str) -> tupl
     return tuple(replace(part, namespace=namespace) if part.kind in hosted else part for part in components)
 
 
-async def _component(context: EnvironmentContext, component: Component) -> ComponentStatus:
+async def _probe_component(context: EnvironmentContext, component: Component) -> ComponentStatus:
     if isinstance(component, KubernetesCluster):
-        return await _look_at_cluster(context.clusters[component.name])
+        return await _probe_cluster(context.clusters[component.name])
     if isinstance(component, KubernetesPod):
-        return await _look_at_pod(context, component)
+        return await _probe_pod(context, component)
     if isinstance(component, KubernetesManifest):
         return await probe_manifest(context, component)
     return await probe_host(context.hosts[component.name])
 
 
-async def _look_at_cluster(context: ClusterContext) -> ComponentStatus:
+async def _probe_cluster(context: ClusterContext) -> ComponentStatus:
     cluster = context.blueprint.cluster
-    away = api_unavailable(context, "the cluster's control plane does not exist")
-    if away is not None and away.status == "False":
-        return _cluster_status(cluster, (away,))
-    found = await observe_cluster(context)
-    status = _cluster_status(cluster, found.conditions, context.installed_version("kubernetes"))
-    seen = None if found.seen else 0.0
-    return replace(status, nodes=found.nodes, etcd=found.etcd, seen=seen, certificates_end=found.certificates_end)
+    unavailable = api_unavailable(context, "the cluster's control plane does not exist")
+    if unavailable is not None and unavailable.status == "False":
+        return _cluster_status(cluster, (unavailable,))
+    observed = await observe_cluster(context)
+    status = _cluster_status(cluster, observed.conditions, context.installed_version("kubernetes"))
+    seen = None if observed.seen else 0.0
+    return replace(
+        status, nodes=observed.nodes, etcd=observed.etcd, seen=seen, certificates_end=observed.certificates_end
+    )
 
 
 def _cluster_status(
@@ -120,11 +128,11 @@ def _cluster_status(
     )
 
 
-async def _look_at_pod(context: EnvironmentContext, pod: KubernetesPod) -> ComponentStatus:
-    if away := cluster_unavailable(context, pod.cluster):
-        return replace(_pod_status(pod, (away,), ()), seen=None if away.status == "False" else 0.0)
+async def _probe_pod(context: EnvironmentContext, pod: KubernetesPod) -> ComponentStatus:
+    if unavailable := cluster_unavailable(context, pod.cluster):
+        return replace(_pod_status(pod, (unavailable,), ()), seen=None if unavailable.status == "False" else 0.0)
     try:
-        async with asyncio.timeout(PATIENCE):
+        async with asyncio.timeout(PROBE_TIMEOUT):
             rows = await _replicas(await context.api(pod.cluster)(), context.tenant, pod)
     except (Trouble, OSError, TimeoutError, Unknown) as trouble:
         unknown = ConditionStatus("Ready", "Unknown", "CannotLook", str(trouble) or "the API does not answer")
@@ -138,27 +146,27 @@ async def _replicas(cluster: Cluster, tenant: Tenant, pod: KubernetesPod) -> Seq
 
 
 def _pod_condition(pod: KubernetesPod, instances: Sequence[InstanceStatus]) -> ConditionStatus:
-    wanted = max(1, pod.clamp_replicas(len(instances))) if pod.applications else 0
+    desired = max(1, pod.clamp_replicas(len(instances))) if pod.applications else 0
     ready = sum(instance.ready for instance in instances)
-    if ready == wanted and len(instances) == wanted:
-        return ConditionStatus("Ready", "True", "ReplicasReady", f"{ready} of {wanted} replicas are ready")
-    words = ", ".join(f"{instance.name}: {instance.status}" for instance in instances if not instance.ready)
-    if not words:
+    if ready == desired and len(instances) == desired:
+        return ConditionStatus("Ready", "True", "ReplicasReady", f"{ready} of {desired} replicas are ready")
+    details = ", ".join(f"{instance.name}: {instance.status}" for instance in instances if not instance.ready)
+    if not details:
         # Somebody scaled the workload directly.
-        return ConditionStatus("Ready", "False", "ReplicasDiffer", f"replicas: {ready} running, {wanted} declared")
-    return ConditionStatus("Ready", "False", "ReplicasNotReady", f"{ready} of {wanted} replicas are ready; {words}")
+        return ConditionStatus("Ready", "False", "ReplicasDiffer", f"replicas: {ready} running, {desired} declared")
+    return ConditionStatus("Ready", "False", "ReplicasNotReady", f"{ready} of {desired} replicas are ready; {details}")
 
 
 def _instance(row: PodRow) -> InstanceStatus:
-    words = pod_summary(row)
+    summary = pod_summary(row)
     return InstanceStatus(
         name=row.metadata.name,
-        status=words.status,
+        status=summary.status,
         ready=pod_ready(row),
         node=row.spec.node_name,
-        restarts=words.restarts,
+        restarts=summary.restarts,
         age_seconds=age_seconds(row.metadata),
-        restarted_seconds=None if words.restarted is None else seconds_since(words.restarted),
+        restarted_seconds=None if summary.restarted is None else seconds_since(summary.restarted),
         containers=tuple(container.name for container in row.spec.containers),
         uid=row.metadata.uid,
     )

@@ -1,4 +1,4 @@
-"""Notices changes of an environment, for status displays."""
+"""Watches an environment for changes, for status displays."""
 
 from __future__ import annotations
 
@@ -24,19 +24,21 @@ RETRY_INTERVAL = 4.0
 
 
 def next_wait(before: EnvironmentStatus, status: EnvironmentStatus, wait: float) -> float:
-    """Seconds until the next look: short after one in vain, and ever longer while the same does not hold.
+    """Seconds until the next probe: short after a failed one, and growing while the same conditions fail.
 
     Services recover one by one, mostly without an event.
     """
-    found = _verdicts(status)
-    if status.trouble or "Unknown" in found:
+    statuses = _condition_statuses(status)
+    if status.trouble or "Unknown" in statuses:
         return RETRY_INTERVAL
-    if set(found) <= {"True"}:
+    if set(statuses) <= {"True"}:
         return MAX_INTERVAL
-    return min(max(2 * wait, RETRY_INTERVAL), MAX_INTERVAL) if found == _verdicts(before) else RETRY_INTERVAL
+    return (
+        min(max(2 * wait, RETRY_INTERVAL), MAX_INTERVAL) if statuses == _condition_statuses(before) else RETRY_INTERVAL
+    )
 
 
-def _verdicts(status: EnvironmentStatus) -> list[str]:
+def _condition_statuses(status: EnvironmentStatus) -> list[str]:
     return [condition.status for component in status.components for condition in component.conditions]
 
 
@@ -45,44 +47,46 @@ class StatusWatcher:
 
     def __init__(self, context: EnvironmentContext) -> None:
         self._context = context
-        self._heard = asyncio.Event()
+        self._changed = asyncio.Event()
         self._tasks: dict[tuple[str, str], asyncio.Task[None]] = {}
 
     def notify(self) -> None:
         """Report a change that no watch sees."""
-        self._heard.set()
+        self._changed.set()
 
     async def statuses(
-        self, look: Callable[[], Awaitable[EnvironmentStatus]], stored: Callable[[EnvironmentStatus], EnvironmentStatus]
+        self,
+        probe: Callable[[], Awaitable[EnvironmentStatus]],
+        stored: Callable[[EnvironmentStatus], EnvironmentStatus],
     ) -> AsyncGenerator[EnvironmentStatus, None]:
         """One status at once, then one after each change, until closed.
 
-        A look takes as long as the slowest machine: `stored` gives the look before with what is known without one, as
-        that a run has begun, and is told at once.
+        A probe takes as long as the slowest machine, so the previous status is yielded first if `stored` updates it
+        from the database, for example because a run has begun.
         """
         try:
-            self._heard.clear()
-            status = await look()
+            self._changed.clear()
+            status = await probe()
             wait = next_wait(status, status, 0)
             while True:
                 yield status
                 self._watch()
-                await self._news(wait)
-                self._heard.clear()
-                known = stored(status)
-                if known != status:
-                    yield known
-                before, status = status, await look()
+                await self._wait_for_change(wait)
+                self._changed.clear()
+                from_store = stored(status)
+                if from_store != status:
+                    yield from_store
+                before, status = status, await probe()
                 wait = next_wait(before, status, wait)
         finally:
             for task in self._tasks.values():
                 task.cancel()
             await asyncio.gather(*self._tasks.values(), return_exceptions=True)
 
-    async def _news(self, longest: float) -> None:
+    async def _wait_for_change(self, timeout_seconds: float) -> None:
         try:
-            async with asyncio.timeout(longest):
-                await self._heard.wait()
+            async with asyncio.timeout(timeout_seconds):
+                await self._changed.wait()
         except TimeoutError:
             return
         await asyncio.sleep(DEBOUNCE)
@@ -103,6 +107,6 @@ class StatusWatcher:
         except (Trouble, Unknown):
             # No credentials yet: the cluster is not deployed; the next update tries again.
             return
-        # An API that is away needs a new status, too.
+        # A lost API needs a new status, too.
         async for _ in watch(api, path, AnyRow):
-            self._heard.set()
+            self._changed.set()

@@ -25,7 +25,7 @@ def trash_environment(store: Store, environment: str, reason: Reason) -> Entry:
     entry = None if keys.exists() else trash.latest(origin, reason)
     if entry is None:
         entry = Entry.new(environment, origin, reason)
-        files = _below(KEYS, keys) | _below(SNAPSHOTS, snapshots_of(store, environment))
+        files = _files_with_prefix(KEYS, keys) | _files_with_prefix(SNAPSHOTS, snapshots_of(store, environment))
         files |= {HOSTS: hosts} if hosts.exists() else {}
         trash.add(entry, {**files, ROWS: store.export_environment(environment)})
     discard_directory(keys)
@@ -44,7 +44,9 @@ def trash_cluster(store: Store, environment: str, cluster: str, document: str) -
     entry = None if values else trash.latest(origin, "removed", cluster)
     if entry is None and keys.exists():
         entry = Entry.new(environment, origin, "removed", cluster, **values)
-        files = _below(f"{KEYS}/clusters/{cluster}", keys) | {f"{SNAPSHOTS}/{path.name}": path for path in snapshots}
+        files = _files_with_prefix(f"{KEYS}/clusters/{cluster}", keys) | {
+            f"{SNAPSHOTS}/{path.name}": path for path in snapshots
+        }
         trash.add(entry, {**files, DOCUMENT: document.encode()})
     forget_values(store, environment, cluster)
     for snapshot in snapshots if entry else ():
@@ -62,7 +64,7 @@ def forget_values(store: Store, environment: str, cluster: str) -> None:
 
 
 def restore_hint(entry: Entry) -> str:
-    """The words that tell where the remains are."""
+    """The message that says how to restore a trash entry."""
     return f"its keys and snapshots are in the trash for {DAYS} days: `gondolier trash restore {entry.id}`"
 
 
@@ -71,5 +73,5 @@ def snapshots_of(store: Store, environment: str) -> Path:
     return store.home / "snapshots" / environment
 
 
-def _below(prefix: str, directory: Path) -> dict[str, Path]:
+def _files_with_prefix(prefix: str, directory: Path) -> dict[str, Path]:
     return {f"{prefix}/{name}": path for name, path in files_below(directory).items()}

@@ -1,4 +1,4 @@
-"""Brings entries of the trash back. Files come first and records last, so that a killed attempt can be repeated."""
+"""Restores entries from the trash. Files come first and records last, so that a killed attempt can be repeated."""
 
 from __future__ import annotations
 
@@ -26,18 +26,18 @@ from core.support.errors import Refusal
 
 
 def restore_entry(store: Store, entry: Entry) -> list[str]:
-    """Take an entry out of the trash; returns sentences on what is back and what to do next.
+    """Take an entry out of the trash; returns messages on what was restored and what to do next.
 
     Raises:
         Refusal: its name or its keys are in use; nothing was changed.
     """
     trash = Trash(store.home)
-    sentences = (_cluster if entry.cluster else _environment)(store, entry, trash.directory(entry))
+    messages = (_restore_cluster if entry.cluster else _restore_environment)(store, entry, trash.directory(entry))
     trash.delete(entry)
-    return sentences
+    return messages
 
 
-def _environment(store: Store, entry: Entry, directory: Path) -> list[str]:
+def _restore_environment(store: Store, entry: Entry, directory: Path) -> list[str]:
     name, rows = entry.environment, (directory / ROWS).read_bytes()
     document = read_rows(rows)["environments"][0]["document"]
     clusters = parsed(document, name).clusters() if entry.reason == "destroyed" else ()
@@ -47,14 +47,14 @@ def _environment(store: Store, entry: Entry, directory: Path) -> list[str]:
             fix = f"`gondolier abandon {name}` moves that one to the trash and leaves its machines; then try again"
             raise Refusal(f"environment {name} exists already", fix=fix)
         _refuse_other_keys(keys_directory(store.home, name), directory / KEYS)
-        _put_back(store, name, directory)
+        _restore_files(store, name, directory)
         store.import_environment(rows)
         if entry.reason == "abandoned":
             return [f"environment {name} is back with its keys: `gondolier status {name}` shows how it is"]
         _finish_destruction(store, name)
         store.drafts.save(name, document, store.caller)
-        states = [_order(store, name, cluster, directory) for cluster in clusters]
-    return [f"environment {name} is back with its keys, and its document is your draft", *states, _next(name)]
+        states = [_request_rebuild(store, name, cluster, directory) for cluster in clusters]
+    return [f"environment {name} is back with its keys, and its document is your draft", *states, _deploy_hint(name)]
 
 
 def _finish_destruction(store: Store, environment: str) -> None:
@@ -63,7 +63,7 @@ def _finish_destruction(store: Store, environment: str) -> None:
         store.deployments.end(destruction.id, "succeeded")
 
 
-def _cluster(store: Store, entry: Entry, directory: Path) -> list[str]:
+def _restore_cluster(store: Store, entry: Entry, directory: Path) -> list[str]:
     name, keys = entry.environment, f"clusters/{entry.cluster}"
     with store.transaction():
         store.environments.ensure(name)
@@ -73,56 +73,56 @@ def _cluster(store: Store, entry: Entry, directory: Path) -> list[str]:
             raise Refusal(f"environment {name} has a cluster {entry.cluster} already", fix=fix)
         _refuse_other_keys(keys_directory(store.home, name) / keys, directory / KEYS / keys)
         document = _document_with(store, entry, directory / DOCUMENT)
-        _put_back(store, name, directory)
+        _restore_files(store, name, directory)
         for key, value in entry.values.items():
             store.values.set(name, entry.cluster, key, value)
-        (cluster,) = (found for found in parsed(document, name).clusters() if found.name == entry.cluster)
-        state = _order(store, name, cluster, directory)
+        (cluster,) = (declared for declared in parsed(document, name).clusters() if declared.name == entry.cluster)
+        state = _request_rebuild(store, name, cluster, directory)
         lock.release()
-    return [f"{entry.subject} is back with its keys, and your draft declares it", state, _next(name)]
+    return [f"{entry.subject} is back with its keys, and your draft declares it", state, _deploy_hint(name)]
 
 
 def _document_with(store: Store, entry: Entry, file: Path) -> str:
     """Let the user's draft declare the cluster, and return it; a new one is made from the deployed document."""
     name, text = entry.environment, file.read_text(encoding="utf-8")
     draft = draft_of(store, name)
-    present = draft.document if draft else store.environments.require(name).document
-    declared = parsed(present, name) if present else None
-    if present and declared and any(cluster.name == entry.cluster for cluster in declared.clusters()):
-        text = present
+    current = draft.document if draft else store.environments.require(name).document
+    declared = parsed(current, name) if current else None
+    if current and declared and any(cluster.name == entry.cluster for cluster in declared.clusters()):
+        text = current
     elif text and (merged := _merged(declared, parsed(text, name), entry.cluster)) != parsed(text, name):
         text = dump(merged)
     try:
         parse(text, name)
     except DocumentError as error:
-        what = f"the cluster does not fit into the present document: {error.problems[0]}"
+        message = f"the cluster does not fit into the present document: {error.problems[0]}"
         fix = f"apply a document that declares cluster {entry.cluster}, as {file} did; then try again"
-        raise Refusal(what, where=name, fix=fix) from None
+        raise Refusal(message, where=name, fix=fix) from None
     if draft is None or draft.document != text:
         store.drafts.save(name, text, store.caller, draft.base if draft else None)
     return text
 
 
-def _merged(present: Environment | None, former: Environment, cluster: str) -> Environment:
-    """The present declaration with the former cluster, and with its pods and manifests whose names are free."""
-    kept = present.components if present else ()
-    taken = {part.name for part in kept}
-    inside = {part.name for part in former.manifests(cluster)} | {pod.name for pod in former.pods(cluster)}
-    added = [part for part in former.components if part.name in {cluster, *(inside - taken)}]
-    return (present or former).model_copy(update={"components": (*kept, *added)})
+def _merged(current: Environment | None, former: Environment, cluster: str) -> Environment:
+    """The current declaration with the former cluster, and with its pods and manifests whose names are free."""
+    components = current.components if current else ()
+    used_names = {component.name for component in components}
+    inside = {component.name for component in former.manifests(cluster)} | {pod.name for pod in former.pods(cluster)}
+    added = [component for component in former.components if component.name in {cluster, *(inside - used_names)}]
+    return (current or former).model_copy(update={"components": (*components, *added)})
 
 
-def _refuse_other_keys(directory: Path, kept: Path) -> None:
+def _refuse_other_keys(directory: Path, trashed: Path) -> None:
     """Files that the entry has as well are those of an attempt that was killed."""
-    ours = files_below(kept)
+    trashed_files = files_below(trashed)
     for name, path in files_below(directory).items():
-        if name not in ours or ours[name].read_bytes() != path.read_bytes():
+        if name not in trashed_files or trashed_files[name].read_bytes() != path.read_bytes():
             raise Refusal(
                 "other keys are in the way", where=str(directory), fix="move them away, if nothing needs them"
             )
 
 
-def _put_back(store: Store, environment: str, directory: Path) -> None:
+def _restore_files(store: Store, environment: str, directory: Path) -> None:
     places = {KEYS: keys_directory(store.home, environment), SNAPSHOTS: snapshots_of(store, environment)}
     targets: Mapping[Path, Path] = {
         source: place / name for part, place in places.items() for name, source in files_below(directory / part).items()
@@ -134,8 +134,8 @@ def _put_back(store: Store, environment: str, directory: Path) -> None:
         keep_file((directory / HOSTS).read_bytes(), assignments_file(store.home, environment))
 
 
-def _order(store: Store, environment: str, cluster: KubernetesCluster, directory: Path) -> str:
-    """Let the next deployment start the cluster from its newest snapshot; returns a sentence."""
+def _request_rebuild(store: Store, environment: str, cluster: KubernetesCluster, directory: Path) -> str:
+    """Let the next deployment start the cluster from its newest snapshot; returns a message."""
     snapshots = [path for path in (directory / SNAPSHOTS).glob("*") if cluster_of(path) == cluster.name]
     keyring = Keyring(keys_directory(store.home, environment) / "clusters" / cluster.name)
     first_control_plane = next(machine.name for machine in machines(cluster) if machine.role == "control-plane")
@@ -150,5 +150,5 @@ def _order(store: Store, environment: str, cluster: KubernetesCluster, directory
     return f"cluster {cluster.name} left no usable snapshot: it will start empty, unless you restore a backup"
 
 
-def _next(environment: str) -> str:
+def _deploy_hint(environment: str) -> str:
     return f"`gondolier deploy {environment}` creates the machines"

@@ -11,7 +11,7 @@ import pytest
 
 from core.catalogue import library
 from core.catalogue.classes.host import DockerContainerHost
-from core.environment.docker_hosts.steps import host_site
+from core.environment.docker_hosts.steps import docker_context
 from core.model.schema.container import Application
 from core.simulator.client import Client
 from core.store.store import Store
@@ -52,7 +52,7 @@ async def hosting(lab: Applications) -> AsyncIterator[DockerContainerHost]:
     declared, _, _ = lab.backend.records.document_to_deploy("lab")
     async with lab.backend.records.context(declared) as context:
         await context.observe()
-        yield standalone_host(host_site(context, context.hosts["box"]))
+        yield standalone_host(docker_context(context, context.hosts["box"]))
 
 
 async def test_a_failed_hook_stops_only_its_application_and_reveals_no_secret(

@@ -7,7 +7,7 @@ from contextlib import aclosing
 
 import pytest
 
-from core.environment.docker_hosts.steps import host_site
+from core.environment.docker_hosts.steps import docker_context
 from core.support.errors import NotFound, Refusal
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import application, document, host, port
@@ -92,7 +92,7 @@ async def test_a_missing_container_is_not_restarted_but_deployed(lab: Applicatio
     declared, _, _ = lab.backend.records.document_to_deploy("lab")
     async with lab.backend.records.context(declared) as context:
         await context.observe()
-        async with host_site(context, context.hosts["box"]).engine() as engine:
+        async with docker_context(context, context.hosts["box"]).engine() as engine:
             await engine.remove("two", "two")
     outcome = await lab.act("box", "restart-containers")
     assert not outcome.good

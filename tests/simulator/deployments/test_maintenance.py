@@ -43,7 +43,7 @@ async def lab(home: Path) -> AsyncIterator[OperatedLab]:
 
 async def test_maintenance_renews_saves_and_checks(lab: OperatedLab, monkeypatch: pytest.MonkeyPatch) -> None:
     await make_due(lab, monkeypatch)
-    assert "ends on" in (await lab.condition("CertificatesValid"))[1]
+    assert "expires on" in (await lab.condition("CertificatesValid"))[1]
     for renewing in (True, False):
         report = Lines()
         outcome = await lab.backend.maintenance.maintain("lab", report, Retention(count=1))

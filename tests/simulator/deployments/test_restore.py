@@ -160,7 +160,7 @@ def test_a_lost_quorum_is_recovered_from_the_member_that_is_left(elsewhere: Path
     assert "`gondolier recover lab/alpha`" in told
     assert "`gondolier recover lab/alpha`" in refused
     asked = run(elsewhere, "recover", "lab/alpha", answer="lab")
-    assert "etcd of alpha begins anew with the state of kube-1, revision " in asked
+    assert "etcd of alpha restarts from the state of kube-1, revision " in asked
     assert with_api(elsewhere, prices) == {"apple": "3"}
     asyncio.run(settled(elsewhere))
 

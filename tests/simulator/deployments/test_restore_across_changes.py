@@ -98,7 +98,7 @@ def test_a_deployment_finishes_a_way_back_that_was_interrupted(
     story.run("deploy", "lab")
     assert (story.secrets(), versions(story)) == ({"first"}, {"1.35"})
     story.assert_settled()
-    assert "Kubernetes 1.36 has written it" in story.refused("restore", story.snapshots()[-1], "--yes")
+    assert "Kubernetes 1.36 wrote it" in story.refused("restore", story.snapshots()[-1], "--yes")
 
 
 def test_an_upgrade_that_stopped_is_undone_with_its_snapshot(story: Story) -> None:

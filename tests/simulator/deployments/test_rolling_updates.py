@@ -78,7 +78,7 @@ async def test_a_node_that_does_not_come_back_stops_the_rest_and_is_the_first_of
     assert "kube-3" in outcome.message
     assert changed(report.texts) == [(node, event) for node in NODES[:2] for event in ("restarted", "ready")]
     notes = {node.name: node.note for node in (await lab.component("alpha")).nodes if node.note}
-    assert notes == {"kube-3": "its change has begun: deploy to finish it"}
+    assert notes == {"kube-3": "its update has begun: deploy to finish it"}
     await lab.clear()
     assert (await lab.deploy()).good
     left = ["kube-3", "kube-4", "gateway-1", "gateway-2"]

@@ -89,7 +89,7 @@ async def test_a_cluster_that_gives_no_last_snapshot_comes_back_from_one_under_a
     for machine in await lab.machines():
         await lab.inject("machine-vanished", machine)
     await deploy(lab, CUT)
-    assert any("gives no last snapshot" in text for text in lab.report.texts)
+    assert any("cannot take a last snapshot" in text for text in lab.report.texts)
     await lab.clear()
     lab.backend.trash.restore(lab.backend.trash.entries()[0].id)
     await deploy(lab)

@@ -41,7 +41,7 @@ async def lab(home: Path) -> AsyncIterator[OperatedLab]:
 async def test_a_removal_is_refused_if_etcd_would_not_accept_a_successor(
     lab: OperatedLab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(graph, "_LOOK_PAUSE", 0.05)
+    monkeypatch.setattr(graph, "_RETRY_PAUSE", 0.05)
     for name in ("kube-3", "kube-4"):
         await lab.inject("etcd-member-down", name)
     with pytest.raises(Refusal) as refused:

@@ -33,7 +33,7 @@ async def test_only_databases_with_much_unused_space_are_rewritten() -> None:
     assert await defragment_etcd(world.context) == "etcd's databases: 0.0 MB, nothing to reclaim"
     next(iter(world.cluster.members.values())).unused = 300_000_000
     assert await defragment_etcd(world.context) == "etcd's databases: 0.0 MB; 1 rewritten, 300.0 MB reclaimed"
-    assert Database("", 200 << 20, 150 << 20, leader=False).wasteful is False
+    assert Database("", 200 << 20, 150 << 20, leader=False).is_fragmented is False
 
 
 async def test_no_member_pauses_while_another_one_is_down() -> None:

@@ -139,7 +139,7 @@ ROWS: tuple[Row, ...] = (
         (
             RUNS + "a_database_whose_last_writes_were_cut_is_read_up_to_there",
             RUNS + "a_lost_database_is_made_anew_from_what_is_there",
-            CLUSTER + "identity.py::test_missing_keys_of_a_running_cluster_are_refused",
+            CLUSTER + "node_certificates.py::test_missing_keys_of_a_running_cluster_are_refused",
         ),
         "Keys are what cannot be rebuilt: the README says what to back up.",
     ),

@@ -20,7 +20,7 @@ from tests.simulator.histories.snapshots import missing_keys
 FAILED, REFUSED, NOT_FOUND = 1, 4, 5
 
 _NEWER = "upgrade the cluster first"
-_UNFINISHED = "an exchange of keys is not finished"
+_UNFINISHED = "a key rotation is not finished"
 _EMPTIED = re.compile(r"claim (\S+) starts empty")
 _ACCEPTANCE = re.compile(r"--accept-loss ([\w/.-]*\w)")
 

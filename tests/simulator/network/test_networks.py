@@ -24,7 +24,7 @@ from core.simulator.network.store import Access, AddressesExhausted, Store
 from tests.simulator.conftest import Maker
 from tests.simulator.etcd.machines import prepare, prepare_calico, prepare_flannel
 from tests.unit.cluster.blueprints import blueprint
-from tests.unit.cluster.conftest import head, quiet
+from tests.unit.cluster.conftest import control_plane, quiet
 
 _FOLDER = "/etc/kubernetes/network"
 
@@ -83,7 +83,7 @@ async def test_flannel_works_on_a_prepared_machine(voter: Connection, make: Make
     prepare_flannel(machine, endpoints(machine))
     await machine.units.start("flanneld.service")
     assert any("Failed to check br_netfilter" in line.text for line in machine.journal.lines("flanneld.service"))
-    wish = system_state(blueprint(network="flannel"), head())
+    wish = system_state(blueprint(network="flannel"), control_plane())
     await apply_state(voter, wish, await gather(voter, wish), Artifacts(Path("/nowhere")), quiet)
     await etcdctl(voter, """put /coreos.com/network/config '{"Network": "10.244.0.0/16"}'""")
     await machine.units.restart("flanneld.service")

@@ -126,5 +126,5 @@ async def test_another_machine_of_the_inventory_gets_the_volumes_and_dies(
     declared["provider"]["machines"] = json.loads(owned.document([first]))["provider"]["machines"]
     assert await losses(lab, json.dumps(declared)) == ["box/ledger", "box/log"]
     assert (await lab.deploy()).good, "\n".join(lab.report.texts)
-    assert "volume box/ledger goes on with the copy on box" in "\n".join(lab.report.texts)
+    assert "volume box/ledger falls back to the copy on box" in "\n".join(lab.report.texts)
     assert await in_container(lab, "db", READ) == WRITTEN

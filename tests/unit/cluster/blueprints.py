@@ -9,13 +9,13 @@ from core.cluster.spec.layout import Layout
 from core.cluster.spec.pki import Pki
 from core.machines.artifacts import version_table
 from core.model.schema.cluster import KubernetesCluster
-from tests.unit.cluster.conftest import gateway, head, worker
+from tests.unit.cluster.conftest import control_plane, gateway, worker
 
 
 def blueprint(quirks: Quirks | None = None, **fields: object) -> Blueprint:
     """Cluster alpha on three identical machines; `fields` are added to its spec."""
     cluster = KubernetesCluster.model_validate({"name": "alpha", "version": "1.36"} | fields)
-    nodes = (head(), worker(2), gateway())
+    nodes = (control_plane(), worker(2), gateway())
     return Blueprint(
         cluster=cluster,
         layout=Layout(nodes),

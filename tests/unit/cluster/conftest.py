@@ -47,8 +47,8 @@ def make_context(store: Store, tmp_path: Path) -> MakeContext:
         )
 
         def identity(node: Node) -> MachineRecord:
-            known = store.machines.get("lab", node.name)
-            host_key = (known.host_key if known else None) or "ssh-ed25519 AAAA"
+            record = store.machines.get("lab", node.name)
+            host_key = (record.host_key if record else None) or "ssh-ed25519 AAAA"
             return MachineRecord(
                 "lab", "alpha", node.name, node.role, node.index, address=node.address, host_key=host_key
             )
@@ -74,7 +74,7 @@ def machine_of(node: Node) -> CloudMachine:
     return CloudMachine(node.name, f"lab/{node.name}", "running", node.address)
 
 
-def head() -> Node:
+def control_plane() -> Node:
     return Node("kube-1", "control-plane", 1, "10.0.0.11")
 
 

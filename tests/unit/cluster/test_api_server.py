@@ -15,7 +15,7 @@ from core.cluster.spec.blueprint import Quirks
 from core.cluster.spec.certificates import node_leaves
 from core.model.schema.api_server import Api
 from tests.unit.cluster.blueprints import blueprint
-from tests.unit.cluster.conftest import head
+from tests.unit.cluster.conftest import control_plane
 
 
 def test_a_cluster_without_settings_admits_what_it_admitted_before() -> None:
@@ -28,14 +28,14 @@ def test_plug_ins_are_enabled_and_only_those_with_settings_are_configured() -> N
     limits = {"limits": [{"type": "Server", "qps": 5, "burst": 9}]}
     api = Api(pod_security="restricted", admission={"AlwaysPullImages": {}, "EventRateLimit": limits})
     assert api_flags(api)["enable-admission-plugins"] == "NodeRestriction,AlwaysPullImages,EventRateLimit"
-    found = yaml.safe_load(api_files(api)[-1].content)["plugins"]
-    assert [entry["name"] for entry in found] == ["EventRateLimit", "PodSecurity"]
+    plugins = yaml.safe_load(api_files(api)[-1].content)["plugins"]
+    assert [entry["name"] for entry in plugins] == ["EventRateLimit", "PodSecurity"]
 
 
 def test_every_file_that_a_flag_names_is_written() -> None:
     api = Api(pod_security="baseline")
-    written = {file.path for file in api_files(api)}
-    assert {value for value in api_flags(api).values() if value.startswith("/etc/")} == written
+    paths = {file.path for file in api_files(api)}
+    assert {value for value in api_flags(api).values() if value.startswith("/etc/")} == paths
 
 
 def test_an_issuer_that_changes_restarts_nothing(tmp_path: Path) -> None:
@@ -53,14 +53,14 @@ def test_an_issuer_that_changes_restarts_nothing(tmp_path: Path) -> None:
 )
 def test_further_names_are_in_the_certificate_and_the_first_in_kubeconfigs(names: list[str], server: str) -> None:
     plan = blueprint(api={"names": names})
-    leaf = next(leaf for leaf in node_leaves(plan, head()) if leaf.file == "apiserver")
+    leaf = next(leaf for leaf in node_leaves(plan, control_plane()) if leaf.file == "apiserver")
     assert set(plan.cluster.api.names) <= set(leaf.names)
     assert declared_api_url(plan.cluster) == server
 
 
 def test_systemd_reads_a_value_as_it_was_written() -> None:
-    (word,) = unit_arguments({"name": '50% of $HOME "and" \\ more'})
-    assert shlex.split(word.replace("%%", "%").replace("$$", "$")) == ['--name=50% of $HOME "and" \\ more']
+    (argument,) = unit_arguments({"name": '50% of $HOME "and" \\ more'})
+    assert shlex.split(argument.replace("%%", "%").replace("$$", "$")) == ['--name=50% of $HOME "and" \\ more']
 
 
 def test_flags_of_the_document_replace_defaults_and_gates_reach_every_daemon() -> None:
@@ -69,5 +69,5 @@ def test_flags_of_the_document_replace_defaults_and_gates_reach_every_daemon() -
     flags = control_plane_flags(plan.cluster)
     assert flags["kube-apiserver"]["audit-log-maxage"] == "365"
     assert flags["kube-scheduler"] == {"feature-gates": "AllBeta=true", "v": "4"}
-    settings = kubelet_configuration(plan, head(), Quirks())
+    settings = kubelet_configuration(plan, control_plane(), Quirks())
     assert (settings["maxPods"], settings["featureGates"]) == (200, {"AllBeta": True})

@@ -90,12 +90,12 @@ async def servers(tmp_path: Path) -> AsyncIterator[tuple[dict[str, ApiServer], C
     port = free_port()
     text = render("balancer.cfg.j2", folder=tmp_path, bind="127.0.0.1", port=port, servers=HOSTS)
     (tmp_path / "haproxy.cfg").write_bytes(text)
-    found = {name: ApiServer() for name in HOSTS}
+    api_servers = {name: ApiServer() for name in HOSTS}
     tls = _context(pki, ssl.PROTOCOL_TLS_SERVER, "server")
-    listening = [await server.start(name, port, tls) for name, server in found.items()]
+    listening = [await server.start(name, port, tls) for name, server in api_servers.items()]
     process = await asyncio.create_subprocess_exec("haproxy", "-db", "-f", str(tmp_path / "haproxy.cfg"))
     try:
-        yield found, Client(port, _context(pki, ssl.PROTOCOL_TLS_CLIENT, "client"))
+        yield api_servers, Client(port, _context(pki, ssl.PROTOCOL_TLS_CLIENT, "client"))
     finally:
         process.kill()
         await process.wait()
@@ -104,10 +104,10 @@ async def servers(tmp_path: Path) -> AsyncIterator[tuple[dict[str, ApiServer], C
 
 
 async def test_connections_leave_a_server_that_is_not_ready(servers: tuple[dict[str, ApiServer], Client]) -> None:
-    known, client = servers
+    api_servers, client = servers
     async with asyncio.timeout(60):
         first, reader, writer = await client.connect()
-        known[first].ready = False
+        api_servers[first].ready = False
         await until_ended(reader)
         writer.close()
         # On a busy machine the others may miss a check, too.
@@ -116,10 +116,10 @@ async def test_connections_leave_a_server_that_is_not_ready(servers: tuple[dict[
 
 
 async def test_if_no_server_is_ready_one_is_asked_all_the_same(servers: tuple[dict[str, ApiServer], Client]) -> None:
-    known, client = servers
+    api_servers, client = servers
     async with asyncio.timeout(60):
         _, reader, writer = await client.connect()
-        for server in known.values():
+        for server in api_servers.values():
             server.ready = False
         await until_ended(reader)
         writer.close()

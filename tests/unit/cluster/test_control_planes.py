@@ -14,27 +14,27 @@ from core.cluster.spec.layout import Layout, Node
 from core.cluster.spec.membership import Member
 from core.engine.step import Graph, Step
 from tests.unit.cluster.blueprints import blueprint
-from tests.unit.cluster.conftest import MakeContext, gateway, head, worker
+from tests.unit.cluster.conftest import MakeContext, control_plane, gateway, worker
 
 GIB = 2**30
 
 
-def other(number: int) -> Node:
+def extra_control_plane(number: int) -> Node:
     return Node(f"control-{number}", "control-plane", number, f"10.0.0.{40 + number}")
 
 
 def three() -> Blueprint:
-    found = blueprint()
-    nodes = (head(), other(2), other(3), worker(2), gateway())
+    base = blueprint()
+    nodes = (control_plane(), extra_control_plane(2), extra_control_plane(3), worker(2), gateway())
     quirks = {node.name: Quirks(processors=2, memory=4 * GIB) for node in nodes}
     addresses = {node.name: node.address or "" for node in nodes}
-    return replace(found, layout=Layout(nodes), addresses=addresses, quirks=quirks)
+    return replace(base, layout=Layout(nodes), addresses=addresses, quirks=quirks)
 
 
 def test_one_api_server_is_asked_directly_and_several_through_a_balancer() -> None:
-    assert {blueprint().server(node) for node in (head(), worker(2), gateway())} == {"https://10.0.0.11:6443"}
+    assert {blueprint().server(node) for node in (control_plane(), worker(2), gateway())} == {"https://10.0.0.11:6443"}
     assert three().server(worker(2)) == "https://127.0.0.1:6443"
-    assert three().server(other(2)) == "https://10.0.0.42:6443"
+    assert three().server(extra_control_plane(2)) == "https://10.0.0.42:6443"
 
 
 def test_the_network_may_ask_every_control_planes_etcd() -> None:
@@ -42,7 +42,10 @@ def test_the_network_may_ask_every_control_planes_etcd() -> None:
 
 
 def test_stored_keys_of_the_first_api_server_stay() -> None:
-    assert [api_certificate(node) for node in (head(), other(2))] == ["apiserver", "apiserver-control-2"]
+    assert [api_certificate(node) for node in (control_plane(), extra_control_plane(2))] == [
+        "apiserver",
+        "apiserver-control-2",
+    ]
 
 
 @pytest.mark.parametrize(
@@ -60,37 +63,37 @@ def test_a_node_that_gave_pods_everything_goes_on_doing_so() -> None:
 
 
 def graph(context: object, *members: Node) -> dict[str, Step]:
-    known = [Member(f"id-{node.name}", node.name, f"https://{node.address}:2380") for node in members]
-    steps = Graph.of(cluster_steps(context, lambda node: None, known)).steps  # type: ignore[arg-type, return-value]
+    etcd_members = [Member(f"id-{node.name}", node.name, f"https://{node.address}:2380") for node in members]
+    steps = Graph.of(cluster_steps(context, lambda node: None, etcd_members)).steps  # type: ignore[arg-type, return-value]
     return {step.id: step for step in steps}
 
 
-def needs(found: dict[str, Step], step: str) -> set[str]:
+def needs(steps: dict[str, Step], step: str) -> set[str]:
     """All steps that must succeed before a step."""
-    own = set(found[step].requires)
-    return own.union(*(needs(found, need) for need in own))
+    direct = set(steps[step].requires)
+    return direct.union(*(needs(steps, need) for need in direct))
 
 
 def test_a_dead_control_plane_holds_up_no_other(make_context: MakeContext) -> None:
-    planes = [head(), other(2), other(3)]
+    planes = [control_plane(), extra_control_plane(2), extra_control_plane(3)]
     context = make_context([*planes, worker(2)])
     context.boot_ids = {"control-2": "b", "control-3": "c", "kube-2": "d"}
-    found = graph(context, *planes)
+    steps = graph(context, *planes)
     for step in ("alpha/kube-2/ready", "alpha/control-3/ready", "alpha/dns", "alpha/calico"):
-        assert not any(need.startswith("alpha/kube-1/") for need in needs(found, step)), step
+        assert not any(need.startswith("alpha/kube-1/") for need in needs(steps, step)), step
 
 
-def test_a_control_plane_leaves_after_all_others_have_turned_away_from_it(make_context: MakeContext) -> None:
-    context = make_context([other(2), worker(2), worker(3)], [head()])
-    found = graph(context, head(), worker(2), worker(3))
-    before = needs(found, "alpha/kube-1/etcd-leave")
+def test_a_control_plane_leaves_after_all_others_have_stopped_using_it(make_context: MakeContext) -> None:
+    context = make_context([extra_control_plane(2), worker(2), worker(3)], [control_plane()])
+    steps = graph(context, control_plane(), worker(2), worker(3))
+    before = needs(steps, "alpha/kube-1/etcd-leave")
     assert {"alpha/kube-1/stop-api", "alpha/kube-2/network", "alpha/control-2/control-plane"} <= before
-    assert "alpha/kube-1/stop-controllers" in found["alpha/control-2/control-plane"].after
+    assert "alpha/kube-1/stop-controllers" in steps["alpha/control-2/control-plane"].after
 
 
 def test_calicos_controllers_start_beside_a_new_network_and_follow_a_running_one(make_context: MakeContext) -> None:
-    context = make_context([head(), worker(2), worker(3)])
+    context = make_context([control_plane(), worker(2), worker(3)])
     new = {step.id: step for step in cluster_steps(context, lambda node: None, None)}  # type: ignore[arg-type, return-value]
     assert not any(need.endswith("/network") for need in needs(new, "alpha/calico"))
     assert "alpha/calico-settings" in needs(new, "alpha/kube-1/network")
-    assert "alpha/kube-1/network" in needs(graph(context, head(), worker(2), worker(3)), "alpha/calico")
+    assert "alpha/kube-1/network" in needs(graph(context, control_plane(), worker(2), worker(3)), "alpha/calico")

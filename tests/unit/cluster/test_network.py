@@ -8,22 +8,22 @@ from core.cluster.daemons.network import network_state
 from core.cluster.nodes.certificates import certificates_step, pki_step
 from core.cluster.spec.blueprint import Blueprint, Quirks
 from core.machines.artifacts import version_table
-from tests.unit.cluster.conftest import MakeContext, head, quiet
+from tests.unit.cluster.conftest import MakeContext, control_plane, quiet
 
 
 @pytest.fixture
 async def keyed(make_context: MakeContext) -> Blueprint:
     """A blueprint with all keys of its only machine."""
-    context = make_context([head()])
+    context = make_context([control_plane()])
     await pki_step(context).apply([], quiet)
-    await certificates_step(context, head()).apply([], quiet)
+    await certificates_step(context, control_plane()).apply([], quiet)
     context.blueprint.versions = version_table().versions("1.36")
     return context.blueprint
 
 
 async def test_networkmanager_ignores_calicos_interfaces(keyed: Blueprint) -> None:
     keyed.quirks["kube-1"] = Quirks(network_manager=True)
-    state = network_state(keyed, head())
+    state = network_state(keyed, control_plane())
     (file,) = (file for file in state.files if "NetworkManager" in file.path)
     (unit,) = (unit for unit in state.units if unit.name == "NetworkManager.service")
     assert b"unmanaged-devices+=interface-name:cali*;interface-name:vxlan.calico" in file.content
@@ -32,6 +32,6 @@ async def test_networkmanager_ignores_calicos_interfaces(keyed: Blueprint) -> No
 
 async def test_without_networkmanager_it_is_not_configured(keyed: Blueprint) -> None:
     keyed.quirks["kube-1"] = Quirks()
-    state = network_state(keyed, head())
-    assert not any("NetworkManager" in one.path for one in state.files)
-    assert not any("NetworkManager" in one.name for one in state.units)
+    state = network_state(keyed, control_plane())
+    assert not any("NetworkManager" in file.path for file in state.files)
+    assert not any("NetworkManager" in unit.name for unit in state.units)

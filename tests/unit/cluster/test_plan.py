@@ -12,9 +12,9 @@ from core.cluster.plan.graph import cluster_steps
 from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member
 from core.engine.step import Graph, Step
-from tests.unit.cluster.conftest import MakeContext, gateway, head, worker
+from tests.unit.cluster.conftest import MakeContext, control_plane, gateway, worker
 
-SMALL = [head(), worker(2), worker(3), gateway()]
+SMALL = [control_plane(), worker(2), worker(3), gateway()]
 
 
 def member(node: Node, *, learner: bool = False, started: bool = True) -> Member:
@@ -26,10 +26,10 @@ def steps(context: ClusterContext, members: Sequence[Member] | None) -> dict[str
     return {step.id: step for step in graph.steps}
 
 
-def before(found: dict[str, Step], step: str) -> set[str]:
+def before(graph: dict[str, Step], step: str) -> set[str]:
     """All steps that are done before a step."""
-    needs = set(found[step].requires)
-    return needs.union(*(before(found, need) for need in needs))
+    needs = set(graph[step].requires)
+    return needs.union(*(before(graph, need) for need in needs))
 
 
 @pytest.mark.parametrize("order", list(itertools.permutations(range(2, 6))))
@@ -37,66 +37,66 @@ def before(found: dict[str, Step], step: str) -> set[str]:
 def test_two_voters_can_leave_in_any_order_of_etcds_list(
     make_context: MakeContext, order: tuple[int, ...], lost: list[str]
 ) -> None:
-    context = make_context([head(), worker(2), worker(3)], [worker(5), worker(4)], lost=lost)
-    found = steps(context, [member(head()), *(member(worker(number)) for number in order)])
+    context = make_context([control_plane(), worker(2), worker(3)], [worker(5), worker(4)], lost=lost)
+    graph = steps(context, [member(control_plane()), *(member(worker(number)) for number in order)])
     for name in ("kube-4", "kube-5"):
-        assert f"alpha/{name}/etcd-leave" in before(found, f"alpha/{name}/delete-node")
-        assert (f"alpha/{name}/drain" in before(found, f"alpha/{name}/etcd-leave")) == (name not in lost)
+        assert f"alpha/{name}/etcd-leave" in before(graph, f"alpha/{name}/delete-node")
+        assert (f"alpha/{name}/drain" in before(graph, f"alpha/{name}/etcd-leave")) == (name not in lost)
 
 
 def test_existing_voters_are_changed_one_after_another(make_context: MakeContext) -> None:
-    found = steps(make_context(SMALL), [member(node) for node in SMALL[:3]])
-    assert "alpha/kube-1/etcd" in before(found, "alpha/kube-2/etcd")
-    assert "alpha/kube-2/etcd" in before(found, "alpha/kube-3/etcd")
+    graph = steps(make_context(SMALL), [member(node) for node in SMALL[:3]])
+    assert "alpha/kube-1/etcd" in before(graph, "alpha/kube-2/etcd")
+    assert "alpha/kube-2/etcd" in before(graph, "alpha/kube-3/etcd")
 
 
 def test_a_bootstrap_starts_all_voters_at_once(make_context: MakeContext) -> None:
-    found = steps(make_context(SMALL), None)
-    assert "alpha/kube-1/etcd" not in before(found, "alpha/kube-2/etcd")
+    graph = steps(make_context(SMALL), None)
+    assert "alpha/kube-1/etcd" not in before(graph, "alpha/kube-2/etcd")
 
 
 def test_a_stray_learner_is_removed_before_another_one_joins(make_context: MakeContext) -> None:
-    context = make_context([head(), worker(2), worker(3), worker(4), worker(5), gateway()])
+    context = make_context([control_plane(), worker(2), worker(3), worker(4), worker(5), gateway()])
     stray = member(gateway(), learner=True, started=False)
-    found = steps(context, [*(member(node) for node in SMALL[:3]), stray])
-    assert "alpha/etcd-strays" in before(found, "alpha/kube-4/etcd")
+    graph = steps(context, [*(member(node) for node in SMALL[:3]), stray])
+    assert "alpha/etcd-strays" in before(graph, "alpha/kube-4/etcd")
 
 
 def test_an_intended_voter_is_not_a_stray_learner(make_context: MakeContext) -> None:
-    context = make_context([head(), worker(2), worker(3)])
-    found = steps(context, [member(head()), member(worker(2)), member(worker(3), learner=True, started=False)])
-    assert "alpha/etcd-strays" not in found
+    context = make_context([control_plane(), worker(2), worker(3)])
+    graph = steps(context, [member(control_plane()), member(worker(2)), member(worker(3), learner=True, started=False)])
+    assert "alpha/etcd-strays" not in graph
 
 
 def test_without_an_answer_from_etcd_members_leave_before_losing_data(make_context: MakeContext) -> None:
-    found = steps(make_context(SMALL, [worker(4)]), ())
-    assert "alpha/gateway-1/etcd-leave" in before(found, "alpha/gateway-1/etcd")
-    assert "alpha/kube-4/etcd-leave" in before(found, "alpha/kube-4/delete")
+    graph = steps(make_context(SMALL, [worker(4)]), ())
+    assert "alpha/gateway-1/etcd-leave" in before(graph, "alpha/gateway-1/etcd")
+    assert "alpha/kube-4/etcd-leave" in before(graph, "alpha/kube-4/delete")
 
 
 def test_etcds_bootstrap_waits_for_the_addresses_of_all_voters(make_context: MakeContext) -> None:
-    found = steps(make_context(SMALL), None)
-    assert {f"alpha/kube-{number}/create" for number in (1, 2, 3)} <= before(found, "alpha/kube-1/etcd")
-    assert "alpha/gateway-1/create" not in before(found, "alpha/kube-1/etcd")
+    graph = steps(make_context(SMALL), None)
+    assert {f"alpha/kube-{number}/create" for number in (1, 2, 3)} <= before(graph, "alpha/kube-1/etcd")
+    assert "alpha/gateway-1/create" not in before(graph, "alpha/kube-1/etcd")
 
 
 def test_a_stopped_voter_is_not_lost(make_context: MakeContext) -> None:
-    context = make_context([head(), worker(2), worker(3)], lost=["kube-3"])
-    members = [member(head()), member(worker(2)), member(worker(3))]
+    context = make_context([control_plane(), worker(2), worker(3)], lost=["kube-3"])
+    members = [member(control_plane()), member(worker(2)), member(worker(3))]
     assert "alpha/kube-3/etcd-leave" in steps(context, members)
-    context = make_context([head(), worker(2), worker(3)])
+    context = make_context([control_plane(), worker(2), worker(3)])
     object.__setattr__(context.machines["kube-3"], "status", "stopped")
     assert "alpha/kube-3/etcd-leave" not in steps(context, members)
 
 
 def test_options_are_stored_before_they_are_used(make_context: MakeContext) -> None:
-    found = steps(make_context(SMALL), None)
+    graph = steps(make_context(SMALL), None)
     for step in ("alpha/kube-1/control-plane", "alpha/kube-2/network"):
-        assert "alpha/options" in before(found, step)
+        assert "alpha/options" in before(graph, step)
 
 
 @pytest.mark.parametrize("members", [None, [member(node) for node in SMALL[:3]]])
 def test_a_machines_network_starts_after_its_kubelet(make_context: MakeContext, members: list[Member] | None) -> None:
-    found = steps(make_context(SMALL), members)
+    graph = steps(make_context(SMALL), members)
     for node in SMALL:
-        assert f"alpha/{node.name}/kubelet" in before(found, f"alpha/{node.name}/network")
+        assert f"alpha/{node.name}/kubelet" in before(graph, f"alpha/{node.name}/network")

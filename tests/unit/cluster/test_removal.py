@@ -10,7 +10,7 @@ import pytest
 from core.cluster.nodes.removal import drain_step, release_machine_step
 from core.kube.client.api import Cluster
 from core.support.errors import Refusal
-from tests.unit.cluster.conftest import MakeContext, head, quiet, worker
+from tests.unit.cluster.conftest import MakeContext, control_plane, quiet, worker
 from tests.unit.kube.conftest import serving
 from tests.unit.kube.fake_api import FakeApi
 from tests.unit.kube.samples import PODS, pod
@@ -26,7 +26,7 @@ async def test_a_plan_lists_data_lost_with_a_machine(make_context: MakeContext) 
         async def opened() -> Cluster:
             return cluster
 
-        context = replace(make_context([head()], [worker(2)]), api=opened)
+        context = replace(make_context([control_plane()], [worker(2)]), api=opened)
         changes = await drain_step(context, worker(2), []).probe()
         assert [change.subject for change in changes] == [
             "node kube-2",
@@ -45,7 +45,7 @@ async def test_a_plan_refuses_to_lose_a_pod_without_controller(make_context: Mak
         async def opened() -> Cluster:
             return cluster
 
-        context = replace(make_context([head()], [worker(2)]), api=opened)
+        context = replace(make_context([control_plane()], [worker(2)]), api=opened)
         with pytest.raises(Refusal, match=r"no controller would recreate .*default/alone"):
             await drain_step(context, worker(2), []).probe()
 
@@ -66,17 +66,17 @@ class Keeper:
     async def delete(self, *_: object) -> None: ...
 
 
-@pytest.mark.parametrize(("owner", "retired"), [("", ["kube-2"]), ("cluster beta", [])])
-async def test_a_machine_with_a_new_owner_is_not_retired(
-    make_context: MakeContext, monkeypatch: pytest.MonkeyPatch, owner: str, retired: list[str]
+@pytest.mark.parametrize(("owner", "expected"), [("", ["kube-2"]), ("cluster beta", [])])
+async def test_a_machine_with_a_new_owner_is_not_cleaned_up(
+    make_context: MakeContext, monkeypatch: pytest.MonkeyPatch, owner: str, expected: list[str]
 ) -> None:
-    found: list[str] = []
+    cleaned: list[str] = []
 
-    async def retire(_: object, environment: str, name: str, report: object) -> None:
-        found.append(name)
+    async def clean_up(_: object, environment: str, name: str, report: object) -> None:
+        cleaned.append(name)
 
-    monkeypatch.setattr("core.cluster.nodes.removal.retire", retire)
+    monkeypatch.setattr("core.cluster.nodes.removal.clean_up_machine", clean_up)
     keeper: Any = Keeper(owner)
-    context = replace(make_context([head()], [worker(2)], cloud=keeper), connections=keeper, ownership=keeper)
+    context = replace(make_context([control_plane()], [worker(2)], cloud=keeper), connections=keeper, ownership=keeper)
     await release_machine_step(context, worker(2), []).apply([], quiet)
-    assert found == retired
+    assert cleaned == expected

@@ -1,4 +1,4 @@
-"""Which nodes of a running cluster are changed when, and whose pods have to leave for it."""
+"""The order in which a running cluster's nodes are updated, and which updates need a drain."""
 
 from __future__ import annotations
 
@@ -11,17 +11,18 @@ from core.cluster.spec.layout import Node
 from core.cluster.updates.node_update import needs_drain
 from core.cluster.updates.rolling import RESTARTING, NodeState, UpdateOrder, batch_nodes
 from core.engine.step import Change, Graph
-from tests.unit.cluster.conftest import MakeContext, gateway, head, worker
+from tests.unit.cluster.conftest import MakeContext, control_plane, gateway, worker
 
 OTHER = Node("gateway-2", "gateway", 2, "10.0.0.31")
-NODES = [head(), *map(worker, range(2, 7)), gateway(), OTHER]
+NODES = [control_plane(), *map(worker, range(2, 7)), gateway(), OTHER]
 
 
-def batches(most: int, **others: NodeState) -> Sequence[Sequence[str]]:
-    standings: dict[str, NodeState] = {node.name: "serving" for node in NODES}
-    standings |= {name.replace("_", "-"): standing for name, standing in others.items()}
+def batches(max_unavailable: int, **others: NodeState) -> Sequence[Sequence[str]]:
+    states: dict[str, NodeState] = {node.name: "serving" for node in NODES}
+    states |= {name.replace("_", "-"): state for name, state in others.items()}
     return [
-        " ".join(name.removeprefix("kube-") for name in batch) for batch in batch_nodes(NODES, standings, most).batches
+        " ".join(name.removeprefix("kube-") for name in batch)
+        for batch in batch_nodes(NODES, states, max_unavailable).batches
     ]
 
 
@@ -48,9 +49,12 @@ def test_new_nodes_join_at_once() -> None:
 
 
 def test_api_servers_are_changed_one_after_another_and_kubelets_after_all(make_context: MakeContext) -> None:
-    planes = [head(), *(Node(f"control-{number}", "control-plane", number, f"10.0.0.4{number}") for number in (2, 3))]
-    line = UpdateOrder.of([["control-2"], ["kube-1"], ["control-3"], ["kube-2"]])
-    graph = Graph.of(cluster_steps(make_context([*planes, worker(2)]), lambda node: None, None, line))  # type: ignore[arg-type, return-value]
+    planes = [
+        control_plane(),
+        *(Node(f"control-{number}", "control-plane", number, f"10.0.0.4{number}") for number in (2, 3)),
+    ]
+    order = UpdateOrder.of([["control-2"], ["kube-1"], ["control-3"], ["kube-2"]])
+    graph = Graph.of(cluster_steps(make_context([*planes, worker(2)]), lambda node: None, None, order))  # type: ignore[arg-type, return-value]
     steps = {step.id: step for step in graph.steps}
     servers = [f"alpha/{name}/control-plane" for name in ("kube-1", "control-2", "control-3")]
     assert [steps[server].behind for server in servers] == [frozenset(), {servers[0]}, {servers[1]}]
@@ -58,15 +62,15 @@ def test_api_servers_are_changed_one_after_another_and_kubelets_after_all(make_c
 
 
 def test_everything_that_restarts_a_daemon_waits_for_the_batch_before(make_context: MakeContext) -> None:
-    context = make_context([head(), worker(2), worker(3), gateway()])
-    line = UpdateOrder.of([["kube-1"], ["kube-2"], ["gateway-1"]])
-    graph = Graph.of(cluster_steps(context, lambda node: None, None, line))  # type: ignore[arg-type, return-value]
+    context = make_context([control_plane(), worker(2), worker(3), gateway()])
+    order = UpdateOrder.of([["kube-1"], ["kube-2"], ["gateway-1"]])
+    graph = Graph.of(cluster_steps(context, lambda node: None, None, order))  # type: ignore[arg-type, return-value]
     steps = {step.id: step for step in graph.steps}
     for name, ahead in (("kube-2", "kube-1"), ("gateway-1", "kube-2")):
-        own = [steps[f"alpha/{name}/{phase}"] for phase in RESTARTING if f"alpha/{name}/{phase}" in steps]
-        assert {step.behind for step in own} == {frozenset({f"alpha/{ahead}/ready"})}
-        assert all(f"alpha/{name}/turn" in step.requires for step in own)
-        assert {step.id for step in own} <= steps[f"alpha/{name}/ready"].requires
+        restarting = [steps[f"alpha/{name}/{phase}"] for phase in RESTARTING if f"alpha/{name}/{phase}" in steps]
+        assert {step.behind for step in restarting} == {frozenset({f"alpha/{ahead}/ready"})}
+        assert all(f"alpha/{name}/turn" in step.requires for step in restarting)
+        assert {step.id for step in restarting} <= steps[f"alpha/{name}/ready"].requires
     assert "alpha/kube-3/turn" not in steps
     assert not steps["alpha/kube-3/kubelet"].behind
 

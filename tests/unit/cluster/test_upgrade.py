@@ -18,9 +18,12 @@ from core.cluster.updates.upgrade import with_upgrade
 from core.engine.step import Graph
 from core.machines.artifacts import version_table
 from core.support.errors import Refusal
-from tests.unit.cluster.conftest import MakeContext, gateway, head, worker
+from tests.unit.cluster.conftest import MakeContext, control_plane, gateway, worker
 
-PLANES = [head(), *(Node(f"control-{number}", "control-plane", number, f"10.0.0.4{number}") for number in (2, 3))]
+PLANES = [
+    control_plane(),
+    *(Node(f"control-{number}", "control-plane", number, f"10.0.0.4{number}") for number in (2, 3)),
+]
 
 
 class Api:
@@ -58,8 +61,8 @@ async def test_nothing_goes_back_to_what_the_table_says(make_context: MakeContex
         "etcd": "3.6.99",
         "coredns": "1.99.0",
     }
-    wanted = context.blueprint.versions
-    assert (wanted["kubernetes"], wanted["etcd"], wanted["coredns"]) == ("1.36.9", "3.6.99", "1.99.0")
+    desired = context.blueprint.versions
+    assert (desired["kubernetes"], desired["etcd"], desired["coredns"]) == ("1.36.9", "3.6.99", "1.99.0")
 
 
 async def test_a_cluster_that_is_newer_than_its_document_is_refused(make_context: MakeContext) -> None:
@@ -69,8 +72,8 @@ async def test_a_cluster_that_is_newer_than_its_document_is_refused(make_context
 
 def test_all_software_is_changed_after_the_preparation(make_context: MakeContext) -> None:
     context = deployed(make_context, "1.35.12")
-    line = UpdateOrder.of([["kube-1"], ["control-2"], ["control-3"], ["kube-2"], ["gateway-1"]])
-    steps = cluster_steps(context, lambda node: None, [], line)  # type: ignore[arg-type, return-value]
+    order = UpdateOrder.of([["kube-1"], ["control-2"], ["control-3"], ["kube-2"], ["gateway-1"]])
+    steps = cluster_steps(context, lambda node: None, [], order)  # type: ignore[arg-type, return-value]
     assert with_upgrade(context, {}, steps) == steps
     needs: dict[str, set[str]] = {}
     for step in Graph.of(with_upgrade(context, {"kubernetes": "1.35.12"}, steps)).steps:
@@ -80,14 +83,14 @@ def test_all_software_is_changed_after_the_preparation(make_context: MakeContext
 
 
 def test_what_is_removed_on_the_way_is_listed(make_context: MakeContext) -> None:
-    context = make_context([head()])
+    context = make_context([control_plane()])
     context.blueprint.versions = version_table().versions("1.36")
 
     class Known:
         table = version_table()
 
     context.artifacts = Known()  # type: ignore[assignment]
-    found = removal_notes(context, {"kubernetes": "1.35.12"})
-    assert len(found) == len(version_table().removals["1.36"])
-    assert found[0].startswith("Kubernetes 1.36 ends volumes of type gitRepo")
+    notes = removal_notes(context, {"kubernetes": "1.35.12"})
+    assert len(notes) == len(version_table().removals["1.36"])
+    assert notes[0].startswith("Kubernetes 1.36 removes volumes of type gitRepo")
     assert removal_notes(context, {"kubernetes": "1.36.1"}) == []

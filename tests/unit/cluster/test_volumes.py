@@ -91,17 +91,19 @@ def test_only_our_directories_are_moved(directory: str) -> None:
 )
 def test_a_node_suits_if_the_pod_could_run_there(fields: Object, neighbour: Object, suitable: list[str]) -> None:
     """The neighbour is pending, and will run where its own volume is."""
-    places = Placement(NODES, [pod("ledger", **fields), pod("other", **neighbour)], [], [LEDGER, volume("other", "n1")])
-    assert [name for name in NODES if places.suits(LEDGER, name)] == suitable
+    placement = Placement(
+        NODES, [pod("ledger", **fields), pod("other", **neighbour)], [], [LEDGER, volume("other", "n1")]
+    )
+    assert [name for name in NODES if placement.suits(LEDGER, name)] == suitable
 
 
 def test_a_volume_follows_those_that_share_a_pod_with_it() -> None:
     volumes = [LEDGER, volume("log", "old"), volume("index", "n2"), volume("alone", "old")]
-    places = Placement(NODES, [pod("ledger", "log"), pod("log", "index")], [], volumes)
-    assert [member.name for member in places.together(LEDGER)] == ["ledger", "log", "index"]
-    assert places.ranked(LEDGER, NODES, NODES)[0] == "n2"
-    assert [member.name for member in places.strays(LEDGER, NODES)] == ["ledger", "log"]
-    assert places.ranked(volumes[-1], NODES, NODES)[0] == "n1"
+    placement = Placement(NODES, [pod("ledger", "log"), pod("log", "index")], [], volumes)
+    assert [member.name for member in placement.colocated(LEDGER)] == ["ledger", "log", "index"]
+    assert placement.ranked(LEDGER, NODES, NODES)[0] == "n2"
+    assert [member.name for member in placement.strays(LEDGER, NODES)] == ["ledger", "log"]
+    assert placement.ranked(volumes[-1], NODES, NODES)[0] == "n1"
 
 
 def test_the_reminder_of_a_loss_ends() -> None:

@@ -17,7 +17,7 @@ from core.cluster.spec.membership import Member, all_voters_started
 from core.store.store import Store
 from core.support.errors import Refusal, Transient
 from core.support.programs import Completed
-from tests.unit.cluster.conftest import MakeContext, head, quiet, worker
+from tests.unit.cluster.conftest import MakeContext, control_plane, quiet, worker
 
 
 class Machine:
@@ -28,8 +28,8 @@ class Machine:
         self.answers = answers
 
     async def run(self, command: str, **_: Any) -> Completed:
-        for words, answer in self.answers.items():
-            if words in command:
+        for fragment, answer in self.answers.items():
+            if fragment in command:
                 return Completed(0, answer, "")
         return Completed(1, "", "no such thing")
 
@@ -57,7 +57,7 @@ def connect(context: ClusterContext, machines: Machines) -> ClusterContext:
 
 async def test_etcd_counts_as_started_before_it_stores_data(make_context: MakeContext, store: Store) -> None:
     answers = {"member list": "", "user list": "{}", "role list": "{}", "auth status": "{}"}
-    context = connect(make_context([head()]), Machines(kube_1=answers))
+    context = connect(make_context([control_plane()]), Machines(kube_1=answers))
     with pytest.raises(Transient):
         # The first changing command fails, as if the run were killed there.
         await access_control_step(context, []).apply([], quiet)
@@ -72,17 +72,17 @@ def test_an_unstarted_learner_does_not_count_against_the_bootstrap() -> None:
 
 
 async def test_a_lost_control_plane_uses_a_voter_that_answers(make_context: MakeContext, store: Store) -> None:
-    nodes = [head(), worker(2), worker(3)]
+    nodes = [control_plane(), worker(2), worker(3)]
     machines = Machines(kube_3={"member list": listing(*nodes)})
     store.values.set("lab", "alpha", ETCD_ROSTER, ["kube-1", "kube-2", "gone-since"])
     context = connect(make_context(nodes), machines)
-    asked = await context.voter(exclude="kube-1")
-    assert asked.name == "kube-3"
+    voter = await context.voter(exclude="kube-1")
+    assert voter.name == "kube-3"
 
 
 async def test_any_running_voter_can_answer(make_context: MakeContext, store: Store) -> None:
     """The original voters were replaced, and the first of the new ones does not answer."""
-    nodes = [head(), worker(4), worker(5)]
+    nodes = [control_plane(), worker(4), worker(5)]
     store.values.set("lab", "alpha", ETCD_ROSTER, ["kube-1", "kube-2", "kube-3"])
     context = connect(make_context(nodes), Machines(kube_5={"member list": listing(*nodes)}))
     assert {member.name for member in await context.ask_voter(list_members)} == {"kube-1", "kube-4", "kube-5"}
@@ -92,7 +92,7 @@ async def test_an_interrupted_bootstrap_cannot_continue_with_other_nodes(
     make_context: MakeContext, store: Store
 ) -> None:
     store.values.set("lab", "alpha", ETCD_ROSTER, ["kube-1"])
-    context = connect(make_context([head(), worker(2), worker(3)]), Machines(kube_1={"test -d": ""}))
+    context = connect(make_context([control_plane(), worker(2), worker(3)]), Machines(kube_1={"test -d": ""}))
     with pytest.raises(Refusal, match="interrupted"):
         await voters._store_roster(context, ["kube-1", "kube-2", "kube-3"])
     assert store.values.get("lab", "alpha", ETCD_ROSTER) == ["kube-1"]
@@ -100,18 +100,18 @@ async def test_an_interrupted_bootstrap_cannot_continue_with_other_nodes(
 
 async def test_a_bootstrap_without_data_can_change_its_nodes(make_context: MakeContext, store: Store) -> None:
     store.values.set("lab", "alpha", ETCD_ROSTER, ["kube-1"])
-    context = connect(make_context([head(), worker(2), worker(3)]), Machines())
+    context = connect(make_context([control_plane(), worker(2), worker(3)]), Machines())
     await voters._store_roster(context, ["kube-1", "kube-2", "kube-3"])
     assert store.values.get("lab", "alpha", ETCD_ROSTER) == ["kube-1", "kube-2", "kube-3"]
 
 
 async def test_stray_learners_are_identified_by_their_peer_url(make_context: MakeContext) -> None:
-    context = make_context([head(), worker(2), worker(3)])
-    ours = Member("1", "", "https://10.0.0.13:2380", learner=True)
+    context = make_context([control_plane(), worker(2), worker(3)])
+    joining = Member("1", "", "https://10.0.0.13:2380", learner=True)
     stray = Member("2", "", "https://10.0.0.99:2380", learner=True)
-    assert voters.stray_learners(context, [ours, stray], ["kube-1", "kube-2", "kube-3"]) == [stray]
+    assert voters.stray_learners(context, [joining, stray], ["kube-1", "kube-2", "kube-3"]) == [stray]
 
 
 async def test_a_missing_machine_is_not_drained(make_context: MakeContext) -> None:
-    context = make_context([head()], [worker(2)], lost=["kube-2"])
+    context = make_context([control_plane()], [worker(2)], lost=["kube-2"])
     assert await drain_step(context, worker(2), []).probe() == []

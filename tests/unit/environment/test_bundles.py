@@ -112,8 +112,8 @@ def test_a_login_goes_only_to_its_own_server(monkeypatch: pytest.MonkeyPatch) ->
             "credentials": {"server": "corp.example.org", "username": "ada", **password},
         }
     )
-    assert [one.login for one in image_sources("docker.io/library/nginx:1", registry)] == ["robot:s", ""]
-    assert [one.login for one in image_sources("corp.example.org/site:1", registry)] == ["robot:s", "ada:s"]
+    assert [source.login for source in image_sources("docker.io/library/nginx:1", registry)] == ["robot:s", ""]
+    assert [source.login for source in image_sources("corp.example.org/site:1", registry)] == ["robot:s", "ada:s"]
 
 
 def test_a_digest_takes_the_place_of_the_tag() -> None:

@@ -22,19 +22,19 @@ async def destroyed(
     store: Store, patch: pytest.MonkeyPatch, *answers: str | None, keeps: bool = False, exported: bool = False
 ) -> None:
     """Hold an environment against its destruction whose machines say that they are ours (""), others', or nothing."""
-    said = {f"kube-{number}": answer for number, answer in enumerate(answers, start=1)}
-    for name in said:
+    owners = {f"kube-{number}": answer for number, answer in enumerate(answers, start=1)}
+    for name in owners:
         store.machines.upsert(MachineRecord("lab", "alpha", name, "worker", 1, 1, "192.0.2.1"))
     if exported:
         store.values.set("lab", "", EXPORTED, True)
 
-    machines = {name: CloudMachine(name, name, "running", "192.0.2.1") for name in said}
+    machines = {name: CloudMachine(name, name, "running", "192.0.2.1") for name in owners}
 
     async def find_machines() -> None:
         """They are known."""
 
     async def current_owner(context: object, component: str, name: str) -> str | None:
-        return said[name]
+        return owners[name]
 
     patch.setattr(ownership, "current_owner", current_owner)
     context = SimpleNamespace(name="lab", store=store, machines=machines, find_machines=find_machines)

@@ -90,11 +90,11 @@ WRITTEN_OTHERWISE = {
 }
 
 
-@pytest.mark.parametrize("written", WRITTEN_OTHERWISE.values(), ids=WRITTEN_OTHERWISE.keys())
+@pytest.mark.parametrize("rewrite", WRITTEN_OTHERWISE.values(), ids=WRITTEN_OTHERWISE.keys())
 async def test_a_document_is_cloned_and_renamed_however_it_is_written(
-    documents: Documents, written: Callable[[str], str]
+    documents: Documents, rewrite: Callable[[str], str]
 ) -> None:
-    await documents.save(written(await documents.sample("lab")))
+    await documents.save(rewrite(await documents.sample("lab")))
     await documents.clone("lab", "shop")
     await documents.rename("lab", "other")
     for name in ("shop", "other"):
@@ -131,7 +131,7 @@ async def test_a_name_that_is_none_changes_nothing(documents: Documents, store: 
     for change in (documents.rename, documents.clone):
         with pytest.raises(Refusal):
             await change("lab", name)
-    assert [one.name for one in store.environments.list()] == ["lab"]
+    assert [record.name for record in store.environments.list()] == ["lab"]
 
 
 async def test_a_document_goes_to_a_file_and_comes_from_one(documents: Documents, tmp_path: Path) -> None:
@@ -245,7 +245,9 @@ async def test_nobody_s_draft_stands_for_another_s(
     monkeypatch.setenv("LOGNAME", "bob")
     state = await documents.state("lab")
     assert (state.draft, state.text, state.stale) == (None, text, False)
-    assert [(one.author, one.base, one.ancestor) for one in state.others] == [("ada", 1, text)]
+    assert [(foreign_draft.author, foreign_draft.base, foreign_draft.ancestor) for foreign_draft in state.others] == [
+        ("ada", 1, text)
+    ]
     assert state.notes == ("ada also has a draft of lab, based on version 1: a deployment uses the deployed version",)
     wanted, wanted_text, draft = Backend(store).records.document_to_deploy("lab")
     assert (wanted.clusters()[0].workers.count, wanted_text, draft) == (2, text, None)

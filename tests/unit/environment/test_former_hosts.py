@@ -31,8 +31,8 @@ SAME = CloudMachine("kube-2", "two", "running", "10.0.0.2")
 def test_a_host_is_another_one_if_its_address_and_its_key_differ(
     now: CloudMachine | None, key: str, former: bool
 ) -> None:
-    found = former_hosts([RECORD], {"kube-2": now} if now else {}, lambda machine: key)
-    assert {name: machine.address for name, machine in found.items()} == ({"kube-2": "10.0.0.2"} if former else {})
+    hosts = former_hosts([RECORD], {"kube-2": now} if now else {}, lambda machine: key)
+    assert {name: machine.address for name, machine in hosts.items()} == ({"kube-2": "10.0.0.2"} if former else {})
 
 
 def test_a_record_without_a_host_was_never_finished() -> None:

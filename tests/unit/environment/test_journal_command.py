@@ -23,8 +23,8 @@ def home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path / "home"
 
 
-def _run(*words: str) -> Result:
-    return CliRunner().invoke(main, list(words))
+def _run(*arguments: str) -> Result:
+    return CliRunner().invoke(main, list(arguments))
 
 
 def test_a_read_only_environment_refuses_and_that_is_listed(home: Path) -> None:
@@ -33,8 +33,8 @@ def test_a_read_only_environment_refuses_and_that_is_listed(home: Path) -> None:
     assert refused.exit_code == 4
     assert "environment lab is read-only – `gondolier read-only lab off`" in refused.output
     assert _run("read-only", "lab", "off").exit_code == 0
-    said = json.loads(_run("journal", "lab", "--json").output)
-    assert [(entry["action"], entry["text"]) for entry in said] == [
+    entries = json.loads(_run("journal", "lab", "--json").output)
+    assert [(entry["action"], entry["text"]) for entry in entries] == [
         ("read-only", "environment lab is writable"),
         ("read-only", "environment lab is read-only"),
     ]

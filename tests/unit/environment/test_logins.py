@@ -55,40 +55,40 @@ def locked(tmp_path: Path) -> Path:
 
 
 async def test_a_passphrase_is_asked_for_once_and_again_where_it_was_wrong(locked: Path) -> None:
-    answers, asked = ["mistyped", PASSPHRASE], list[str]()
+    answers, questions = ["mistyped", PASSPHRASE], list[str]()
 
     async def ask(question: str) -> str:
-        asked.append(question)
+        questions.append(question)
         return answers.pop(0)
 
-    wanted = environment(locked, locked)
-    await unlock_keys(wanted, ask)
-    await unlock_keys(wanted, ask)
-    await refuse_unusable_keys(wanted)
-    assert asked == [f"Passphrase of {locked}: "] * 2
-    assert isinstance(wanted.provider, Inventory)
-    assert declared_access("m1", wanted.provider.machines[0]).passphrase == PASSPHRASE
+    declared = environment(locked, locked)
+    await unlock_keys(declared, ask)
+    await unlock_keys(declared, ask)
+    await refuse_unusable_keys(declared)
+    assert questions == [f"Passphrase of {locked}: "] * 2
+    assert isinstance(declared.provider, Inventory)
+    assert declared_access("m1", declared.provider.machines[0]).passphrase == PASSPHRASE
 
 
-async def test_nobody_is_asked_for_a_passphrase_that_the_document_leads_to(
+async def test_nobody_is_asked_for_a_passphrase_that_the_document_refers_to(
     locked: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def ask(question: str) -> str:
         raise AssertionError(question)
 
     monkeypatch.setenv("PHRASE", PASSPHRASE)
-    wanted = environment(locked, passphrase={"env": "PHRASE"})
-    await unlock_keys(wanted, ask)
-    await refuse_unusable_keys(wanted)
+    declared = environment(locked, passphrase={"env": "PHRASE"})
+    await unlock_keys(declared, ask)
+    await refuse_unusable_keys(declared)
 
 
 async def test_every_key_that_cannot_be_used_is_named_once_with_its_machines(locked: Path) -> None:
-    gone = locked.with_name("gone")
+    missing = locked.with_name("gone")
     with pytest.raises(Refusal) as caught:
-        await refuse_unusable_keys(environment(locked, locked, gone))
+        await refuse_unusable_keys(environment(locked, locked, missing))
     first, second = str(caught.value).split("; ")
     assert first.startswith(f"10.0.0.1, 10.0.0.2: the login key {locked} has a passphrase – add it to the SSH agent")
-    assert second.startswith(f"10.0.0.3: the login key {gone} cannot be read: No such file or directory")
+    assert second.startswith(f"10.0.0.3: the login key {missing} cannot be read: No such file or directory")
 
 
 def answered(question: str, typed: str) -> str:
@@ -96,15 +96,15 @@ def answered(question: str, typed: str) -> str:
     process = subprocess.Popen([sys.executable, "-c", question], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     assert process.stdin
     assert process.stdout
-    asked = b""
-    while not asked.endswith(b"Word: ") and (letter := process.stdout.read(1)):
-        asked += letter
+    prompt = b""
+    while not prompt.endswith(b"Word: ") and (letter := process.stdout.read(1)):
+        prompt += letter
     process.stdin.write(typed.encode())
     process.stdin.flush()
-    shown = process.stdout.read().decode()
+    output = process.stdout.read().decode()
     process.stdin.close()
     process.wait()
-    return shown
+    return output
 
 
 def test_what_is_typed_at_the_terminal_is_not_shown() -> None:
@@ -120,9 +120,9 @@ def test_one_ctrl_c_ends_a_question() -> None:
 def test_nobody_is_asked_at_a_terminal_that_does_not_control_us() -> None:
     code = "import sys; from core.cli.prompts import at_terminal; print(sys.stdin.isatty(), at_terminal())"
     leader, follower = os.openpty()
-    done = subprocess.run(
+    completed = subprocess.run(
         [sys.executable, "-c", code], stdin=follower, capture_output=True, text=True, start_new_session=True, check=True
     )
     os.close(leader)
     os.close(follower)
-    assert done.stdout == "True False\n"
+    assert completed.stdout == "True False\n"

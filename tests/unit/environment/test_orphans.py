@@ -16,47 +16,47 @@ from core.store.store import Store
 from tests.unit.providers.openstack.fakes import Report
 
 
-def test_a_cloud_is_looked_at_in_the_region_and_project_that_are_named(
+def test_a_cloud_is_searched_in_the_region_and_project_that_are_named(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    looked: list[OpenStack] = []
+    searched: list[OpenStack] = []
 
-    async def found(store: Store, clouds: Sequence[OpenStack]) -> list[Orphan]:
-        looked.extend(clouds)
+    async def no_orphans(store: Store, clouds: Sequence[OpenStack]) -> list[Orphan]:
+        searched.extend(clouds)
         return []
 
     monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path))
-    monkeypatch.setattr(orphans, "orphans", found)
-    done = CliRunner().invoke(main, ["orphans", "--cloud", "north", "--region", "r2", "--project", "lab"])
-    assert done.output == "no orphans found\n"
-    assert looked == [OpenStack(cloud="north", region="r2", project="lab")]
+    monkeypatch.setattr(orphans, "orphans", no_orphans)
+    invocation = CliRunner().invoke(main, ["orphans", "--cloud", "north", "--region", "r2", "--project", "lab"])
+    assert invocation.output == "no orphans found\n"
+    assert searched == [OpenStack(cloud="north", region="r2", project="lab")]
 
 
 def test_a_project_is_one_of_a_cloud(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path))
-    done = CliRunner().invoke(main, ["orphans", "--project", "lab"])
-    assert done.exit_code == 2
-    assert "--region and --project are of a cloud that --cloud names" in done.output
+    invocation = CliRunner().invoke(main, ["orphans", "--project", "lab"])
+    assert invocation.exit_code == 2
+    assert "--region and --project are of a cloud that --cloud names" in invocation.output
 
 
 @pytest.mark.parametrize(("typed", "removed"), [("y\n", []), ("old\nother\n", []), ("old\nnew\n", ["old", "new"])])
 def test_a_terminal_needs_the_name_of_each_orphan(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, typed: str, removed: list[str]
 ) -> None:
-    gone: list[str] = []
+    deleted: list[str] = []
 
     async def two(store: Store, clouds: Sequence[OpenStack]) -> list[Orphan]:
         return [Orphan("north", name, name * 4, True, ("port p",), clouds[0]) for name in ("old", "new")]
 
     async def remove(store: Store, orphan: Orphan, report: object) -> None:
-        gone.append(orphan.environment)
+        deleted.append(orphan.environment)
 
     monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path))
     monkeypatch.setattr("core.cli.tools.openstack.at_terminal", lambda: True)
     monkeypatch.setattr(orphans, "orphans", two)
     monkeypatch.setattr(orphans, "remove_orphan", remove)
-    done = CliRunner().invoke(main, ["orphans", "--cloud", "north", "--remove"], input=typed)
-    assert (done.exit_code, gone) == (0 if removed else 4, removed)
+    invocation = CliRunner().invoke(main, ["orphans", "--cloud", "north", "--remove"], input=typed)
+    assert (invocation.exit_code, deleted) == (0 if removed else 4, removed)
 
 
 async def test_an_orphan_that_is_gone_meanwhile_is_no_trouble(store: Store, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -65,6 +65,6 @@ async def test_an_orphan_that_is_gone_meanwhile_is_no_trouble(store: Store, monk
 
     monkeypatch.setattr(orphans, "_remains", nothing)
     report = Report()
-    gone = Orphan("north", "old", "0" * 12, True, ("port p",), OpenStack(cloud="north"))
-    await remove_orphan(store, gone, report)
+    orphan = Orphan("north", "old", "0" * 12, True, ("port p",), OpenStack(cloud="north"))
+    await remove_orphan(store, orphan, report)
     assert report == ["cloud north has nothing left of old: somebody else removed it"]

@@ -44,9 +44,9 @@ async def test_an_older_document_that_comes_back_does_not_end_protection(store: 
 async def test_protection_goes_to_another_home(store: Store, tmp_path: Path) -> None:
     await begin_and_cancel(store, f"{DOCUMENT}protected: true\n")
     await begin_and_cancel(store, DOCUMENT)
-    with Store(tmp_path / "other") as other:
-        other.import_environment(store.export_environment("lab"))
-        assert is_protected(other, "lab")
+    with Store(tmp_path / "other") as other_home:
+        other_home.import_environment(store.export_environment("lab"))
+        assert is_protected(other_home, "lab")
 
 
 @pytest.mark.parametrize("value", [True, False])

@@ -11,8 +11,8 @@ WANTED = {(80, "TCP"), (53, "UDP")}
 
 
 def status(*rows: tuple[int, str, str], name: str = "web-site", message: str = "") -> list[dict[str, object]]:
-    head = {"namespace": "default", "name": name, "message": message}
-    return [head | dict(zip(("port", "protocol", "state"), row, strict=True)) for row in rows]
+    service = {"namespace": "default", "name": name, "message": message}
+    return [service | dict(zip(("port", "protocol", "state"), row, strict=True)) for row in rows]
 
 
 def missing(*rows: dict[str, object]) -> list[Change]:
@@ -33,17 +33,17 @@ def test_the_same_number_of_another_protocol_does_not_count() -> None:
 
 
 def test_an_agent_that_has_said_nothing_serves_nothing() -> None:
-    found = unserved("gateway-1", None, WANTED, {"default/web-site"})
-    assert [change.after for change in found] == ["not seen", "not seen"]
+    changes = unserved("gateway-1", None, WANTED, {"default/web-site"})
+    assert [change.after for change in changes] == ["not seen", "not seen"]
 
 
 def test_a_service_that_came_too_late_for_a_port_is_no_trouble_of_the_one_that_has_it() -> None:
-    ours = status((80, "TCP", "served"), (53, "UDP", "served"))
-    assert missing(*ours, *status((80, "TCP", "clash"), name="zeta")) == []
+    rows = status((80, "TCP", "served"), (53, "UDP", "served"))
+    assert missing(*rows, *status((80, "TCP", "clash"), name="zeta")) == []
 
 
 def test_a_port_that_another_service_has_is_not_ours() -> None:
-    taken = "80/TCP is already published for default/alpha"
-    ours = status((80, "TCP", "clash"), message=taken) + status((53, "UDP", "served"))
-    (change,) = missing(*status((80, "TCP", "served"), name="alpha"), *ours)
-    assert change.after == taken
+    message = "80/TCP is already published for default/alpha"
+    rows = status((80, "TCP", "clash"), message=message) + status((53, "UDP", "served"))
+    (change,) = missing(*status((80, "TCP", "served"), name="alpha"), *rows)
+    assert change.after == message

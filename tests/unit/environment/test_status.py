@@ -12,8 +12,8 @@ from core.model.schema.pod import KubernetesPod
 
 def _instances(*ready: bool) -> list[InstanceStatus]:
     return [
-        InstanceStatus(f"web-{number}", "Running" if one else "Pending", one, "kube-2", 0, 9)
-        for number, one in enumerate(ready)
+        InstanceStatus(f"web-{number}", "Running" if instance else "Pending", instance, "kube-2", 0, 9)
+        for number, instance in enumerate(ready)
     ]
 
 

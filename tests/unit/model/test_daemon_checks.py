@@ -20,7 +20,7 @@ from core.model.checks.reserved_options import RESERVED_OPTIONS
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.versions import VERSIONS
 from tests.unit.cluster.blueprints import blueprint
-from tests.unit.cluster.conftest import head
+from tests.unit.cluster.conftest import control_plane
 
 DEFAULTS = {
     *("apiVersion", "kind", "serializeImagePulls", "failSwapOn", "kubeReserved", "systemReserved", "mode", "conntrack"),
@@ -93,7 +93,7 @@ def test_every_option_that_gondolier_sets_is_reserved(monkeypatch: pytest.Monkey
     monkeypatch.setattr("core.cluster.daemons.control_plane._certificates", lambda *_: ())
     monkeypatch.setattr("core.cluster.spec.blueprint.Blueprint.kubeconfig", lambda *_, **__: b"")
     plan = blueprint()
-    units = {file.path: file.content.decode() for file in control_plane_state(plan, head()).files}
+    units = {file.path: file.content.decode() for file in control_plane_state(plan, control_plane()).files}
     for daemon, program in (
         ("api_server", "apiserver"),
         ("controller_manager", "controller-manager"),
@@ -102,6 +102,12 @@ def test_every_option_that_gondolier_sets_is_reserved(monkeypatch: pytest.Monkey
         text = units[f"/etc/systemd/system/kube-{program}.service"]
         flags = {word[2:].partition("=")[0] for word in text.split() if word.startswith("--")}
         assert flags - RESERVED_OPTIONS[daemon].keys() - DEFAULTS == set()
-    quirks = plan.quirks_of(head())
-    assert kubelet_configuration(plan, head(), quirks).keys() - RESERVED_OPTIONS["kubelet"].keys() - DEFAULTS == set()
-    assert proxy_configuration(plan, head(), quirks).keys() - RESERVED_OPTIONS["kube_proxy"].keys() - DEFAULTS == set()
+    quirks = plan.quirks_of(control_plane())
+    assert (
+        kubelet_configuration(plan, control_plane(), quirks).keys() - RESERVED_OPTIONS["kubelet"].keys() - DEFAULTS
+        == set()
+    )
+    assert (
+        proxy_configuration(plan, control_plane(), quirks).keys() - RESERVED_OPTIONS["kube_proxy"].keys() - DEFAULTS
+        == set()
+    )

@@ -1,4 +1,4 @@
-"""The pods and containers that use volumes: who they are, and how they are stopped for a restore."""
+"""The pods and containers that use volumes, and how they are stopped for a restore."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ _STOP_SECONDS = 30
 
 async def consumers_of(context: EnvironmentContext, volumes: Sequence[Volume]) -> dict[Volume, frozenset[str]]:
     """For each volume, the uids of the pods or the ids of the containers that may write to it now."""
-    users, pods = {}, dict[str, Sequence[Object]]()
+    consumers, pods = {}, dict[str, Sequence[Object]]()
     for volume in volumes:
         if volume.kind == "volume":
             async with open_engine(await context.connections.get(volume.machine)) as engine:
-                users[volume] = frozenset(await engine.running_containers(volume.name))
+                consumers[volume] = frozenset(await engine.running_containers(volume.name))
             continue
         if volume.machine not in pods:
             api = await context.api(volume.component)()
-            listed = await api.get(paths.pods(), [("fieldSelector", f"spec.nodeName={volume.machine}")])
-            pods[volume.machine] = (listed or {}).get("items", [])
-        users[volume] = frozenset(pod["metadata"]["uid"] for pod in pods[volume.machine] if _writes_to(pod, volume))
-    return users
+            pod_list = await api.get(paths.pods(), [("fieldSelector", f"spec.nodeName={volume.machine}")])
+            pods[volume.machine] = (pod_list or {}).get("items", [])
+        consumers[volume] = frozenset(pod["metadata"]["uid"] for pod in pods[volume.machine] if _writes_to(pod, volume))
+    return consumers
 
 
 def _writes_to(pod: Object, volume: Volume) -> bool:
@@ -80,15 +80,15 @@ async def _is_active(connection: Connection, unit: str) -> bool:
 
 
 async def _stop_containers(connection: Connection, volumes: Sequence[Volume], report: Report) -> None:
-    listed = json.loads((await connection.run("crictl ps --state Running --output json")).stdout)
-    for container in listed["containers"]:
-        shown = json.loads((await connection.run(f"crictl inspect {shlex.quote(container['id'])}")).stdout)
-        mounts = shown["status"].get("mounts") or ()
-        if any(_is_of(mount["hostPath"], volume) for mount in mounts for volume in volumes):
+    running = json.loads((await connection.run("crictl ps --state Running --output json")).stdout)
+    for container in running["containers"]:
+        details = json.loads((await connection.run(f"crictl inspect {shlex.quote(container['id'])}")).stdout)
+        mounts = details["status"].get("mounts") or ()
+        if any(_is_mount_of(mount["hostPath"], volume) for mount in mounts for volume in volumes):
             report(f"stopping pod {container['labels']['io.kubernetes.pod.name']} while its volume is replaced")
             await connection.run(shlex.join(["crictl", "stop", "--timeout", str(_STOP_SECONDS), container["id"]]))
 
 
-def _is_of(mounted: str, volume: Volume) -> bool:
+def _is_mount_of(mounted: str, volume: Volume) -> bool:
     """A `subPath` is mounted from a directory named after the volume (pkg/volume/util/subpath, subpath_linux.go)."""
     return mounted == volume.directory or f"/volume-subpaths/{volume.persistent_volume}/" in mounted

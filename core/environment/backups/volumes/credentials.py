@@ -1,4 +1,4 @@
-"""The generated credentials that go back with a backup's volumes."""
+"""Restores the generated credentials that belong with a backup's volumes."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from core.model.schema.env_values import GeneratedValue
 from core.workloads.tenant import SOLE_TENANT
 
 
-def restore_credentials(context: EnvironmentContext, order: VolumeRestore) -> None:
-    """Let applications get the credentials that open the restored data; an environment deployed anew has others."""
-    vault, saved = value_sources(context).vault, {context.keys / name: key for name, key in order.backup.keys.items()}
-    restored = {(volume.component, volume.name.removeprefix(f"{SOLE_TENANT.namespace}/")) for volume in order.members}
+def restore_credentials(context: EnvironmentContext, restore: VolumeRestore) -> None:
+    """Give applications the credentials for the restored data; a redeployed environment has new ones."""
+    vault, saved = value_sources(context).vault, {context.keys / name: key for name, key in restore.backup.keys.items()}
+    restored = {(volume.component, volume.name.removeprefix(f"{SOLE_TENANT.namespace}/")) for volume in restore.members}
     for holder in application_hosts(context.environment).values():
         place = scope_id(holder)
         for application in holder.applications:

@@ -1,4 +1,4 @@
-"""Holds volumes still while they are read, so that a copy is what a crash at one moment would have left."""
+"""Freezes the consumers of volumes while they are read, so that a copy is crash-consistent."""
 
 from __future__ import annotations
 
@@ -17,31 +17,31 @@ _LEASE = "/run/gondolier-hold"
 _RENEWAL_SECONDS = 10
 
 
-def group_by_consumers(users: Mapping[Volume, frozenset[str]]) -> list[list[Volume]]:
+def group_by_consumers(consumers: Mapping[Volume, frozenset[str]]) -> list[list[Volume]]:
     """The volumes in groups that must be read at the same moment, such as a database's tables and its log."""
     groups: list[list[Volume]] = []
-    for volume, own in users.items():
-        related = [group for group in groups if any(own & users[other] for other in group)]
+    for volume, volume_consumers in consumers.items():
+        related = [group for group in groups if any(volume_consumers & consumers[member] for member in group)]
         groups = [group for group in groups if group not in related]
-        groups.append([*(other for group in related for other in group), volume])
+        groups.append([*(member for group in related for member in group), volume])
     return groups
 
 
 @asynccontextmanager
 async def freeze_consumers(
-    connection: Connection, users: Collection[str], volumes: Sequence[Volume]
+    connection: Connection, consumers: Collection[str], volumes: Sequence[Volume]
 ) -> AsyncIterator[bool]:
-    """Freeze the users; yields True if the machine has made copies to read, and the users run again already.
+    """Freeze the consumers; yields True if the machine has made copies to read and has already thawed them.
 
-    The machine thaws them by itself when this process ends or falls silent.
+    The machine thaws them by itself when this process ends or stops renewing its lease.
 
     Raises:
-        Trouble: the volumes did not stand still, so that what was read is worthless.
+        Trouble: the consumers did not stay frozen, so what was read is inconsistent.
     """
-    if not users:
+    if not consumers:
         yield False
         return
-    arguments = [_LEASE, " ".join(sorted(users)), *(volume.directory for volume in volumes)]
+    arguments = [_LEASE, " ".join(sorted(consumers)), *(volume.directory for volume in volumes)]
     async with aclosing(connection.stream(shlex.join(["sh", "-c", SCRIPT, "hold", *arguments]))) as lines:
         copied = await _next_state(lines, connection.name) == "copied"
         renewing = asyncio.create_task(_renew(connection))
@@ -56,17 +56,17 @@ async def freeze_consumers(
 
 
 async def _next_state(lines: AsyncGenerator[str, None], machine: str) -> str:
-    said = ["the command that freezes them has ended"]
+    output = ["the command that freezes them has ended"]
     with suppress(Trouble):
         async for line in lines:
             if line.strip() in ("copied", "frozen", "released"):
                 return line.strip()
-            said.append(line.strip())
-    raise Trouble(f"volumes could not be held still: {said[-1]}", where=machine, fix="try again")
+            output.append(line.strip())
+    raise Trouble(f"volumes could not be frozen: {output[-1]}", where=machine, fix="try again")
 
 
 async def _renew(connection: Connection) -> None:
-    """If this fails for long, the script says so at the end."""
+    """Keep renewing the lease; if that fails for too long, the script reports it at the end."""
     while True:
         await asyncio.sleep(_RENEWAL_SECONDS)
         with suppress(Trouble):

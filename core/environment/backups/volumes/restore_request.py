@@ -1,4 +1,4 @@
-"""The order to put a backup's volumes back: where each one goes, what that loses, and the record of it."""
+"""The request to restore a backup's volumes: where each one goes, what that loses, and its stored state."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ from core.store.store import Store
 from core.support.errors import Refusal
 
 _UNPACKED, _AWAITED = "volumes-unpacked", "volumes-awaited"
-"""Keys in the store: the volumes that are complete on their machines and take their places in any later run; and the
-file whose volumes new machines must get before anything starts there.
+"""Keys in the store: the volumes that are unpacked on their machines, which any later run swaps in; and the backup
+whose volumes new machines must get before anything starts on them.
 """
 
 
@@ -32,12 +32,16 @@ class VolumeRestore:
 
 
 async def plan_volume_restore(context: EnvironmentContext, source: RestoreSource) -> VolumeRestore | None:
-    """What goes back into the observed environment; None if the source has no volume of its components."""
-    members = {await _placed(context, volume): volume.member for volume in source.volumes if _machines(context, volume)}
+    """The volumes to restore into the observed environment; None if none belongs to its components."""
+    members = {
+        await _on_target_machine(context, volume): volume.member
+        for volume in source.volumes
+        if _candidate_machines(context, volume)
+    }
     return VolumeRestore(source.backup, members) if source.backup and members else None
 
 
-def _machines(context: EnvironmentContext, volume: Volume) -> list[str]:
+def _candidate_machines(context: EnvironmentContext, volume: Volume) -> list[str]:
     """The machines that could get a volume, workers first."""
     if volume.kind == "volume":
         host = context.hosts.get(volume.component)
@@ -46,9 +50,9 @@ def _machines(context: EnvironmentContext, volume: Volume) -> list[str]:
     return [node.name for node in sorted(nodes, key=lambda node: node.role != "worker")]
 
 
-async def _placed(context: EnvironmentContext, volume: Volume) -> Volume:
+async def _on_target_machine(context: EnvironmentContext, volume: Volume) -> Volume:
     """The volume on the machine that the snapshot names; if that has left, on the one that has the volume now."""
-    machines = _machines(context, volume)
+    machines = _candidate_machines(context, volume)
     if volume.machine in machines:
         return volume
     return replace(volume, machine=[*await _holders(context, volume), *machines][0])
@@ -57,7 +61,7 @@ async def _placed(context: EnvironmentContext, volume: Volume) -> Volume:
 async def copies_of(context: EnvironmentContext, volume: Volume) -> dict[str, Tree]:
     """The volume's directory on each machine that answered and has it."""
     copies: dict[str, Tree] = {}
-    for machine in filter(context.facts.__contains__, _machines(context, volume)):
+    for machine in filter(context.facts.__contains__, _candidate_machines(context, volume)):
         trees = await find_trees(await context.connections.get(machine), [volume.directory])
         copies |= {machine: trees[volume.directory]} if trees else {}
     return copies
@@ -68,51 +72,51 @@ async def _holders(context: EnvironmentContext, volume: Volume) -> list[str]:
 
 
 async def volume_losses(context: EnvironmentContext, source: RestoreSource) -> list[Loss]:
-    """The present data of the volumes that go back; a machine that does not answer may have some."""
-    silent = {name for name, machine in context.machines.items() if is_usable(machine)} - context.facts.keys()
+    """The current data of the volumes to restore; a machine that does not answer may have some."""
+    unreachable = {name for name, machine in context.machines.items() if is_usable(machine)} - context.facts.keys()
     return [
         Loss(volume.kind, volume.path, f"what was written to {volume.kind} {volume.name} since the backup is lost")
         for volume in source.volumes
-        if silent.intersection(_machines(context, volume)) or await _holders(context, volume)
+        if unreachable.intersection(_candidate_machines(context, volume)) or await _holders(context, volume)
     ]
 
 
 def volume_notes(source: RestoreSource, context: EnvironmentContext | None = None) -> list[str]:
-    """Which volumes go back; all do if there is no environment yet."""
-    going = [volume for volume in source.volumes if context is None or _machines(context, volume)]
-    return [f"{volume.title} gets the data that it has in the backup" for volume in going]
+    """A note for each volume to restore; for all of them if there is no environment yet."""
+    restored = [volume for volume in source.volumes if context is None or _candidate_machines(context, volume)]
+    return [f"{volume.title} gets the data that it has in the backup" for volume in restored]
 
 
 def omitted_volumes(source: RestoreSource, context: EnvironmentContext) -> list[str]:
-    """Warnings about the volumes that cannot go back."""
+    """Warnings about the volumes that cannot be restored."""
     return [
         f"{volume.title} is not restored: the deployed document has no {volume.component}"
         for volume in source.volumes
-        if not _machines(context, volume)
+        if not _candidate_machines(context, volume)
     ]
 
 
-def record_volume_restore(context: EnvironmentContext, order: VolumeRestore | None) -> None:
-    """Begin a restore whose etcd is ordered. Nothing is recorded while giving up would leave everything as it was."""
+def record_volume_restore(context: EnvironmentContext, restore: VolumeRestore | None) -> None:
+    """Record a restore once etcd's is requested, unless giving up would still leave everything unchanged."""
     store, name = context.store, context.name
-    if order is None:
+    if restore is None:
         store.values.delete(name, "", _AWAITED)
-    elif _has_no_way_back(context, order):
+    elif _is_irreversible(context, restore):
         record_unpacked(store, name, ())
-        store.values.set(name, "", _AWAITED, str(order.backup.file.absolute()))
+        store.values.set(name, "", _AWAITED, str(restore.backup.file.absolute()))
 
 
-def _has_no_way_back(context: EnvironmentContext, order: VolumeRestore) -> bool:
-    restores = filter(None, map(pending_restore, context.clusters.values()))
+def _is_irreversible(context: EnvironmentContext, restore: VolumeRestore) -> bool:
+    etcd_restores = filter(None, map(pending_restore, context.clusters.values()))
     return (
         bool(unpacked_volumes(context.store, context.name) or context.store.values.get(context.name, "", _AWAITED))
-        or any(restore.begun for restore in restores)
-        or not all(is_usable(context.machines.get(volume.machine)) for volume in order.members)
+        or any(etcd_restore.begun for etcd_restore in etcd_restores)
+        or not all(is_usable(context.machines.get(volume.machine)) for volume in restore.members)
     )
 
 
 def record_unpacked(store: Store, environment: str, volumes: Sequence[Volume]) -> None:
-    """From now on, every run goes on with these volumes, and needs no backup for it; none ends the restore."""
+    """Have every later run continue with these volumes, without the backup; an empty list ends the restore."""
     with store.transaction():
         store.values.delete(environment, "", _AWAITED)
         if volumes:
@@ -137,7 +141,7 @@ def refuse_unfinished_volumes(context: EnvironmentContext, *, saving: bool = Fal
     if context.as_installed and context.as_installed.rebuild:
         return
     if file := context.store.values.get(name, "", _AWAITED):
-        what = "a restore was interrupted before its volumes were on the machines, so they would start empty"
-        raise Refusal(what, where=name, fix=f"run `gondolier restore {shlex.quote(file)}` again")
+        message = "a restore was interrupted before its volumes were on the machines, so they would start empty"
+        raise Refusal(message, where=name, fix=f"run `gondolier restore {shlex.quote(file)}` again")
     if (saving or context.as_installed) and unpacked_volumes(context.store, name):
         raise Refusal("a restore of volumes was interrupted", where=name, fix=f"`gondolier deploy {name}` finishes it")

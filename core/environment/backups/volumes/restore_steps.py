@@ -1,7 +1,7 @@
-"""The steps that put volumes back.
+"""The steps that restore volumes.
 
-All are unpacked beside their places while everything still runs. Only then are their users stopped and the directories
-exchanged. A node's kubelet stays stopped until etcd has gone back as well, so that no pod starts on a mixture.
+All are unpacked beside their directories while everything still runs. Only then are their consumers stopped and the
+directories swapped. A node's kubelet stays stopped until etcd is restored too, so that no pod starts on mixed state.
 """
 
 from __future__ import annotations
@@ -25,25 +25,27 @@ from core.workloads.docker.engine import open_engine
 from core.workloads.docker.labels import Owner
 from core.workloads.docker.volumes import volume_directories
 
-_PIECE = 1 << 18
+_CHUNK = 1 << 18
 _UNPACKED, _EXCHANGED = "volumes/unpacked", "volumes/exchanged"
 
 
 def with_volume_restore(
-    context: EnvironmentContext, steps: Sequence[Step], order: VolumeRestore | None = None
+    context: EnvironmentContext, steps: Sequence[Step], restore: VolumeRestore | None = None
 ) -> list[Step]:
-    """A deployment's steps with those of an order, or of an interrupted restore whose volumes are unpacked."""
-    volumes = [*order.members] if order else unpacked_volumes(context.store, context.name)
+    """A deployment's steps, plus those of a new restore or of an interrupted one with unpacked volumes."""
+    volumes = [*restore.members] if restore else unpacked_volumes(context.store, context.name)
     if not volumes:
         return list(steps)
-    known = {step.id for step in steps}
-    places = [_MachineRestore(context, [*group]) for group in _by_machine(volumes) if _prepared(group[0]) in known]
-    own = _unpacking(context, places, order) if order else []
-    exchanges = [place.exchange_step([_UNPACKED] if order else []) for place in places]
+    step_ids = {step.id for step in steps}
+    machines = [
+        _MachineRestore(context, [*group]) for group in _by_machine(volumes) if _prerequisite(group[0]) in step_ids
+    ]
+    unpack_steps = _unpack_steps(context, machines, restore) if restore else []
+    exchanges = [machine.exchange_step([_UNPACKED] if restore else []) for machine in machines]
     etcd = frozenset(step.id for step in steps if step.phase == "etcd-restore")
-    resuming = [place.resume_step(etcd) for place in places]
-    waiting = [_waiting(step, etcd, exchanges, resuming) for step in steps]
-    return [*own, *exchanges, _exchanged_step(context, volumes[0], exchanges), *resuming, *waiting]
+    resuming = [machine.resume_step(etcd) for machine in machines]
+    ordered = [_ordered(step, etcd, exchanges, resuming) for step in steps]
+    return [*unpack_steps, *exchanges, _exchanged_step(context, volumes[0], exchanges), *resuming, *ordered]
 
 
 def _by_machine(volumes: Sequence[Volume]) -> list[list[Volume]]:
@@ -51,35 +53,43 @@ def _by_machine(volumes: Sequence[Volume]) -> list[list[Volume]]:
     return [[volume for volume in volumes if volume.machine == machine] for machine in machines]
 
 
-def _prepared(volume: Volume) -> str:
+def _prerequisite(volume: Volume) -> str:
     """The id of the step after which a machine can take the volume."""
     return f"{volume.component}/{volume.machine}/{'system' if volume.kind == 'claim' else 'engine'}"
 
 
-def _waiting(step: Step, etcd: frozenset[str], exchanges: Sequence[Step], resuming: Sequence[Step]) -> Step:
-    """etcd goes back after the exchange; all that needs it, and a Docker host's applications, wait for the end."""
+def _ordered(step: Step, etcd: frozenset[str], exchanges: Sequence[Step], resuming: Sequence[Step]) -> Step:
+    """etcd is restored after the exchange; all that needs it, and a Docker host's applications, wait for the end."""
     if step.phase == "runtime":
         # The exchange asks containerd who uses the volumes, which it cannot say while it starts.
-        step = replace(step, after=step.after | {own.id for own in exchanges if own.target == step.target})
+        step = replace(
+            step, after=step.after | {volume_step.id for volume_step in exchanges if volume_step.target == step.target}
+        )
     if step.id in etcd:
         return replace(step, requires=step.requires | {_EXCHANGED})
     if step.requires & etcd or step.id == f"{step.component}/removed":
-        return replace(step, requires=step.requires | {own.id for own in resuming if own.component == step.component})
+        return replace(
+            step,
+            requires=step.requires
+            | {volume_step.id for volume_step in resuming if volume_step.component == step.component},
+        )
     return step
 
 
-def _unpacking(context: EnvironmentContext, places: Sequence[_MachineRestore], order: VolumeRestore) -> list[Step]:
+def _unpack_steps(
+    context: EnvironmentContext, machines: Sequence[_MachineRestore], restore: VolumeRestore
+) -> list[Step]:
     """The last of these steps is the point of no return."""
 
     async def commit(report: Report) -> None:
-        restore_credentials(context, order)
+        restore_credentials(context, restore)
         with context.store.transaction():
-            record_unpacked(context.store, context.name, [*order.members])
+            record_unpacked(context.store, context.name, [*restore.members])
             for cluster in context.clusters.values():
                 begin_restore(cluster)
 
-    steps = [place.unpack_step(order) for place in places]
-    last = _once(_UNPACKED, places[0].volumes[0], "replace the volumes' data", commit, [step.id for step in steps])
+    steps = [machine.unpack_step(restore) for machine in machines]
+    last = _once(_UNPACKED, machines[0].volumes[0], "replace the volumes' data", commit, [step.id for step in steps])
     return [*steps, last]
 
 
@@ -99,32 +109,32 @@ class _MachineRestore:
     replaced: list[str] = field(default_factory=list)
     kubelet_stopped: bool = False
 
-    def unpack_step(self, order: VolumeRestore) -> Step:
-        return self._step("unpack", partial(self._unpack, order), [_prepared(self.volumes[0])])
+    def unpack_step(self, restore: VolumeRestore) -> Step:
+        return self._step("unpack", partial(self._unpack, restore), [_prerequisite(self.volumes[0])])
 
     def exchange_step(self, requires: Sequence[str]) -> Step:
-        return self._step("exchange", self._exchange, [_prepared(self.volumes[0]), *requires])
+        return self._step("exchange", self._exchange, [_prerequisite(self.volumes[0]), *requires])
 
     def resume_step(self, etcd: frozenset[str]) -> Step:
-        own = [step for step in etcd if step.startswith(f"{self.volumes[0].component}/")]
-        return self._step("resume", self._resume, [_EXCHANGED, *own])
+        etcd_restores = [step for step in etcd if step.startswith(f"{self.volumes[0].component}/")]
+        return self._step("resume", self._resume, [_EXCHANGED, *etcd_restores])
 
     def _step(self, verb: str, work: Callable[[Report], Awaitable[None]], requires: Sequence[str]) -> Step:
         volume = self.volumes[0]
-        identity = f"{volume.component}/{volume.machine}/{verb}-volumes"
-        return _once(identity, volume, f"{verb} the volumes on {volume.machine}", work, requires)
+        step_id = f"{volume.component}/{volume.machine}/{verb}-volumes"
+        return _once(step_id, volume, f"{verb} the volumes on {volume.machine}", work, requires)
 
     async def _connect(self) -> Connection:
         return await self.context.connections.get(self.volumes[0].machine)
 
-    async def _unpack(self, order: VolumeRestore, report: Report) -> None:
+    async def _unpack(self, restore: VolumeRestore, report: Report) -> None:
         connection = await self._connect()
         for volume in self.volumes:
             if volume.kind == "volume":
                 await self._require_docker_volume(connection, volume)
             report(f"unpacking {volume.title} on {volume.machine}")
-            with order.backup.member(order.members[volume]) as archive:
-                await unpack_tree(connection, volume.directory, iter(partial(archive.read, _PIECE), b""))
+            with restore.backup.member(restore.members[volume]) as archive:
+                await unpack_tree(connection, volume.directory, iter(partial(archive.read, _CHUNK), b""))
 
     async def _require_docker_volume(self, connection: Connection, volume: Volume) -> None:
         owner, host = Owner(self.context.name, volume.component), self.context.hosts[volume.component].host
@@ -133,8 +143,8 @@ class _MachineRestore:
                 await engine.create_volume(volume.name, owner)
             directories = await volume_directories(engine, owner, host.applications)
         if directories.get(volume.name) != volume.directory:
-            what = f"volume {volume.name} is somebody else's, or does not have its data in {volume.directory}"
-            raise Trouble(what, where=volume.machine, fix="remove it there, and restore the file again")
+            message = f"volume {volume.name} is somebody else's, or does not have its data in {volume.directory}"
+            raise Trouble(message, where=volume.machine, fix="remove it there, and restore the file again")
 
     async def _exchange(self, report: Report) -> None:
         connection = await self._connect()
@@ -143,12 +153,12 @@ class _MachineRestore:
             return
         if pending[0].kind == "volume":
             async with stopped_containers(connection, pending, report):
-                await self._place(connection, pending, report)
+                await self._swap_in(connection, pending, report)
         else:
             self.kubelet_stopped |= await stop_pods(connection, pending, report)
-            await self._place(connection, pending, report)
+            await self._swap_in(connection, pending, report)
 
-    async def _place(self, connection: Connection, volumes: Sequence[Volume], report: Report) -> None:
+    async def _swap_in(self, connection: Connection, volumes: Sequence[Volume], report: Report) -> None:
         for volume in volumes:
             # Of several copies, the one with the latest stamp gets the claim.
             stamp = new_stamp(*(await copies_of(self.context, volume)).values())
@@ -164,20 +174,20 @@ class _MachineRestore:
 
 
 def _once(
-    identity: str, volume: Volume, title: str, work: Callable[[Report], Awaitable[None]], requires: Sequence[str]
+    step_id: str, volume: Volume, title: str, work: Callable[[Report], Awaitable[None]], requires: Sequence[str]
 ) -> Step:
-    """A step whose work is done once in a run; the work itself looks at what is left to do."""
-    done = False
+    """A step whose work is done once in a run; the work itself finds out what is left to do."""
+    finished = False
 
     async def probe() -> Sequence[Change]:
-        return [] if done else [Change("run", title)]
+        return [] if finished else [Change("run", title)]
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
-        nonlocal done
+        nonlocal finished
         await work(report)
-        done = True
+        finished = True
 
     phase = "restore-volumes"
     return Step(
-        identity, volume.component, volume.machine, phase, title, probe, apply, frozenset(requires), TREE_TIMEOUT
+        step_id, volume.component, volume.machine, phase, title, probe, apply, frozenset(requires), TREE_TIMEOUT
     )

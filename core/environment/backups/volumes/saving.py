@@ -26,7 +26,7 @@ from core.workloads.docker.engine import open_engine
 from core.workloads.docker.labels import Owner
 from core.workloads.docker.volumes import host_volumes
 
-_FROZEN = "its users stay frozen until it is read, because the machine has no room for a copy"
+_FROZEN = "its users stay frozen until it is read, because the machine has no space for a copy"
 
 
 async def find_volumes(context: EnvironmentContext, component: str, report: Report) -> list[Volume]:
@@ -49,16 +49,16 @@ async def find_volumes(context: EnvironmentContext, component: str, report: Repo
 async def _claims(cluster: ClusterContext, report: Report) -> list[Volume]:
     api = await cluster.api()
     # A kubelet keeps a mount of a volume of the type `local`, which would go on showing the replaced directory.
-    ours = {local.name: local for local in await local_volumes(api) if local.movable}
-    ours = {name: local for name, local in ours.items() if "hostPath" in local.manifest["spec"]}
-    for other in await api.list(PERSISTENT_VOLUMES, dict):
-        if other["metadata"]["name"] not in ours and other.get("status", {}).get("phase") == "Bound":
-            claim, driver = other["spec"]["claimRef"], other["spec"].get("csi", {}).get("driver")
+    managed = {local.name: local for local in await local_volumes(api) if local.movable}
+    managed = {name: local for name, local in managed.items() if "hostPath" in local.manifest["spec"]}
+    for manifest in await api.list(PERSISTENT_VOLUMES, dict):
+        if manifest["metadata"]["name"] not in managed and manifest.get("status", {}).get("phase") == "Bound":
+            claim, driver = manifest["spec"]["claimRef"], manifest["spec"].get("csi", {}).get("driver")
             reason = f"its data is with {driver}" if driver else "Gondolier did not make its volume"
             report(f"not in the backup: claim {cluster.name}/{claim['namespace']}/{claim['name']}: {reason}", "warning")
     return [
         Volume("claim", cluster.name, local.claim or name, local.node, local.directory, name)
-        for name, local in ours.items()
+        for name, local in managed.items()
     ]
 
 
@@ -91,25 +91,25 @@ async def save_volumes(
 
 
 async def _save_group(context: EnvironmentContext, group: Sequence[Volume], archive: ZipFile, report: Report) -> None:
-    async def users() -> frozenset[str]:
+    async def consumers() -> frozenset[str]:
         return frozenset[str]().union(*(await consumers_of(context, group)).values())
 
-    async def require_no_newcomer() -> None:
-        if await users() - frozen:
+    async def require_no_new_consumer() -> None:
+        if await consumers() - frozen:
             raise Trouble(f"{group[0].title} got another user while it was read", fix="try again")
 
-    connection, frozen = await context.connections.get(group[0].machine), await users()
+    connection, frozen = await context.connections.get(group[0].machine), await consumers()
     async with freeze_consumers(connection, frozen, group) as copied:
-        await require_no_newcomer()
+        await require_no_new_consumer()
         for volume in group:
             report(f"reading {volume.title} on {volume.machine}" + (f"; {_FROZEN}" if frozen and not copied else ""))
             await _save(connection, volume.beside("copy") if copied else volume.directory, archive, volume.member)
         if not copied:
-            await require_no_newcomer()
+            await require_no_new_consumer()
 
 
 async def _save(connection: Connection, directory: str, archive: ZipFile, name: str) -> None:
     with large_member(archive, name) as member:
-        async with aclosing(read_tree(connection, directory)) as pieces:
-            async for piece in pieces:
-                member.write(piece)
+        async with aclosing(read_tree(connection, directory)) as chunks:
+            async for chunk in chunks:
+                member.write(chunk)

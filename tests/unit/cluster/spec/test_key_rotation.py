@@ -1,4 +1,4 @@
-"""Authorities and the encryption key are exchanged in phases, each of which is complete whenever a run is killed."""
+"""Authorities and the encryption key are rotated in phases, each of which is complete whenever a run is killed."""
 
 from __future__ import annotations
 
@@ -23,10 +23,10 @@ SERVER = Leaf("apiserver", "ca", "kube-apiserver", uses=("server",), names=("10.
 
 @pytest.fixture
 def pki(tmp_path: Path) -> Pki:
-    found = Pki(tmp_path / "keys")
-    create_authorities(found)
-    found.issue(SERVER)
-    return found
+    pki = Pki(tmp_path / "keys")
+    create_authorities(pki)
+    pki.issue(SERVER)
+    return pki
 
 
 def authorities(pki: Pki) -> list[RotatingKey]:
@@ -39,25 +39,25 @@ def accepted(pki: Pki, authority: bytes) -> bool:
 
 
 def test_the_order_in_the_file_is_the_state() -> None:
-    assert [phase_of(each) for each in ([4], [1, 2], [2, 1])] == ["settled", "announced", "in use"]
+    assert [phase_of(generations) for generations in ([4], [1, 2], [2, 1])] == ["settled", "announced", "in use"]
 
 
 def test_everybody_accepts_the_servers_certificate_in_every_phase(pki: Pki) -> None:
     keys, former = authorities(pki), pki.authority("ca")
     for change in (begin, activate, finish):
-        known = pki.authority("ca")
+        previous = pki.authority("ca")
         change(keys)
         if not pki.is_current(SERVER):
             pki.issue(SERVER)
         # Machines that this phase has not reached yet, machines that it has, and pods that have never read anew.
-        assert accepted(pki, known)
+        assert accepted(pki, previous)
         assert accepted(pki, pki.authority("ca"))
         assert accepted(pki, former)
     assert pki.authority("ca") not in former
     assert {key.phase for key in keys} == {"settled"}
 
 
-def test_a_second_exchange_follows_the_first(pki: Pki) -> None:
+def test_a_second_rotation_follows_the_first(pki: Pki) -> None:
     for generation in (2, 3):
         for change in (begin, activate, finish):
             change(authorities(pki))
@@ -84,9 +84,7 @@ def kill_at(monkeypatch: pytest.MonkeyPatch, number: int) -> None:
 
 
 @pytest.mark.parametrize("number", range(20))
-def test_an_exchange_that_is_killed_at_any_write_is_taken_up(
-    pki: Pki, monkeypatch: pytest.MonkeyPatch, number: int
-) -> None:
+def test_a_rotation_killed_at_any_write_is_resumed(pki: Pki, monkeypatch: pytest.MonkeyPatch, number: int) -> None:
     former = pki.authority("ca")
     with monkeypatch.context() as patched:
         kill_at(patched, number)
@@ -101,12 +99,12 @@ def test_an_exchange_that_is_killed_at_any_write_is_taken_up(
     assert [pki.generations(name) for name in AUTHORITIES] == [[2]] * 3
 
 
-def test_the_encryption_key_is_exchanged_in_three_steps(pki: Pki) -> None:
+def test_the_encryption_key_is_rotated_in_three_steps(pki: Pki) -> None:
     key = EncryptionKey(pki)
     names = []
     for change in (begin, activate, finish):
         change([key])
-        names.append([each["name"] for each in _keys(pki)])
+        names.append([entry["name"] for entry in _keys(pki)])
     assert names == [["key-1", "key-2"], ["key-2", "key-1"], ["key-2"]]
 
 

@@ -1,4 +1,4 @@
-"""Planning of etcd's membership: intended voters, the moves to get there, and which moves are safe."""
+"""Planning of etcd's membership: intended voters, the changes to get there, and which are safe."""
 
 from __future__ import annotations
 
@@ -60,35 +60,39 @@ def test_a_quorum_survives_exactly_the_tolerated_losses(voters: int) -> None:
 
 
 @given(some_names, some_names, st.sets(st.sampled_from(NAMES)))
-def test_moves_lead_from_the_current_voters_to_the_wanted_ones(
-    current: list[str], wanted: list[str], lost: set[str]
+def test_changes_turn_the_current_voters_into_the_desired_ones(
+    current: list[str], desired: list[str], lost: set[str]
 ) -> None:
     voters = list(current)
-    for move in plan_member_changes(current, wanted, lost):
-        assert move.voters_before == len(voters)
-        if move.kind == "join":
-            assert move.name not in voters
-            voters.append(move.name)
+    for change in plan_member_changes(current, desired, lost):
+        assert change.voters_before == len(voters)
+        if change.kind == "join":
+            assert change.name not in voters
+            voters.append(change.name)
         else:
-            voters.remove(move.name)
-        assert move.voters_after == len(voters)
-    assert set(voters) == set(wanted)
+            voters.remove(change.name)
+        assert change.voters_after == len(voters)
+    assert set(voters) == set(desired)
 
 
 @given(some_names, some_names)
-def test_joins_precede_the_removal_of_healthy_members(current: list[str], wanted: list[str]) -> None:
-    kinds = [move.kind for move in plan_member_changes(current, wanted)]
+def test_joins_precede_the_removal_of_healthy_members(current: list[str], desired: list[str]) -> None:
+    kinds = [change.kind for change in plan_member_changes(current, desired)]
     assert kinds == sorted(kinds)
 
 
 def test_a_lost_member_is_removed_before_others_join() -> None:
-    found = [(move.kind, move.name) for move in plan_member_changes(["a", "b", "c"], ["a", "b", "d"], lost={"c"})]
-    assert found == [("leave", "c"), ("join", "d")]
+    changes = [
+        (change.kind, change.name) for change in plan_member_changes(["a", "b", "c"], ["a", "b", "d"], lost={"c"})
+    ]
+    assert changes == [("leave", "c"), ("join", "d")]
 
 
-def test_a_lost_member_that_is_still_wanted_rejoins() -> None:
-    found = [(move.kind, move.name) for move in plan_member_changes(["a", "b", "c"], ["a", "b", "c"], lost={"c"})]
-    assert found == [("leave", "c"), ("join", "c")]
+def test_a_lost_member_that_is_still_desired_rejoins() -> None:
+    changes = [
+        (change.kind, change.name) for change in plan_member_changes(["a", "b", "c"], ["a", "b", "c"], lost={"c"})
+    ]
+    assert changes == [("leave", "c"), ("join", "c")]
 
 
 def test_a_preview_shows_the_tolerance_before_and_after() -> None:
@@ -122,10 +126,10 @@ def test_no_member_can_join_without_a_quorum() -> None:
     assert why_unsafe(_members(True, False, False), "join", "m9") is not None
 
 
-def test_a_sequence_with_an_unsafe_move_is_refused() -> None:
-    known = [*_members(True, True, True), Member("9", "m9", "", learner=True)]
-    assert first_unsafe_change(known, plan_member_changes(["m0", "m1", "m2"], ["m0"])) is None
-    assert first_unsafe_change(known, plan_member_changes(["m0", "m1", "m2"], ["m0", "m1", "m9"])) is None
+def test_a_sequence_with_an_unsafe_change_is_refused() -> None:
+    members = [*_members(True, True, True), Member("9", "m9", "", learner=True)]
+    assert first_unsafe_change(members, plan_member_changes(["m0", "m1", "m2"], ["m0"])) is None
+    assert first_unsafe_change(members, plan_member_changes(["m0", "m1", "m2"], ["m0", "m1", "m9"])) is None
     down = _members(True, False, True)
     assert "only 1 are healthy (down: m1)" in str(
         first_unsafe_change(down, plan_member_changes(["m0", "m1", "m2"], ["m0", "m1"]))
@@ -150,8 +154,8 @@ def test_a_join_needs_a_quorum_without_the_new_member() -> None:
 
 @given(st.lists(st.booleans(), min_size=1, max_size=9), st.integers(0, 8))
 def test_an_allowed_removal_keeps_the_quorum(healthy: list[bool], victim: int) -> None:
-    known = _members(*healthy)
-    name = known[victim % len(known)].name
-    if why_unsafe(known, "leave", name) is None:
-        staying = [member for member in known if member.name != name]
+    members = _members(*healthy)
+    name = members[victim % len(members)].name
+    if why_unsafe(members, "leave", name) is None:
+        staying = [member for member in members if member.name != name]
         assert sum(member.healthy for member in staying) >= quorum(len(staying))

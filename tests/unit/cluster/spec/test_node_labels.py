@@ -16,8 +16,8 @@ POOL, CONTROL = Node("gpu-1", "worker", 1, pool="gpu"), Node("kube-1", "control-
 def cluster(**control_plane: Any) -> KubernetesCluster:
     labels = {"tier": "fast", "topology.kubernetes.io/zone": "b"}
     pool = {"name": "gpu", "labels": labels, "taints": ["gpu=true:NoSchedule"]}
-    given = {"name": "alpha", "version": "1.36", "pools": [pool], "control_plane": control_plane}
-    return KubernetesCluster.model_validate(given)
+    fields = {"name": "alpha", "version": "1.36", "pools": [pool], "control_plane": control_plane}
+    return KubernetesCluster.model_validate(fields)
 
 
 def live(node: Node, labels: dict[str, str], *taints: dict[str, str]) -> dict[str, Any]:
@@ -26,10 +26,10 @@ def live(node: Node, labels: dict[str, str], *taints: dict[str, str]) -> dict[st
     return {"metadata": metadata, "spec": {"taints": list(taints)}}
 
 
-def merged(found: dict[str, Any], patch: dict[str, Any]) -> dict[str, Any]:
+def merged(original: dict[str, Any], patch: dict[str, Any]) -> dict[str, Any]:
     """The object after a merge patch (RFC 7386)."""
-    new = found | {
-        key: merged(found.get(key, {}), value) if isinstance(value, dict) else value for key, value in patch.items()
+    new = original | {
+        key: merged(original.get(key, {}), value) if isinstance(value, dict) else value for key, value in patch.items()
     }
     return {key: value for key, value in new.items() if value is not None}
 
@@ -62,12 +62,12 @@ def test_only_what_was_declared_before_is_removed() -> None:
 
 
 def test_the_taint_of_a_control_plane_is_removed_only_by_an_empty_list() -> None:
-    [own] = ROLE_TAINTS["control-plane"]
-    deployed, untainted = live(CONTROL, {}, dict(own)), live(CONTROL, {})
+    [role_taint] = ROLE_TAINTS["control-plane"]
+    deployed, untainted = live(CONTROL, {}, dict(role_taint)), live(CONTROL, {})
     assert label_changes(cluster(), CONTROL, deployed) == ([], {})
     assert label_changes(cluster(), CONTROL, untainted) == ([], {}), "somebody removed it with kubectl"
-    more = merged(deployed, label_changes(cluster(taints=["gpu=true:NoSchedule"]), CONTROL, deployed)[1])
-    assert more["spec"]["taints"] == [own, GPU]
-    none = merged(more, label_changes(cluster(taints=[]), CONTROL, more)[1])
+    tainted = merged(deployed, label_changes(cluster(taints=["gpu=true:NoSchedule"]), CONTROL, deployed)[1])
+    assert tainted["spec"]["taints"] == [role_taint, GPU]
+    none = merged(tainted, label_changes(cluster(taints=[]), CONTROL, tainted)[1])
     assert none["spec"]["taints"] == []
-    assert merged(none, label_changes(cluster(), CONTROL, none)[1])["spec"]["taints"] == [own]
+    assert merged(none, label_changes(cluster(), CONTROL, none)[1])["spec"]["taints"] == [role_taint]

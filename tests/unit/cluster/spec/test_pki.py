@@ -19,9 +19,9 @@ SERVER = Leaf("apiserver", "ca", "kube-apiserver", uses=("server",), names=("kub
 
 @pytest.fixture
 def pki(tmp_path: Path) -> Pki:
-    found = Pki(tmp_path / "keys")
-    create_authorities(found)
-    return found
+    pki = Pki(tmp_path / "keys")
+    create_authorities(pki)
+    return pki
 
 
 def test_authorities_are_missing_until_they_are_created(tmp_path: Path) -> None:

@@ -43,9 +43,9 @@ def test_certificates_are_read_in_any_encoding(content: bytes, expected: bytes |
 
 
 def test_a_der_certificate_is_converted_to_pem(tmp_path: Path) -> None:
-    found = read(tmp_path, certificate(encoding=Encoding.DER))
-    assert found.startswith(b"-----BEGIN CERTIFICATE-----\n")
-    assert read(tmp_path, found) == found
+    pem = read(tmp_path, certificate(encoding=Encoding.DER))
+    assert pem.startswith(b"-----BEGIN CERTIFICATE-----\n")
+    assert read(tmp_path, pem) == pem
 
 
 @pytest.mark.parametrize("content", [PRIVATE_KEY + ONE, ONE + PRIVATE_KEY, ONE + PRIVATE_KEY[:60]])
@@ -66,9 +66,9 @@ def test_private_keys_in_the_file_are_left_out(content: bytes, tmp_path: Path) -
     ],
 )
 def test_a_file_without_a_valid_certificate_is_refused(content: bytes, cause: str, tmp_path: Path) -> None:
-    with pytest.raises(Refusal, match=rf"/ca\.pem: .*{cause}") as told:
+    with pytest.raises(Refusal, match=rf"/ca\.pem: .*{cause}") as refusal:
         read(tmp_path, content)
-    assert told.value.fix
+    assert refusal.value.fix
 
 
 @given(some.binary(max_size=80) | some.binary(max_size=40).map(lambda part: ONE[:300] + part + ONE[300:]))
@@ -76,11 +76,11 @@ def test_any_file_content_gives_certificates_or_a_refusal(
     tmp_path_factory: pytest.TempPathFactory, data: bytes
 ) -> None:
     try:
-        found = read(tmp_path_factory.getbasetemp(), data)
+        pem = read(tmp_path_factory.getbasetemp(), data)
     except Refusal as refusal:
         assert refusal.fix
     else:
-        assert found == ONE
+        assert pem == ONE
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ from core.cluster.spec.versions import INSTALLED, newest_versions
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.providers import Nspawn
 from core.store.store import Store
-from tests.unit.cluster.conftest import MakeContext, head, quiet
+from tests.unit.cluster.conftest import MakeContext, control_plane, quiet
 
 
 def cluster(**fields: object) -> KubernetesCluster:
@@ -22,8 +22,8 @@ def cluster(**fields: object) -> KubernetesCluster:
 
 
 def remembered(**fields: object) -> dict[str, object]:
-    made = cluster(**fields)
-    return {OPTIONS: immutable_options(made), VERSION: made.version}
+    deployed = cluster(**fields)
+    return {OPTIONS: immutable_options(deployed), VERSION: deployed.version}
 
 
 def test_a_new_cluster_can_have_any_options() -> None:
@@ -35,15 +35,15 @@ def test_scaling_is_allowed() -> None:
 
 
 def test_a_changed_network_and_pod_range_are_refused() -> None:
-    found = forbidden_changes(cluster(network="flannel"), remembered(network="calico"))
-    assert found[0] == "network cannot be changed from calico to flannel on a deployed cluster"
-    assert "pod_cidr" in found[1]
+    messages = forbidden_changes(cluster(network="flannel"), remembered(network="calico"))
+    assert messages[0] == "network cannot be changed from calico to flannel on a deployed cluster"
+    assert "pod_cidr" in messages[1]
 
 
 def test_changed_ranges_domains_and_patterns_are_refused() -> None:
     changed = cluster(service_cidr="10.99.0.0/24", dns_domain="other.local", node_pattern="node-#")
-    words = [text.split()[0] for text in forbidden_changes(changed, remembered())]
-    assert words == ["service_cidr", "dns_domain", "node_pattern"]
+    options = [text.split()[0] for text in forbidden_changes(changed, remembered())]
+    assert options == ["service_cidr", "dns_domain", "node_pattern"]
 
 
 def test_versions_can_only_be_raised_by_one_minor() -> None:
@@ -91,7 +91,7 @@ def test_a_new_cluster_gets_the_widest_free_service_range() -> None:
 
 
 async def test_options_are_stored_once(make_context: MakeContext, store: Store) -> None:
-    step = options_step(make_context([head()]), [])
+    step = options_step(make_context([control_plane()]), [])
     changes = await step.probe()
     assert changes and not store.values.all("lab", "alpha")
     await step.apply(changes, quiet)

@@ -12,7 +12,7 @@ from core.cluster.health.node_status import node_status, pressure_warnings
 from core.cluster.spec.blueprint import quirks_of
 from core.machines.facts_parser import parse_host_facts
 from tests.unit.cluster.blueprints import blueprint
-from tests.unit.cluster.conftest import head
+from tests.unit.cluster.conftest import control_plane
 
 _HOST = {
     "kernel": "6.1", "hostname": "n", "machine-id": "m", "boot-id": "b", "uptime": "9.5", "processors": "2",
@@ -25,20 +25,20 @@ def configuration(stated: dict[str, object]) -> dict[str, object]:
     host = _HOST | {"machine": base64.b64encode(json.dumps(stated).encode()).decode()}
     lines = ["clock\t1.5", "arch\tx86_64", *(f"host\t{key}\t{value}" for key, value in host.items())]
     quirks = quirks_of(parse_host_facts("\n".join(lines)))
-    return kubelet_configuration(blueprint(quirks), head(), quirks)
+    return kubelet_configuration(blueprint(quirks), control_plane(), quirks)
 
 
 @pytest.mark.parametrize("stated", [{"shared_disk": True}, {"cgroup_root": "/"}], ids=["now", "earlier release"])
 def test_a_node_on_its_hosts_disk_needs_an_amount_of_space_not_a_share(stated: dict[str, object]) -> None:
-    found = configuration(stated)
-    assert found["evictionHard"] == {
+    settings = configuration(stated)
+    assert settings["evictionHard"] == {
         "memory.available": "100Mi",
         "nodefs.available": "1Gi",
         "nodefs.inodesFree": "5%",
         "imagefs.available": "1Gi",
         "imagefs.inodesFree": "5%",
     }
-    assert found["imageGCHighThresholdPercent"] == 100
+    assert settings["imageGCHighThresholdPercent"] == 100
 
 
 def test_a_node_with_its_own_disk_keeps_the_kubelets_defaults() -> None:
@@ -53,9 +53,12 @@ def test_a_node_with_its_own_disk_keeps_the_kubelets_defaults() -> None:
         ("True", "True", ["kube-1 evicts pods: it is short of disk space and memory"]),
     ],
 )
-def test_a_ready_node_says_what_it_is_short_of(disk: str, memory: str, said: list[str]) -> None:
+def test_a_ready_node_says_what_it_is_short_of(disk: str, memory: str, warnings: list[str]) -> None:
     conditions = {"DiskPressure": disk, "MemoryPressure": memory, "Ready": "True"}
-    live = {"metadata": {}, "status": {"conditions": [{"type": kind, "status": it} for kind, it in conditions.items()]}}
-    found = node_status(head(), "10.0.0.11", live)
-    assert found.ready
-    assert pressure_warnings([found]) == said
+    live = {
+        "metadata": {},
+        "status": {"conditions": [{"type": kind, "status": truth} for kind, truth in conditions.items()]},
+    }
+    status = node_status(control_plane(), "10.0.0.11", live)
+    assert status.ready
+    assert pressure_warnings([status]) == warnings

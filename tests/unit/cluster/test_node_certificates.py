@@ -15,15 +15,15 @@ from core.providers.base import CloudMachine, MachineSpec
 from core.providers.provisioning import create_step
 from core.store.store import Store
 from core.support.errors import Refusal
-from tests.unit.cluster.conftest import MakeContext, head, machine_of, quiet
+from tests.unit.cluster.conftest import MakeContext, control_plane, machine_of, quiet
 
-NODE = head()
+NODE = control_plane()
 
 
 class OneMachine:
     """A provider that already has the machine."""
 
-    async def create(self, wish: MachineSpec, report: Report) -> CloudMachine:
+    async def create(self, spec: MachineSpec, report: Report) -> CloudMachine:
         return machine_of(NODE)
 
 
@@ -53,8 +53,8 @@ async def test_an_incomplete_machine_record_is_completed(make_context: MakeConte
     assert [change.action for change in changes] == ["update"]
     await step.apply(changes, quiet)
     assert await step.probe() == []
-    known = store.machines.get("lab", NODE.name)
-    assert known is not None and (known.address, known.cloud_id) == (NODE.address, "lab/kube-1")
+    record = store.machines.get("lab", NODE.name)
+    assert record is not None and (record.address, record.cloud_id) == (NODE.address, "lab/kube-1")
 
 
 async def test_settings_for_etcds_next_start_cause_no_restart(make_context: MakeContext) -> None:

@@ -48,7 +48,7 @@ def moved(store: Store, before: str, after: str) -> str:
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "said"),
+    ("old", "new", "message"),
     [
         ("cloud: north", "cloud: south", "provider.cloud cannot be changed from north to south once it is deployed"),
         ("cloud: north", "cloud: north, region: r2", "provider.region cannot be changed from none to r2"),
@@ -59,8 +59,8 @@ def moved(store: Store, before: str, after: str) -> str:
         ("cloud: north", "cloud: north, user: ops", "provider.user cannot be changed from root to ops"),
     ],
 )
-def test_machines_are_not_left_behind_in_another_place(store: Store, old: str, new: str, said: str) -> None:
-    assert said in moved(store, CLOUD, CLOUD.replace(old, new))
+def test_machines_are_not_left_behind_in_another_place(store: Store, old: str, new: str, message: str) -> None:
+    assert message in moved(store, CLOUD, CLOUD.replace(old, new))
 
 
 def test_a_deployed_environment_stays_with_its_provider(store: Store) -> None:
@@ -68,8 +68,8 @@ def test_a_deployed_environment_stays_with_its_provider(store: Store) -> None:
 
 
 def test_machines_of_this_box_stay_on_their_subnet(store: Store) -> None:
-    other = "provider: {kind: nspawn, subnet: 10.9.0.0/24}"
-    assert "provider.subnet cannot be changed from 10.77.0.0/24" in moved(store, "provider: {kind: nspawn}", other)
+    provider = "provider: {kind: nspawn, subnet: 10.9.0.0/24}"
+    assert "provider.subnet cannot be changed from 10.77.0.0/24" in moved(store, "provider: {kind: nspawn}", provider)
 
 
 def test_what_counts_for_machines_to_come_may_change(store: Store) -> None:
@@ -77,6 +77,6 @@ def test_what_counts_for_machines_to_come_may_change(store: Store) -> None:
 
 
 def test_what_was_destroyed_may_be_made_elsewhere(store: Store) -> None:
-    begun = store.deployments.begin("lab", "destroy", DOCUMENT, "ada", deleting=True)
-    store.deployments.end(begun.id, "succeeded")
+    destruction = store.deployments.begin("lab", "destroy", DOCUMENT, "ada", deleting=True)
+    store.deployments.end(destruction.id, "succeeded")
     refuse_changes(store, parse(DOCUMENT.replace("provider: {kind: nspawn}", CLOUD)))

@@ -10,9 +10,9 @@ def test_defaults_added_by_the_server_are_ignored() -> None:
 
 
 def test_a_different_value_is_reported_by_its_path() -> None:
-    wanted = {"spec": {"ports": [{"port": 53}, {"port": 54}]}}
+    desired = {"spec": {"ports": [{"port": 53}, {"port": 54}]}}
     live = {"spec": {"ports": [{"port": 53, "nodePort": 1}, {"port": 55}]}}
-    assert differing_paths(wanted, live) == ["spec.ports[1].port"]
+    assert differing_paths(desired, live) == ["spec.ports[1].port"]
 
 
 def test_lists_of_different_length_are_reported_as_a_whole() -> None:

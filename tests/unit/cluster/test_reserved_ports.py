@@ -12,5 +12,5 @@ from core.model.schema.scope import Protocol
 @pytest.mark.parametrize("entry", RESERVED_PORTS)
 def test_ports_reserved_on_gateways_are_never_allocated(entry: str) -> None:
     number, _, protocol = entry.partition("/")
-    for wanted in [Protocol(protocol)] if protocol else list(Protocol):
-        assert int(number) in RESERVED[wanted]
+    for reserved_protocol in [Protocol(protocol)] if protocol else list(Protocol):
+        assert int(number) in RESERVED[reserved_protocol]

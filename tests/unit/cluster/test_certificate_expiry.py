@@ -1,4 +1,4 @@
-"""The first certificate that ends is named in time, with the cure; a wrong clock is not taken for an old one."""
+"""The first certificate to expire is reported in time, with the fix; a wrong clock is not mistaken for expiry."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from core.cluster.nodes.certificates import pki_step
 from core.cluster.spec import pki as pki_module
 from core.cluster.spec.certificates import cluster_leaves, create_authorities
 from core.cluster.spec.pki import Leaf, Pki
-from tests.unit.cluster.conftest import MakeContext, head, quiet
+from tests.unit.cluster.conftest import MakeContext, control_plane, quiet
 
 DAY = 86400.0
 CURE = "run `gondolier deploy lab` or `gondolier maintain lab`"
@@ -28,14 +28,14 @@ def validity(name: str, days: float, clock: float = NOW) -> Validity:
 @pytest.mark.parametrize(
     ("days", "status", "reason", "message"),
     [
-        (200, "True", "Valid", "the first certificate ends on 2027-07-20"),
-        (59.5, "True", "EndingSoon", f"etcd on kube-2 ends on 2027-03-01, in 59 days: {CURE}"),
+        (200, "True", "Valid", "the first certificate expires on 2027-07-20"),
+        (59.5, "True", "EndingSoon", f"etcd on kube-2 expires on 2027-03-01, in 59 days: {CURE}"),
         (-3, "False", "Expired", f"etcd on kube-2 expired on 2026-12-29: {CURE}"),
     ],
 )  # fmt: skip
 def test_the_first_end_counts(days: float, status: str, reason: str, message: str) -> None:
-    found = [validity("admin", 300), validity("etcd on kube-2", days)]
-    condition = certificates_condition(found, "lab", NOW)
+    certificates = [validity("admin", 300), validity("etcd on kube-2", days)]
+    condition = certificates_condition(certificates, "lab", NOW)
     assert (condition.status, condition.reason, condition.message) == (status, reason, message)
 
 
@@ -53,11 +53,14 @@ def test_certificates_of_a_machine_are_read_with_its_clock(tmp_path: Path) -> No
     pki.issue(Leaf("kubelet", "ca", "system:node:kube-2"))
 
     embedded = base64.b64encode(pki.pair("kubelet").certificate)
-    said = b"%d\n%s    client-certificate-data: %s\n" % (NOW, pki.authority("etcd-ca"), embedded)
-    found = list(read_certificates(said, "kube-2"))
-    assert [one.name for one in found] == ["authority etcd-ca on kube-2", "certificate system:node:kube-2 on kube-2"]
-    assert {one.clock for one in found} == {NOW}
-    last = first_to_expire(found)
+    output = b"%d\n%s    client-certificate-data: %s\n" % (NOW, pki.authority("etcd-ca"), embedded)
+    certificates = list(read_certificates(output, "kube-2"))
+    assert [certificate.name for certificate in certificates] == [
+        "authority etcd-ca on kube-2",
+        "certificate system:node:kube-2 on kube-2",
+    ]
+    assert {certificate.clock for certificate in certificates} == {NOW}
+    last = first_to_expire(certificates)
     assert last is not None
     assert last.ends == pytest.approx(time.time() + 365 * DAY, abs=60)
 
@@ -65,13 +68,15 @@ def test_certificates_of_a_machine_are_read_with_its_clock(tmp_path: Path) -> No
 async def test_a_plan_says_why_a_certificate_is_renewed(
     make_context: MakeContext, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    step = pki_step(make_context([head()]))
+    step = pki_step(make_context([control_plane()]))
     monkeypatch.setattr(pki_module, "LEAF_LIFE", timedelta(days=30))
     await step.apply([], quiet)
     monkeypatch.undo()
     changes = await step.probe()
     assert len(changes) == len(cluster_leaves())
     date = time.strftime("%Y-%m-%d", time.gmtime(time.time() + 30 * DAY))
-    assert {(change.action, change.after) for change in changes} == {("update", f"renewed: the old one ends on {date}")}
+    assert {(change.action, change.after) for change in changes} == {
+        ("update", f"renewed: the old one expires on {date}")
+    }
     await step.apply([], quiet)
     assert await step.probe() == []

@@ -1,4 +1,4 @@
-"""How the operator gets to a cloud's machines, and what they are wished with."""
+"""The routes to a cloud's machines, and the options that they are created with."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from core.model.schema.node_groups import Pool, Workers
 from core.store.machines import MachineRecord
 from core.support.errors import Trouble, Unreachable
 
-HEAD = MachineRecord("lab", "alpha", "kube-1", "control-plane", 1, address="10.0.0.1", floating="198.51.100.1")
+CONTROL_PLANE = MachineRecord("lab", "alpha", "kube-1", "control-plane", 1, address="10.0.0.1", floating="198.51.100.1")
 WORKER = MachineRecord("lab", "alpha", "kube-2", "worker", 1, address="10.0.0.2", host_key="ssh-ed25519 W")
-GATE = MachineRecord(
+GATEWAY = MachineRecord(
     "lab", "alpha", "gateway-1", "gateway", 1, address="10.0.0.9", floating="198.51.100.9", host_key="ssh-ed25519 G"
 )
 BASE = {"kind": "openstack", "cloud": "c", "flavor": "f", "image": "i", "access": ["0.0.0.0/0"]}
@@ -27,19 +27,19 @@ def environment(**provider: object) -> Environment:
     return Environment.model_validate({"environment": "lab", "provider": BASE | provider, "components": [cluster]})
 
 
-def ways(*records: MachineRecord) -> MachineAccess:
+def machine_access(*records: MachineRecord) -> MachineAccess:
     return MachineAccess(environment(), Path("/keys"), lambda: records, {record.name: record for record in records}.get)
 
 
 def test_a_floating_address_is_dialled_and_machines_without_one_are_reached_through_a_gateway() -> None:
-    assert route("floating", HEAD, [GATE]) == Route("198.51.100.1")
-    assert route("floating", WORKER, [GATE]) == Route("10.0.0.2", "gateway-1")
-    assert route("floating", GATE, [GATE]) == Route("198.51.100.9")
+    assert route("floating", CONTROL_PLANE, [GATEWAY]) == Route("198.51.100.1")
+    assert route("floating", WORKER, [GATEWAY]) == Route("10.0.0.2", "gateway-1")
+    assert route("floating", GATEWAY, [GATEWAY]) == Route("198.51.100.9")
 
 
 def test_through_gateways_all_but_they_are_dialled_inside() -> None:
-    assert route("gateway", HEAD, [GATE]) == Route("10.0.0.1", "gateway-1")
-    assert route("gateway", GATE, [GATE]) == Route("198.51.100.9")
+    assert route("gateway", CONTROL_PLANE, [GATEWAY]) == Route("10.0.0.1", "gateway-1")
+    assert route("gateway", GATEWAY, [GATEWAY]) == Route("198.51.100.9")
 
 
 def test_a_first_gateway_without_floating_address_is_dialled_where_it_is() -> None:
@@ -47,10 +47,10 @@ def test_a_first_gateway_without_floating_address_is_dialled_where_it_is() -> No
     assert route("gateway", bare, [bare]) == Route("10.0.0.9")
 
 
-@pytest.mark.parametrize("record", [HEAD, WORKER, GATE])
+@pytest.mark.parametrize("record", [CONTROL_PLANE, WORKER, GATEWAY])
 def test_directly_and_behind_a_bastion_fixed_addresses_are_dialled(record: MachineRecord) -> None:
-    assert route("direct", record, [GATE]) == Route(record.address or "")
-    assert route("bastion", record, [GATE]) == Route(record.address or "", BASTION)
+    assert route("direct", record, [GATEWAY]) == Route(record.address or "")
+    assert route("bastion", record, [GATEWAY]) == Route(record.address or "", BASTION)
 
 
 def test_a_gateway_that_is_not_there_yet_is_waited_for() -> None:
@@ -59,7 +59,7 @@ def test_a_gateway_that_is_not_there_yet_is_waited_for() -> None:
 
 
 def test_the_jump_is_the_gateway_with_its_own_pinned_key() -> None:
-    access = ways(HEAD, WORKER, GATE).access("kube-2")
+    access = machine_access(CONTROL_PLANE, WORKER, GATEWAY).access("kube-2")
     assert (access.address, access.host_key) == ("10.0.0.2", "ssh-ed25519 W")
     assert access.jump is not None
     assert (access.jump.name, access.jump.address, access.jump.host_key) == (
@@ -69,13 +69,13 @@ def test_the_jump_is_the_gateway_with_its_own_pinned_key() -> None:
 
 def test_a_machine_without_an_address_is_not_known_yet() -> None:
     with pytest.raises(Trouble, match="this machine has no address yet"):
-        ways(HEAD).access("kube-2")
+        machine_access(CONTROL_PLANE).access("kube-2")
 
 
 def test_the_components_choice_goes_before_the_providers_and_zones_are_spread() -> None:
     declared = environment(spread_zones=["a", "b"], key_pair="mine")
     cluster = declared.clusters()[0]
-    found = [
+    options = [
         dict(
             declared.provider.machine_options(
                 declared.components, cluster, MachineName(f"kube-{index + 1}", "worker", index)
@@ -83,37 +83,39 @@ def test_the_components_choice_goes_before_the_providers_and_zones_are_spread() 
         )
         for index in (1, 2)
     ]
-    assert [one["availability_zone"] for one in found] == ["b", "a"]
-    assert (found[0]["flavor"], found[0]["image"], found[0]["key_pair"]) == ("big", "i", "mine")
-    assert (found[0]["floating"], found[0]["pod_network"]) == ("true", "calico")
+    assert [machine["availability_zone"] for machine in options] == ["b", "a"]
+    assert (options[0]["flavor"], options[0]["image"], options[0]["key_pair"]) == ("big", "i", "mine")
+    assert (options[0]["floating"], options[0]["pod_network"]) == ("true", "calico")
 
 
 def test_a_pool_has_a_flavor_and_a_zone_of_its_own() -> None:
     declared = environment(spread_zones=["a", "b"])
     pool = Pool(name="gpu", flavor="gpu.large", availability_zone="c", floating_ip=False)
     cluster = declared.clusters()[0].model_copy(update={"pools": (pool,)})
-    found = dict(
+    options = dict(
         declared.provider.machine_options(declared.components, cluster, MachineName("gpu-1", "worker", 1, "gpu"))
     )
-    assert (found["flavor"], found["availability_zone"], found["floating"]) == ("gpu.large", "c", "false")
+    assert (options["flavor"], options["availability_zone"], options["floating"]) == ("gpu.large", "c", "false")
 
 
 def test_each_of_three_voters_has_a_zone_of_its_own() -> None:
     declared = environment(spread_zones=["a", "b", "c"])
     cluster = declared.clusters()[0].model_copy(update={"workers": Workers(count=1, max=1)})
-    found = [dict(declared.provider.machine_options(declared.components, cluster, one)) for one in machines(cluster)]
-    assert [one["availability_zone"] for one in found] == ["a", "b", "c"]
+    options = [
+        dict(declared.provider.machine_options(declared.components, cluster, machine)) for machine in machines(cluster)
+    ]
+    assert [machine["availability_zone"] for machine in options] == ["a", "b", "c"]
 
 
 def test_docker_hosts_are_spread_over_zones_among_themselves() -> None:
     hosts = [{"kind": "DockerStandaloneHost", "name": name} for name in ("red", "green", "blue")]
     provider = BASE | {"spread_zones": ["a", "b"]}
     declared = Environment.model_validate({"environment": "lab", "provider": provider, "components": hosts})
-    found = [
+    options = [
         dict(declared.provider.machine_options(declared.components, host, MachineName(host.name, "docker-host", 1)))
         for host in declared.hosts()
     ]
-    assert [one["availability_zone"] for one in found] == ["a", "b", "a"]
+    assert [machine["availability_zone"] for machine in options] == ["a", "b", "a"]
 
 
 def test_other_providers_have_no_options() -> None:

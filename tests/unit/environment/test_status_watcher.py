@@ -1,4 +1,4 @@
-"""Waking up whoever shows an environment."""
+"""When the status watcher probes, and what it yields meanwhile."""
 
 from __future__ import annotations
 
@@ -20,30 +20,30 @@ from core.workloads.tenant import SOLE_TENANT
 READY = EnvironmentStatus("lab", "ready", "simulated", True)
 
 
-async def test_what_is_known_without_a_look_is_told_before_a_slow_one_is_over() -> None:
-    changes = StatusWatcher(cast(EnvironmentContext, SimpleNamespace(clusters={}, existing=None, tenant=SOLE_TENANT)))
-    looks, goes_on = [READY, replace(READY, status="deploying", taken=7)], asyncio.Event()
+async def test_stored_changes_are_yielded_before_a_slow_probe_ends() -> None:
+    watcher = StatusWatcher(cast(EnvironmentContext, SimpleNamespace(clusters={}, existing=None, tenant=SOLE_TENANT)))
+    probed, released = [READY, replace(READY, status="deploying", taken=7)], asyncio.Event()
 
-    async def look() -> EnvironmentStatus:
-        if len(looks) == 1:
-            await goes_on.wait()
-        return looks.pop(0)
+    async def probe() -> EnvironmentStatus:
+        if len(probed) == 1:
+            await released.wait()
+        return probed.pop(0)
 
-    async with aclosing(changes.statuses(look, lambda status: replace(status, status="deploying"))) as statuses:
+    async with aclosing(watcher.statuses(probe, lambda status: replace(status, status="deploying"))) as statuses:
         assert await anext(statuses) == READY
-        changes.notify()
+        watcher.notify()
         assert await anext(statuses) == replace(READY, status="deploying")
-        goes_on.set()
+        released.set()
         assert (await anext(statuses)).taken == 7
 
 
-def _found(truth: Truth) -> EnvironmentStatus:
+def _status(truth: Truth) -> EnvironmentStatus:
     component = ComponentStatus("alpha", "KubernetesCluster", (ConditionStatus("Ready", truth),))
     return replace(READY, components=(component,))
 
 
-def test_what_does_not_answer_is_looked_at_soon_and_what_does_not_hold_ever_less_often() -> None:
-    holds, fails, unknown = _found("True"), _found("False"), _found("Unknown")
+def test_unknown_conditions_are_probed_soon_and_failing_ones_with_backoff() -> None:
+    holds, fails, unknown = _status("True"), _status("False"), _status("Unknown")
     assert next_wait(holds, holds, RETRY_INTERVAL) == MAX_INTERVAL
     assert [next_wait(unknown, unknown, wait) for wait in (0, RETRY_INTERVAL, MAX_INTERVAL)] == [RETRY_INTERVAL] * 3
     assert next_wait(holds, replace(holds, trouble="no route"), MAX_INTERVAL) == RETRY_INTERVAL
@@ -56,7 +56,7 @@ def test_what_does_not_answer_is_looked_at_soon_and_what_does_not_hold_ever_less
     ]
 
 
-async def test_an_api_that_is_lost_is_looked_at_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_an_api_that_is_lost_is_probed_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
     async def lost(api: object, path: str, row: object) -> AsyncIterator[Lost]:
         yield Lost("refused", 1.0)
 
@@ -65,12 +65,12 @@ async def test_an_api_that_is_lost_is_looked_at_at_once(monkeypatch: pytest.Monk
 
     monkeypatch.setattr("core.environment.status.watcher.watch", lost)
     context = SimpleNamespace(clusters={"alpha": None}, existing=None, tenant=SOLE_TENANT, api=lambda cluster: api)
-    changes = StatusWatcher(cast(EnvironmentContext, context))
-    looks = [READY, replace(READY, trouble="away")]
+    watcher = StatusWatcher(cast(EnvironmentContext, context))
+    probed = [READY, replace(READY, trouble="away")]
 
-    async def look() -> EnvironmentStatus:
-        return looks.pop(0)
+    async def probe() -> EnvironmentStatus:
+        return probed.pop(0)
 
-    async with asyncio.timeout(10), aclosing(changes.statuses(look, lambda status: status)) as statuses:
+    async with asyncio.timeout(10), aclosing(watcher.statuses(probe, lambda status: status)) as statuses:
         assert (await anext(statuses)).trouble == ""
         assert (await anext(statuses)).trouble == "away"

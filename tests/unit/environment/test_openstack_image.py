@@ -76,23 +76,23 @@ def hooks(tmp_path: Path) -> Iterator[Path]:
     wants = root / "etc/systemd/system/multi-user.target.wants"
     wants.mkdir(parents=True)
     (wants / "haproxy.service").symlink_to("/lib/systemd/system/haproxy.service")
-    given = os.environ | {"GONDOLIER_BAKED": str(baked), "TMP_HOOKS_PATH": str(hooks)}
-    subprocess.run([ELEMENT / "extra-data.d/60-gondolier"], env=given, check=True)
+    environ = os.environ | {"GONDOLIER_BAKED": str(baked), "TMP_HOOKS_PATH": str(hooks)}
+    subprocess.run([ELEMENT / "extra-data.d/60-gondolier"], env=environ, check=True)
     yield hooks
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="the element's scripts run as root")
 def test_the_element_puts_artifacts_where_machines_look_and_starts_nothing(hooks: Path, tmp_path: Path) -> None:
     root = tmp_path / "root"
-    given = os.environ | {"GONDOLIER_IN_TARGET": str(hooks / "gondolier"), "GONDOLIER_ROOT": str(root)}
-    subprocess.run([ELEMENT / "install.d/60-gondolier"], env=given, check=True)
+    environ = os.environ | {"GONDOLIER_IN_TARGET": str(hooks / "gondolier"), "GONDOLIER_ROOT": str(root)}
+    subprocess.run([ELEMENT / "install.d/60-gondolier"], env=environ, check=True)
     assert (root / "var/cache/gondolier/dl.k8s.io/kubelet").read_text() == "program"
     assert not (root / "etc/systemd/system/multi-user.target.wants/haproxy.service").is_symlink()
 
 
 def test_artifacts_that_were_not_named_are_an_error_of_the_element() -> None:
-    given = {key: value for key, value in os.environ.items() if key != "GONDOLIER_BAKED"}
+    environ = {key: value for key, value in os.environ.items() if key != "GONDOLIER_BAKED"}
     script = ELEMENT / "extra-data.d/60-gondolier"
-    done = subprocess.run([script], env=given, capture_output=True, text=True, check=False)
-    assert done.returncode != 0
-    assert "gondolier image" in done.stderr
+    completed = subprocess.run([script], env=environ, capture_output=True, text=True, check=False)
+    assert completed.returncode != 0
+    assert "gondolier image" in completed.stderr

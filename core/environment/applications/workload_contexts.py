@@ -1,4 +1,4 @@
-"""The context of pods in their cluster."""
+"""Builds the contexts in which an environment's pods are deployed."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from core.workloads.pods.context import AddressTimeouts, WorkloadContext
 ADDRESS_PATIENCE = AddressTimeouts()
 
 
-def pod_site(context: EnvironmentContext, cluster: ClusterContext) -> WorkloadContext:
-    """The place of a cluster's pods."""
+def workload_context(context: EnvironmentContext, cluster: ClusterContext) -> WorkloadContext:
+    """The context of a cluster's pods."""
     return WorkloadContext(
         sources=value_sources(context),
         name=cluster.name,
@@ -26,8 +26,8 @@ def pod_site(context: EnvironmentContext, cluster: ClusterContext) -> WorkloadCo
     )
 
 
-def existing_site(context: EnvironmentContext, existing: ExistingCluster) -> WorkloadContext:
-    """The place of the pods in a cluster that exists."""
+def existing_workload_context(context: EnvironmentContext, existing: ExistingCluster) -> WorkloadContext:
+    """The context of the pods in an existing cluster."""
     return WorkloadContext(
         sources=value_sources(context),
         name=context.name,
@@ -44,10 +44,10 @@ def existing_site(context: EnvironmentContext, existing: ExistingCluster) -> Wor
 def _gateways(cluster: ClusterContext) -> list[GatewayAddress]:
     if shared := cluster.blueprint.cluster.gateways.address:
         return [GatewayAddress(shared)]
-    found = []
+    addresses = []
     for node in cluster.blueprint.layout.of("gateway"):
         machine = cluster.machines.get(node.name)
         address = cluster.blueprint.addresses.get(node.name)
         if address:
-            found.append(GatewayAddress(address, machine.floating if machine else None))
-    return found
+            addresses.append(GatewayAddress(address, machine.floating if machine else None))
+    return addresses

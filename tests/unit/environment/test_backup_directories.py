@@ -25,7 +25,7 @@ from core.store.export_file import Label, new_archive
 from core.store.keys import keys_directory, write_private
 from core.store.store import Store
 from core.support.programs import Completed
-from tests.unit.environment.test_carrying import SNAPSHOT, deployed, run
+from tests.unit.environment.test_export_import import SNAPSHOT, deployed, run
 
 DAY = 86400
 LEDGER = Volume("claim", "alpha", "default/ledger", "kube-2", "/var/lib/gondolier-data/ledger")
@@ -69,9 +69,9 @@ def test_backups_are_listed_without_a_passphrase(shelf: Path, monkeypatch: pytes
     former = Path(__file__).parents[1] / "store/exports/format-1.backup"
     (shelf / "notes.txt").write_text("no backup")
     monkeypatch.delenv("GONDOLIER_PASSPHRASE")
-    done = run("backups", str(shelf), str(former), "--json")
-    assert done.exit_code == 0, done.output
-    assert [(row["file"], row["format"], row["clusters"], row["volumes"]) for row in json.loads(done.stdout)] == [
+    invocation = run("backups", str(shelf), str(former), "--json")
+    assert invocation.exit_code == 0, invocation.output
+    assert [(row["file"], row["format"], row["clusters"], row["volumes"]) for row in json.loads(invocation.stdout)] == [
         (str(newer), 2, ["alpha"], 1),
         (str(older), 2, ["alpha"], 1),
         (str(former), 1, None, None),
@@ -82,18 +82,18 @@ def test_backups_are_listed_without_a_passphrase(shelf: Path, monkeypatch: pytes
 def test_a_backup_that_was_cut_off_is_listed_with_its_problem(shelf: Path) -> None:
     file = write(shelf / "lab.backup")
     file.write_bytes(file.read_bytes()[:-1])
-    done = run("backups", str(shelf))
-    assert (done.exit_code, f"{file}: the file is incomplete" in done.stderr) == (1, True)
+    invocation = run("backups", str(shelf))
+    assert (invocation.exit_code, f"{file}: the file is incomplete" in invocation.stderr) == (1, True)
 
 
 def test_a_good_backup_is_verified_with_its_passphrase_only(shelf: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert run("backups", str(shelf), "--verify").exit_code == 1, "nothing proves nothing"
     write(shelf / "lab.backup")
-    done = run("backups", str(shelf), "--verify", "--json")
-    assert (done.exit_code, [row["verified"] for row in json.loads(done.stdout)]) == (0, [True])
+    invocation = run("backups", str(shelf), "--verify", "--json")
+    assert (invocation.exit_code, [row["verified"] for row in json.loads(invocation.stdout)]) == (0, [True])
     monkeypatch.setenv("GONDOLIER_PASSPHRASE", "open barley")
-    done = run("backups", str(shelf), "--verify")
-    assert (done.exit_code, "the passphrase is wrong" in done.stderr) == (1, True)
+    invocation = run("backups", str(shelf), "--verify")
+    assert (invocation.exit_code, "the passphrase is wrong" in invocation.stderr) == (1, True)
 
 
 @pytest.mark.parametrize(
@@ -109,9 +109,9 @@ def test_a_good_backup_is_verified_with_its_passphrase_only(shelf: Path, monkeyp
     ids=["snapshot", "key", "volume"],
 )
 def test_verifying_finds_what_would_stop_a_restore(shelf: Path, content: dict[str, Any], problem: str) -> None:
-    done = run("backups", str(write(shelf / "lab.backup", **content)), "--verify")
-    assert done.exit_code == 1
-    assert problem in done.stderr
+    invocation = run("backups", str(write(shelf / "lab.backup", **content)), "--verify")
+    assert invocation.exit_code == 1
+    assert problem in invocation.stderr
 
 
 def nightly(*nights: tuple[int, tuple[str, ...], int]) -> list[Label]:
@@ -131,7 +131,7 @@ def test_the_last_backup_with_volumes_or_with_a_cluster_stays() -> None:
     assert expired_backups(labels, ["alpha"], count=1, days=1) == labels[3:]
 
 
-def test_only_this_environments_regular_backups_are_thinned_out(shelf: Path) -> None:
+def test_only_this_environments_scheduled_backups_are_pruned(shelf: Path) -> None:
     files = {
         "lab-20260101T000000Z.backup": "1",
         "lab-20260102T000000Z.backup": "of another home",
@@ -155,10 +155,10 @@ def test_maintain_does_nothing_without_a_directory_and_a_passphrase(
 
 
 def test_volumes_with_a_common_user_are_read_together() -> None:
-    tables, log, both, other, unused = (Volume("volume", "box", name, "box", f"/v/{name}") for name in "abcde")
-    users = {tables: "1", log: "2", both: "12", other: "3", unused: ""}
+    tables, log, shared, separate, unused = (Volume("volume", "box", name, "box", f"/v/{name}") for name in "abcde")
+    users = {tables: "1", log: "2", shared: "12", separate: "3", unused: ""}
     groups = group_by_consumers({volume: frozenset(ids) for volume, ids in users.items()})
-    assert groups == [[tables, log, both], [other], [unused]]
+    assert groups == [[tables, log, shared], [separate], [unused]]
 
 
 async def test_only_the_containers_with_the_volume_are_stopped_and_their_kubelet_first() -> None:

@@ -1,4 +1,4 @@
-"""An environment leaves a home in a file that only its passphrase opens, and is the same in another."""
+"""An environment is exported to a file that only its passphrase opens, and is the same after the import."""
 
 from __future__ import annotations
 
@@ -64,27 +64,27 @@ def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     monkeypatch.setenv("GONDOLIER_PASSPHRASE", "open sesame")
     deployed(tmp_path / "ada")
     monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path / "ada"))
-    done = run("export", "lab", str(tmp_path / "lab.export"))
-    assert done.exit_code == 0, done.output
+    invocation = run("export", "lab", str(tmp_path / "lab.export"))
+    assert invocation.exit_code == 0, invocation.output
     monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path / "bob"))
     return tmp_path / "lab.export"
 
 
-def run(*words: str) -> Result:
-    return CliRunner().invoke(main, list(words))
+def run(*arguments: str) -> Result:
+    return CliRunner().invoke(main, list(arguments))
 
 
-def refused(*words: str) -> str:
-    done = run(*words)
-    assert done.exit_code == 4, done.output
-    return done.output
+def refused(*arguments: str) -> str:
+    invocation = run(*arguments)
+    assert invocation.exit_code == 4, invocation.output
+    return invocation.output
 
 
 def test_an_imported_environment_is_the_one_that_was_exported(file: Path, tmp_path: Path) -> None:
-    done = run("import", str(file))
-    assert done.exit_code == 0, done.output
-    assert "not every machine could be marked as this home's: 192.0.2.1: " in done.output
-    assert "/nowhere/lab" in done.output
+    invocation = run("import", str(file))
+    assert invocation.exit_code == 0, invocation.output
+    assert "not every machine could be marked as this home's: 192.0.2.1: " in invocation.output
+    assert "/nowhere/lab" in invocation.output
     with Store(tmp_path / "ada") as ada, Store(tmp_path / "bob") as bob:
         assert [record.name for record in bob.environments.list()] == ["lab"]
         assert bob.environments.get("lab") == ada.environments.get("lab")
@@ -124,7 +124,7 @@ def test_keys_are_put_into_no_directory_that_a_typing_error_names(
     assert not (tmp_path / "bakcup").exists()
 
 
-def test_a_file_that_cannot_be_taken_in_is_told_with_its_reason(
+def test_a_file_that_cannot_be_imported_is_refused_with_its_reason(
     file: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     content, bad = file.read_bytes(), tmp_path / "bad"
@@ -144,9 +144,9 @@ def test_a_file_that_cannot_be_taken_in_is_told_with_its_reason(
 
 
 def test_an_exported_environment_is_not_taken_for_a_document(file: Path) -> None:
-    done = run("apply", str(file))
-    assert done.exit_code == 3
-    assert "this is an exported environment, not a document – use `gondolier import`" in done.output
+    invocation = run("apply", str(file))
+    assert invocation.exit_code == 3
+    assert "this is an exported environment, not a document – use `gondolier import`" in invocation.output
 
 
 def test_an_environment_that_is_here_already_stays_as_it_is(file: Path, tmp_path: Path) -> None:
@@ -164,9 +164,9 @@ def test_an_import_over_newer_keys_says_so_and_changes_nothing(
     assert "newer" not in refused("import", str(file))
     key = keys_directory(tmp_path / "ada", "lab") / "clusters/alpha/ca.key"
     write_private(key, b"rotated")
-    told = refused("import", str(file))
-    assert "keys that the file does not have and that may be newer (clusters/alpha/ca.key)" in told
-    assert told.index("`gondolier export lab FILE`") < told.index("`gondolier abandon lab`")
+    output = refused("import", str(file))
+    assert "keys that the file does not have and that may be newer (clusters/alpha/ca.key)" in output
+    assert output.index("`gondolier export lab FILE`") < output.index("`gondolier abandon lab`")
     assert key.read_bytes() == b"rotated"
 
 
@@ -211,9 +211,9 @@ def test_a_document_that_only_another_version_understands_is_no_reason_to_lose_i
     deployed(tmp_path / "ada", "environment: lab\nfuture: true\n")
     for command, home in (("export lab", "ada"), ("import", "bob")):
         monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path / home))
-        done = run(*command.split(), str(tmp_path / "lab.export"))
-        assert done.exit_code == 0, done.output
-    assert "lab: its document is not valid for this version" in done.output
+        invocation = run(*command.split(), str(tmp_path / "lab.export"))
+        assert invocation.exit_code == 0, invocation.output
+    assert "lab: its document is not valid for this version" in invocation.output
 
 
 def test_machines_of_this_box_stay_in_their_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -243,8 +243,8 @@ def test_objects_in_a_cloud_keep_the_mark_of_the_home_that_made_them(
     deployed(tmp_path / "ada", text)
     for command, home in (("export lab", "ada"), ("import", "bob")):
         monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path / home))
-        done = run(*command.split(), file)
-        assert done.exit_code == 0, done.output
+        invocation = run(*command.split(), file)
+        assert invocation.exit_code == 0, invocation.output
     assert declaration_digest("bob") == declaration_digest("ada")
 
 
@@ -252,8 +252,8 @@ def test_without_a_terminal_the_passphrase_comes_from_a_file_or_the_variable(
     file: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.delenv("GONDOLIER_PASSPHRASE")
-    done = run("import", str(file))
-    assert (done.exit_code, "--passphrase-file" in done.output) == (2, True)
+    invocation = run("import", str(file))
+    assert (invocation.exit_code, "--passphrase-file" in invocation.output) == (2, True)
     (tmp_path / "word").write_text("open sesame\n")
     assert run("import", str(file), "--passphrase-file", str(tmp_path / "word")).exit_code == 0
 
@@ -267,18 +267,18 @@ SNAPSHOT = "alpha-20260102T030405Z-77.db.gz"
 
 def backed_up(folder: Path) -> Path:
     """A backup of ada's environment."""
-    kept = folder / "ada/snapshots/lab" / SNAPSHOT
-    write_private(kept, b"etcd")
+    snapshot = folder / "ada/snapshots/lab" / SNAPSHOT
+    write_private(snapshot, b"etcd")
     with Store(folder / "ada") as ada:
-        export_to(ada, "lab", folder / "lab.backup", "open sesame", [kept])
+        export_to(ada, "lab", folder / "lab.backup", "open sesame", [snapshot])
     return folder / "lab.backup"
 
 
 def test_a_backup_can_be_imported_and_brings_its_snapshots(file: Path, tmp_path: Path) -> None:
-    done = run("import", str(backed_up(tmp_path)))
-    assert done.exit_code == 0, done.output
-    kept = tmp_path / "bob/snapshots/lab" / SNAPSHOT
-    assert (kept.read_bytes(), kept.stat().st_mode & 0o777) == (b"etcd", 0o600)
+    invocation = run("import", str(backed_up(tmp_path)))
+    assert invocation.exit_code == 0, invocation.output
+    snapshot = tmp_path / "bob/snapshots/lab" / SNAPSHOT
+    assert (snapshot.read_bytes(), snapshot.stat().st_mode & 0o777) == (b"etcd", 0o600)
 
 
 def test_lost_keys_come_back_with_a_backup_but_never_those_of_another_cluster(file: Path, tmp_path: Path) -> None:

@@ -26,7 +26,7 @@ def planned(id: str, target: str, phase: str, *changes: Change, trouble: str = "
     async def probe() -> Sequence[Change]:
         return changes
 
-    async def apply(found: Sequence[Change], report: Report) -> None:
+    async def apply(pending: Sequence[Change], report: Report) -> None:
         raise AssertionError("a preview applies nothing")
 
     return PlannedStep(Step(id, "alpha", target, phase, f"{phase} of {target}", probe, apply), changes, trouble)

@@ -1,4 +1,4 @@
-"""The script that holds volumes still, with the kernel's freezer and a process that keeps writing."""
+"""The script that freezes a volume's consumers, with the kernel's freezer and a process that keeps writing."""
 
 from __future__ import annotations
 
@@ -48,9 +48,9 @@ class Writer:
         until(lambda: self.size() > size)
 
     @contextmanager
-    def held(self, *, room: bool, user: str = "") -> Iterator[Callable[[], str]]:
-        """Run the script, and stop it as a lost connection does; yields the way to its next line."""
-        programs = {"systemctl": "exit 3", "df": f"printf 'header\\ndisk 1000000 0 {900000 if room else 200000}\\n'"}
+    def held(self, *, space: bool, user: str = "") -> Iterator[Callable[[], str]]:
+        """Run the script, and stop it as a lost connection does; yields a reader of its next line."""
+        programs = {"systemctl": "exit 3", "df": f"printf 'header\\ndisk 1000000 0 {900000 if space else 200000}\\n'"}
         for name, text in programs.items():
             (self.folder / name).write_text(f"#!/bin/sh\n{text}\n")
             (self.folder / name).chmod(0o755)
@@ -99,8 +99,8 @@ def thaw(group: Path) -> None:
             switch.write_text(off)
 
 
-def test_with_room_the_user_runs_again_while_a_copy_is_read(writer: Writer) -> None:
-    with writer.held(room=True) as line:
+def test_with_space_the_user_runs_again_while_a_copy_is_read(writer: Writer) -> None:
+    with writer.held(space=True) as line:
         assert line() == "copied"
         writer.writes_again()
         assert 0 < (writer.folder / ".data.copy/rows").stat().st_size < writer.size()
@@ -109,14 +109,14 @@ def test_with_room_the_user_runs_again_while_a_copy_is_read(writer: Writer) -> N
     assert not (writer.folder / ".data.copy").exists()
 
 
-def test_without_room_the_user_is_frozen_until_the_connection_ends(writer: Writer) -> None:
-    with writer.held(room=False) as line:
+def test_without_space_the_user_is_frozen_until_the_connection_ends(writer: Writer) -> None:
+    with writer.held(space=False) as line:
         assert (line(), writer.is_frozen()) == ("frozen", True)
     writer.writes_again()
 
 
 def test_the_user_runs_again_when_the_backup_falls_silent(writer: Writer) -> None:
-    with writer.held(room=False) as line:
+    with writer.held(space=False) as line:
         assert line() == "frozen"
         os.utime(writer.folder / "lease", (0, 0))
         assert "made no progress" in line()
@@ -124,7 +124,7 @@ def test_the_user_runs_again_when_the_backup_falls_silent(writer: Writer) -> Non
 
 
 def test_a_user_that_ran_meanwhile_spoils_the_copy(writer: Writer) -> None:
-    with writer.held(room=False) as line:
+    with writer.held(space=False) as line:
         assert line() == "frozen"
         thaw(next(writer.groups.glob("kubepods-*")))
         (writer.folder / "lease").unlink()
@@ -132,5 +132,5 @@ def test_a_user_that_ran_meanwhile_spoils_the_copy(writer: Writer) -> None:
 
 
 def test_a_user_that_cannot_be_found_is_not_taken_for_frozen(writer: Writer) -> None:
-    with writer.held(room=True, user="another") as line:
+    with writer.held(space=True, user="another") as line:
         assert line() == "another uses the volume, but has no control group to freeze"

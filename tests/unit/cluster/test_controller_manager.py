@@ -22,5 +22,5 @@ def controller_manager() -> str:
 
 def test_the_node_grace_period_exceeds_the_kubelets_connection_timeout() -> None:
     """A kubelet notices after 45 s (kubernetes, pkg/controller/nodelifecycle/config/v1alpha1/defaults.go)."""
-    given = re.search(r"--node-monitor-grace-period=(\d+)s", controller_manager())
-    assert given is None or int(given[1]) > 45
+    match = re.search(r"--node-monitor-grace-period=(\d+)s", controller_manager())
+    assert match is None or int(match[1]) > 45

@@ -1,4 +1,4 @@
-"""In which order an environment's parts are looked at."""
+"""The order of an environment's steps."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def step(phase: str) -> Step:
     return Step(f"web/{phase}", "web", "web", phase, phase, probe, apply)
 
 
-def test_pods_are_judged_after_the_machines_that_may_have_been_lost(store: Store) -> None:
+def test_pods_are_checked_after_the_machines_that_may_have_been_lost(store: Store) -> None:
     """A machine that never was cannot have lost any: nobody waits for it."""
     nodes = [Node("kube-1", "control-plane", 1), Node("kube-2", "worker", 2), Node("kube-3", "worker", 3)]
     for node in nodes[:2]:
@@ -35,7 +35,7 @@ def test_pods_are_judged_after_the_machines_that_may_have_been_lost(store: Store
     steps = ready_after_known_nodes(
         cast("ClusterContext", cluster), [step("workload"), step("ready"), step("endpoints")]
     )
-    assert {one.phase: one.after for one in steps} == {
+    assert {ordered.phase: ordered.after for ordered in steps} == {
         "workload": frozenset(),
         "ready": {"alpha/kube-1/ready", "alpha/kube-2/ready"},
         "endpoints": frozenset(),

@@ -24,9 +24,9 @@ def deployed(store: Store, document: str = DOCUMENT) -> Backend:
 async def test_a_document_of_another_version_does_not_hide_the_other_environments(store: Store) -> None:
     backend = deployed(store, DOCUMENT.replace("1.36", "1.2"))
     store.environments.ensure("other")
-    found = await backend.environments.list()
-    assert [entry.environment for entry in found] == ["lab", "other"]
-    assert "not valid for this version" in found[0].trouble
+    statuses = await backend.environments.list()
+    assert [entry.environment for entry in statuses] == ["lab", "other"]
+    assert "not valid for this version" in statuses[0].trouble
     with pytest.raises(Trouble, match="not valid for this version"):
         await backend.environments.status("lab")
 
@@ -70,8 +70,8 @@ async def test_what_was_done_to_environments_is_in_the_journal_after_they_are_go
         await backend.runs.abandon("lab")
     lock.release()
     await backend.runs.abandon("lab")
-    done, refused = await backend.live.journal(JournalQuery(environment="lab"))
-    assert (done.action, done.result, done.command) == ("abandon", "succeeded", "gondolier abandon lab")
+    succeeded, refused = await backend.live.journal(JournalQuery(environment="lab"))
+    assert (succeeded.action, succeeded.result, succeeded.command) == ("abandon", "succeeded", "gondolier abandon lab")
     assert refused.result == "failed"
     assert "a run by" in refused.error
 

@@ -1,4 +1,4 @@
-"""What machines stand on comes before them, and what is published is let in after it is known."""
+"""The cloud's network is created before machines, and ports are opened once they are published."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ def endpoint(component: str, port: int, scope: str, port_scope: str, protocol: s
 
 
 def context(store: Store, cloud: object) -> EnvironmentContext:
-    around = SimpleNamespace(store=store, name="lab", cloud=cloud, machine_specs=list, machines={})
-    return cast("EnvironmentContext", around)
+    environment = SimpleNamespace(store=store, name="lab", cloud=cloud, machine_specs=list, machines={})
+    return cast("EnvironmentContext", environment)
 
 
 class Cloud:
@@ -55,22 +55,22 @@ def step(phase: str) -> Step:
     return Step(f"alpha/{phase}", "alpha", "alpha", phase, phase, probe, apply)
 
 
-def test_openstack_has_ground_and_says_so() -> None:
+def test_openstack_manages_its_network() -> None:
     assert isinstance(OpenStackCloud(Marks("lab", "0" * 12, "1" * 12), OpenStack(cloud="c")), ManagesNetwork)
 
 
-def test_only_the_making_of_machines_waits_for_the_ground(store: Store) -> None:
+def test_only_the_creation_of_machines_waits_for_the_network(store: Store) -> None:
     steps = with_network_step(context(store, Cloud()), [step("create"), step("pki")])
-    assert {one.id: one.requires for one in steps} == {
+    assert {ordered.id: ordered.requires for ordered in steps} == {
         "lab/ground": frozenset(),
         "alpha/create": frozenset({"lab/ground"}),
         "alpha/pki": frozenset(),
     }
 
 
-def test_a_provider_without_ground_has_no_such_steps(store: Store) -> None:
+def test_a_provider_without_networks_has_no_such_steps(store: Store) -> None:
     plain = context(store, object())
-    assert [one.id for one in with_network_step(plain, [step("create")])] == ["alpha/create"]
+    assert [ordered.id for ordered in with_network_step(plain, [step("create")])] == ["alpha/create"]
     assert ports_steps(plain, "alpha", list, []) == []
     assert cleanup_steps(plain, "alpha", []) == []
 
@@ -82,25 +82,25 @@ def test_what_is_published_is_what_gateways_have_for_the_pods(store: Store) -> N
         endpoint("web", 8080, "internal", "internal"),
     ])  # fmt: skip
     store.endpoints.replace("lab", "other", [endpoint("other", 81, "cloud", "public")])
-    around = context(store, Cloud())
-    assert published_ports(around, ["web"]) == [OpenPort(80, "TCP", True), OpenPort(5353, "UDP", False)]
-    assert published_ports(around, []) == []
+    environment = context(store, Cloud())
+    assert published_ports(environment, ["web"]) == [OpenPort(80, "TCP", True), OpenPort(5353, "UDP", False)]
+    assert published_ports(environment, []) == []
 
 
 async def test_ports_are_asked_for_when_the_step_is_probed_not_when_it_is_planned(store: Store) -> None:
     cloud = Cloud()
-    wanted = [OpenPort(80, "TCP", True)]
-    (one,) = ports_steps(context(store, cloud), "alpha", lambda: list(wanted), ["web/endpoints"])
-    assert one.requires == {"web/endpoints"}
-    wanted.clear()
-    assert await one.probe() == []
+    desired = [OpenPort(80, "TCP", True)]
+    (only_step,) = ports_steps(context(store, cloud), "alpha", lambda: list(desired), ["web/endpoints"])
+    assert only_step.requires == {"web/endpoints"}
+    desired.clear()
+    assert await only_step.probe() == []
     assert cloud.asked == [("alpha", [])]
 
 
 async def test_a_component_that_left_has_its_groups_removed_after_its_machines(store: Store) -> None:
-    (one,) = cleanup_steps(context(store, Cloud()), "alpha", ["alpha/kube-1/delete"])
-    assert one.requires == {"alpha/kube-1/delete"}
-    assert [change.subject for change in await one.probe()] == ["groups of alpha"]
+    (only_step,) = cleanup_steps(context(store, Cloud()), "alpha", ["alpha/kube-1/delete"])
+    assert only_step.requires == {"alpha/kube-1/delete"}
+    assert [change.subject for change in await only_step.probe()] == ["groups of alpha"]
 
 
 def test_a_home_has_an_identity_that_stays_and_no_other_has(store: Store, tmp_path_factory: Any) -> None:
