@@ -38,7 +38,7 @@ class Project:
         (self.root / name).write_text(text)
 
     def long(self, *arguments: str, status: int = 0) -> str:
-        command = [sys.executable, self.root / ".ci/long", *arguments]
+        command = [sys.executable, str(self.root / ".ci/long"), *arguments]
         process = subprocess.run(command, capture_output=True, text=True, check=False)
         assert process.returncode == status, process.stdout + process.stderr
         return process.stdout + process.stderr
