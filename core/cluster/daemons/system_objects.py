@@ -237,6 +237,11 @@ def _base64(content: bytes) -> str:
     return base64.b64encode(content).decode()
 
 
+def is_managed(live: Manifest) -> bool:
+    """Whether an object has the label that Gondolier gives its system objects."""
+    return LABELS.items() <= dict(live["metadata"].get("labels") or {}).items()
+
+
 def differing_paths(desired: object, live: object) -> list[str]:
     """Paths at which the live object differs from the desired one; its additional fields are ignored.
 

@@ -9,7 +9,7 @@ from functools import partial
 
 from core.cluster.context import ClusterContext, single_change
 from core.cluster.daemons.addons import ADDONS, Addon, addon_objects
-from core.cluster.daemons.system_objects import LABELS, Manifest
+from core.cluster.daemons.system_objects import Manifest, is_managed
 from core.cluster.plan.cloud_access import CloudAccess
 from core.cluster.plan.steps import get_live, object_changes, object_name
 from core.cluster.waiting import api_problem, wait_until_done
@@ -133,7 +133,7 @@ class _Installation:
             rows: Sequence[Manifest] = await api.list((await api.path_of(entry_point)).rpartition("/")[0], dict)
             live += [row | {"kind": entry_point["kind"]} for row in rows]
         kinds = {manifest["kind"] for manifest in (entry_point, *singletons)}
-        return [manifest for manifest in live if not _is_managed(manifest)] + [
+        return [manifest for manifest in live if not is_managed(manifest)] + [
             manifest for manifest in self.declared if manifest["kind"] in kinds
         ]
 
@@ -169,10 +169,6 @@ class _Installation:
 
     def _or_disable(self, fix: str) -> str:
         return f"{fix}, or set `addons.{self.addon.switch or self.addon.name}: false`"
-
-
-def _is_managed(manifest: Manifest) -> bool:
-    return LABELS.items() <= dict(manifest["metadata"].get("labels") or {}).items()
 
 
 async def _existing(api: Cluster, manifests: Sequence[Manifest]) -> list[Manifest]:

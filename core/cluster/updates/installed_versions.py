@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Mapping, Sequence
 
 from core.cluster.context import ClusterContext
-from core.cluster.daemons.system_objects import LABELS
+from core.cluster.daemons.system_objects import is_managed
 from core.cluster.spec.images import image_version
 from core.cluster.spec.membership import Member
 from core.cluster.spec.versions import (
@@ -65,7 +65,7 @@ async def pin_running_versions(context: ClusterContext) -> None:
     """Pin the system Deployments to the versions that they run, which differ during an unfinished upgrade."""
     if context.blueprint.keeps_versions and context.store.values.all(context.environment, context.name):
         deployments = [
-            deployment for deployment in await _list_objects(context, _SYSTEM_DEPLOYMENTS) if _is_managed(deployment)
+            deployment for deployment in await _list_objects(context, _SYSTEM_DEPLOYMENTS) if is_managed(deployment)
         ]
         context.blueprint.versions = {**context.blueprint.versions, **_image_versions(deployments)}
 
@@ -103,10 +103,6 @@ async def _list_objects(context: ClusterContext, path: str) -> list[Object]:
     except (Trouble, OSError, Unknown):
         return []
     return list((object_list or {}).get("items", ()))
-
-
-def _is_managed(deployment: Object) -> bool:
-    return LABELS.items() <= dict(deployment["metadata"].get("labels") or {}).items()
 
 
 def _image_versions(deployments: Sequence[Object]) -> dict[str, str]:

@@ -239,13 +239,7 @@ async def refuse_early(context: EnvironmentContext) -> None:
         Refusal: the change is not possible, resources are missing, a machine belongs to somebody else, or etcd needs a
             machine that is to be removed.
     """
-    refuse_changes(context.store, context.environment)
-    refuse_host_paths(context.environment)
-    refuse_unreadable(context.environment)
-    refuse_unfinished_volumes(context)
-    await refuse_unusable_keys(context.environment)
-    if context.existing is not None:
-        await context.existing.require_namespace()
+    await _check_document(context)
     await context.find_machines()
     declared = {name for names in declared_machines(context.environment).values() for name in names}
     differs = declared ^ context.machines.keys() or has_replacement_request(context)
@@ -258,6 +252,17 @@ async def refuse_early(context: EnvironmentContext) -> None:
     if context.as_installed is None:
         await _refuse_blocked_drains(context)
         await refuse_stranded_volumes(context)
+
+
+async def _check_document(context: EnvironmentContext) -> None:
+    """The checks that need no machine."""
+    refuse_changes(context.store, context.environment)
+    refuse_host_paths(context.environment)
+    refuse_unreadable(context.environment)
+    refuse_unfinished_volumes(context)
+    await refuse_unusable_keys(context.environment)
+    if context.existing is not None:
+        await context.existing.require_namespace()
 
 
 async def _refuse_blocked_drains(context: EnvironmentContext) -> None:
@@ -291,13 +296,7 @@ async def _may_drain(cluster: ClusterContext) -> bool:
 
 async def preflight(context: EnvironmentContext) -> None:
     """Raises `Refusal` with all obstacles, before anything is created."""
-    refuse_changes(context.store, context.environment)
-    refuse_host_paths(context.environment)
-    refuse_unreadable(context.environment)
-    refuse_unfinished_volumes(context)
-    await refuse_unusable_keys(context.environment)
-    if context.existing is not None:
-        await context.existing.require_namespace()
+    await _check_document(context)
     await refuse_unfit_bundle(context)
     for cluster in context.clusters.values():
         await installed_addons(cluster, context.environment)

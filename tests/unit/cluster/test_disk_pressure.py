@@ -46,7 +46,7 @@ def test_a_node_with_its_own_disk_keeps_the_kubelets_defaults() -> None:
 
 
 @pytest.mark.parametrize(
-    ("disk", "memory", "said"),
+    ("disk", "memory", "warnings"),
     [
         ("False", "False", []),
         ("True", "False", ["kube-1 evicts pods: it is short of disk space"]),
