@@ -1,10 +1,14 @@
-"""The registry of actions: key bindings, the palette, help and the command line are generated from it."""
+"""The registry of actions, from which key bindings, the palette, help and the command line are generated.
+
+It says where an action is offered and why it is refused, but performs none and does no I/O.
+"""
 
 from __future__ import annotations
 
 from core.actions.declared import DECLARED
 from core.actions.live import LIVE, subjects_of
-from core.actions.registry import Action, Ask, Danger, Guard, Need, Selection, Subject, always
+from core.actions.registry import Action, Ask, Danger, Guard, Need, Subject, always
+from core.actions.selection import Selection
 
 __all__ = [
     "ACTIONS",

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from core.actions.registry import Action, Selection, Subject, always
+from core.actions.registry import Action, Subject, always
+from core.actions.selection import Selection
 from core.api.status import LIVE_RUN, ComponentStatus, PoolStatus
 
 
@@ -59,7 +60,7 @@ def _require_fewer_gateways(selection: Selection) -> str | None:
 
 
 def _require_removable(selection: Selection) -> str | None:
-    """Whether a machine may leave: the others of its group must be enough. Without a status, the run finds out."""
+    """A machine can be removed if enough remain in its group; without a status, the run checks that."""
     node = next((node for node in _component(selection).nodes if node.name == selection.part), None)
     if node is None:
         return _require_deployed(selection)

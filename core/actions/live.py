@@ -71,10 +71,10 @@ _ROLLOUT: frozenset[Subject] = frozenset({"rollout"})
 _CRONJOB: frozenset[Subject] = frozenset({"cronjob"})
 _SUSPENDED: frozenset[Subject] = frozenset({"cronjob", "flux", "application"})
 _RECONCILED: frozenset[Subject] = frozenset({"flux", "applicationset"})
-_IMAGED: frozenset[Subject] = frozenset({"instance", "rollout"})
+_WITH_IMAGE: frozenset[Subject] = frozenset({"instance", "rollout"})
 _APPLICATION: frozenset[Subject] = frozenset({"application"})
 _RELEASE: frozenset[Subject] = frozenset({"release"})
-_VIEWED: frozenset[Subject] = frozenset({"cluster", "gateways", "node"})
+_WITH_INTERNALS: frozenset[Subject] = frozenset({"cluster", "gateways", "node"})
 
 _GET = Need("get")
 _PATCH = Need("patch")
@@ -83,7 +83,7 @@ _LOG = Need("get", "log", "pods")
 _EXEC = Need("create", "exec", "pods")
 _SCALE = Need("patch", "scale")
 
-_KEEP_RELEASE = Need("create", "", "secrets")
+_WRITE_RELEASE = Need("create", "", "secrets")
 """Helm keeps revisions in Secrets; deleting them usually comes with the same role."""
 
 _GRACE = Ask("grace", "Grace period in seconds", "number", optional=True, help="empty: the object's own setting")
@@ -163,7 +163,7 @@ LIVE: tuple[Action, ...] = (
     Action("timeline", "Timeline", _OBJECT, "none", always, "L", (_GET,), shows=True),
     Action("incident", "Incident bundle", _OBJECT, "none", always, "Y", (_GET,), shows=True),
     Action("reveal", "Show the values", frozenset({"secret"}), "none", always, "x", (_GET,), shows=True),
-    Action("inside", "Gateway and etcd status", _VIEWED, "none", always, "v", shows=True),
+    Action("inside", "Gateway and etcd status", _WITH_INTERNALS, "none", always, "v", shows=True),
     Action(
         "copy-from",
         "Copy files from the container",
@@ -269,7 +269,7 @@ LIVE: tuple[Action, ...] = (
         "changes",
         each(require_earlier_revision),
         "U",
-        (_KEEP_RELEASE,),
+        (_WRITE_RELEASE,),
         (Ask("revision", "Revision", "number", default=0, help="0: the previous revision"),),
     ),
     Action(
@@ -279,14 +279,14 @@ LIVE: tuple[Action, ...] = (
         "destroys",
         always,
         "delete",
-        (_KEEP_RELEASE,),
+        (_WRITE_RELEASE,),
         (Ask("keep-history", "Keep the history", "flag", default=False, help="it can then be rolled back"),),
         bulk=True,
     ),
     Action(
         "set-image",
         "Set the image",
-        _IMAGED,
+        _WITH_IMAGE,
         "changes",
         each(require_no_controller),
         "i",
@@ -341,5 +341,5 @@ LIVE: tuple[Action, ...] = (
 
 
 def user_command(title: str = "Command", *, dangerous: bool = False) -> Action:
-    """A program of the user's own as an action; nobody knows what a dangerous one does, so it counts as a deletion."""
+    """A user-defined command as an action; the effect of a dangerous one is unknown, so it counts as a deletion."""
     return Action("command", title, _OBJECT | _RELEASE, "destroys" if dangerous else "none", shows=True)

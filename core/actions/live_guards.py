@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from core.actions.registry import Guard, Selection
+from core.actions.registry import Guard
+from core.actions.selection import Selection
 from core.api.objects import Target
 
 Reason = Callable[[Target], str | None]
@@ -19,18 +20,18 @@ def each(*reasons: Reason) -> Guard:
     """A guard that checks every object and returns the first reason found."""
 
     def guard(selection: Selection) -> str | None:
-        found = (reason(target) for target in selection.objects for reason in reasons)
-        return next((text for text in found if text is not None), None)
+        refusals = (reason(target) for target in selection.objects for reason in reasons)
+        return next((text for text in refusals if text is not None), None)
 
     return guard
 
 
 def field(target: Target, path: str) -> Any:
     """A field of the object's row by its dotted path; None if there is no row or no such field."""
-    found: Any = target.row
+    attribute: Any = target.row
     for name in path.split("."):
-        found = getattr(found, name, None)
-    return found
+        attribute = getattr(attribute, name, None)
+    return attribute
 
 
 def require_no_controller(target: Target) -> str | None:
@@ -49,7 +50,7 @@ def require_controller(target: Target) -> str | None:
 
 
 def require_contents(target: Target) -> str | None:
-    """A tree begins with something that has pods, or with a namespace."""
+    """The root of a tree is a namespace or an object that has pods."""
     kind = target.kind
     if kind.built_in in ("ConfigMap", "Secret", "PersistentVolumeClaim", "ServiceAccount", "Event", "EndpointSlice"):
         return f"there is nothing below a {kind.kind}: “Used by” shows its pods"
@@ -130,9 +131,9 @@ def require_two_at_most(selection: Selection) -> str | None:
 def refuse_declared_machine(selection: Selection) -> str | None:
     """The node of a declared machine is only removed together with the machine."""
     machines = {node.name for component in selection.environment.components for node in component.nodes}
-    found = next(
+    declared_node = next(
         (target for target in selection.objects if target.kind.built_in == "Node" and target.name in machines), None
     )
-    if found is None:
+    if declared_node is None:
         return None
-    return f"{found.name} is a machine of {found.cluster}: scale the cluster down, or drain it"
+    return f"{declared_node.name} is a machine of {declared_node.cluster}: scale the cluster down, or drain it"

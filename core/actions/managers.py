@@ -1,6 +1,6 @@
-"""Finds out from an object's labels, annotations and owner what keeps it as it is declared.
+"""Finds what manages an object from its labels, annotations and owner.
 
-Like the guards, it only looks at rows that are already loaded.
+Like the guards, it only reads rows that are already loaded.
 """
 
 from __future__ import annotations
@@ -19,13 +19,13 @@ APPLICATION = Kind("Application", "applications", "argoproj.io/v1alpha1", short=
 def declared_managers(target: Target) -> Sequence[Manager]:
     """What manages an object, the nearest first: its controller alone, otherwise what declared it.
 
-    A controller copies labels and annotations to the objects that it makes, so on those they say nothing.
+    A controller copies labels and annotations to the objects that it creates, so they mean nothing there.
     """
     owner = next((owner for owner in field(target, "metadata.owner_references") or () if owner.controller), None)
     if owner is not None:
         return (Manager(f"{owner.kind} {owner.name}"),)
-    found = [*_flux(target), *_argo(target)]
-    return found or [*_helm(target), *_gondolier(target)]
+    gitops_managers = [*_flux(target), *_argo(target)]
+    return gitops_managers or [*_helm(target), *_gondolier(target)]
 
 
 def _flux(target: Target) -> Iterator[Manager]:
@@ -49,8 +49,8 @@ def _argo(target: Target) -> Iterator[Manager]:
     application, _, identity = tracking.partition(":")
     if identity.startswith(f"{target.kind.group}/{target.kind.kind}:") and identity.endswith(f"/{target.name}"):
         namespace, _, name = application.rpartition("_")
-        found = Target(target.cluster, APPLICATION, name, namespace)
-        yield Manager(f"Argo CD Application {name}", target=found)
+        application_target = Target(target.cluster, APPLICATION, name, namespace)
+        yield Manager(f"Argo CD Application {name}", target=application_target)
 
 
 def _helm(target: Target) -> Iterator[Manager]:
@@ -70,7 +70,7 @@ def _gondolier(target: Target) -> Iterator[Manager]:
 
 def require_owner(target: Target) -> str | None:
     """Only an object with owner references, or one that something declared, has an owner to show."""
-    known = target.row is None or target.kind == RELEASE or field(target, "metadata.owner_references")
-    if known or any(manager.target for manager in declared_managers(target)):
+    may_have_owner = target.row is None or target.kind == RELEASE or field(target, "metadata.owner_references")
+    if may_have_owner or any(manager.target for manager in declared_managers(target)):
         return None
     return f"{target.name} has no owner"

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable
+from dataclasses import dataclass
 from typing import Any, Literal
 
 from core.actions import guardrails
-from core.api.objects import CONTEXT, Right, Rights, Target
-from core.api.status import ComponentStatus, EnvironmentStatus
-from core.model.schema.guardrails import Guardrails
+from core.actions.selection import Selection
+from core.api.objects import CONTEXT, Right, Target
 
 Subject = Literal[
     "environment",
@@ -37,38 +36,13 @@ Subject = Literal[
 ]
 """What an action is offered on: first the parts of a document, then the categories of live objects.
 
-A "pool" is one of the further pools of workers, a "machine" one of a cluster. A "container" runs an application on a
+A "pool" is an additional worker pool, a "machine" belongs to a cluster. A "container" runs an application on a
 Docker "host". An "instance" is a Kubernetes Pod, a "workload" has pods, and a
 "rollout" keeps revisions of its pods. "flux" is any object of Flux, an "application" and an "applicationset" are Argo
 CD's, and a "release" is Helm's.
 """
 
 Danger = Literal["none", "changes", "destroys"]
-
-
-@dataclass(frozen=True, slots=True)
-class Selection:
-    """What an action applies to: an environment, one of its components, or live objects of its clusters.
-
-    `rights` are the results of access reviews so far; `read_only` names the environments that may not be changed.
-    `part` is an application of a Docker host, a pool or a machine of a cluster, or "" for the whole component;
-    `guardrails` are those of the settings. `removed` is what the action would remove with each object, as far as known.
-    """
-
-    environment: EnvironmentStatus
-    component: ComponentStatus | None = None
-    objects: tuple[Target, ...] = ()
-    rights: Rights = field(default_factory=Rights)
-    read_only: frozenset[str] = frozenset()
-    part: str = ""
-    guardrails: Guardrails = field(default_factory=Guardrails)
-    removed: Mapping[Target, Sequence[Target]] = field(default_factory=dict)
-
-    @property
-    def place(self) -> str:
-        """The component, or "COMPONENT/PART"; empty if the action applies to the environment."""
-        name = self.component.name if self.component else ""
-        return f"{name}/{self.part}" if self.part else name
 
 
 Guard = Callable[[Selection], str | None]
@@ -142,13 +116,18 @@ class Action:
         """The kinds of component that it applies to."""
         return frozenset(_KINDS[subject] for subject in self.subjects if subject in _KINDS)
 
+    @property
+    def is_declared(self) -> bool:
+        """Whether it applies to an environment or a component, rather than to live objects."""
+        return bool(self.kinds) or "environment" in self.subjects
+
     def refusal(self, selection: Selection) -> str | None:
         """The first reason why it is not possible on this selection: read-only, guardrails, count, rights or state."""
         return (
-            self._read_only(selection)
+            self._refuse_read_only(selection)
             or guardrails.refusal(self, selection)
-            or self._too_many(selection)
-            or self._not_allowed(selection)
+            or self._refuse_multiple(selection)
+            or self._refuse_forbidden(selection)
             or self.guard(selection)
         )
 
@@ -161,20 +140,20 @@ class Action:
             return f"gondolier {self.id} {name}"
         return f"gondolier action {name}/{selection.place} {self.id}"
 
-    def _read_only(self, selection: Selection) -> str | None:
+    def _refuse_read_only(self, selection: Selection) -> str | None:
         names = {selection.environment.environment, *(target.cluster.environment for target in selection.objects)}
-        closed = sorted(names & selection.read_only)
-        if self.danger == "none" or not closed:
+        read_only = sorted(names & selection.read_only)
+        if self.danger == "none" or not read_only:
             return None
-        what = "context" if closed[0].startswith(CONTEXT) else "environment"
-        return f"{what} {closed[0]} is read-only: switch that off first, with ctrl+r in the console"
+        noun = "context" if read_only[0].startswith(CONTEXT) else "environment"
+        return f"{noun} {read_only[0]} is read-only: switch that off first, with ctrl+r in the console"
 
-    def _too_many(self, selection: Selection) -> str | None:
+    def _refuse_multiple(self, selection: Selection) -> str | None:
         if self.bulk or len(selection.objects) < 2:
             return None
         return f"{self.title}: one at a time, {len(selection.objects)} are marked"
 
-    def _not_allowed(self, selection: Selection) -> str | None:
+    def _refuse_forbidden(self, selection: Selection) -> str | None:
         for target in selection.objects:
             for need in self.needs:
                 if reason := selection.rights.refusal(target.cluster, need.of(target)):

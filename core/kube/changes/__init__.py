@@ -1,1 +1,4 @@
-"""Finds out what changed in a cluster, from the objects that exist and from watching them."""
+"""Builds the timeline of changes in a cluster, from existing objects and from watches.
+
+Storing it between sessions is left to `core.operations`.
+"""

@@ -1,4 +1,4 @@
-"""The object that a change is about, and the workload that it belongs to."""
+"""The subject of a change: an object, and the workload that it belongs to."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from core.kube.rows import Metadata
 _RANDOM = "[bcdfghjklmnpqrstvwxz2456789]"
 """The characters of generated names (k8s.io/apimachinery/pkg/util/rand/rand.go)."""
 
-_DEPLOYED = re.compile(rf"(?P<name>.+)-{_RANDOM}{{6,10}}-{_RANDOM}{{5}}")
+_DEPLOYMENT_POD_NAME = re.compile(rf"(?P<name>.+)-{_RANDOM}{{6,10}}-{_RANDOM}{{5}}")
 _HASH = "pod-template-hash"
 
 
@@ -24,11 +24,11 @@ class About:
     target: Target
     owner: str = ""
 
-    def change(self, what: ChangeType, time: float, text: str, *, part: str = "", **more: Any) -> Change:
-        """A change of this object; `part` tells changes of the same second apart."""
+    def change(self, change_type: ChangeType, time: float, text: str, *, part: str = "", **details: Any) -> Change:
+        """A change of this object; `part` distinguishes changes within the same second."""
         target = self.target
-        key = f"{target.cluster} {target.kind.title} {target.namespace}/{target.name} {what} {int(time)} {part}"
-        return Change(key, time, what, target.cluster, subject(target), text, target, self.owner, **more)
+        key = f"{target.cluster} {target.kind.title} {target.namespace}/{target.name} {change_type} {int(time)} {part}"
+        return Change(key, time, change_type, target.cluster, subject(target), text, target, self.owner, **details)
 
 
 def subject(target: Target) -> str:
@@ -42,7 +42,7 @@ def about(ref: ClusterRef, kind: Kind, metadata: Metadata) -> About:
 
 
 def workload(metadata: Metadata) -> str:
-    """The workload at the top: the Deployment of a pod, whose ReplicaSet is named after it and the template's hash.
+    """The top-level workload: the Deployment of a pod, whose ReplicaSet is named after it and the template's hash.
 
     kubernetes/pkg/controller/deployment/sync.go, `generateReplicaSetName`.
     """
@@ -56,6 +56,6 @@ def workload(metadata: Metadata) -> str:
 
 
 def workload_by_name(kind: str, name: str) -> str:
-    """The Deployment of a pod that no longer exists, as far as its name tells; "" otherwise."""
-    found = _DEPLOYED.fullmatch(name) if kind == "Pod" else None
-    return f"Deployment {found['name']}" if found else ""
+    """The Deployment of a pod that no longer exists, inferred from its name; "" otherwise."""
+    match = _DEPLOYMENT_POD_NAME.fullmatch(name) if kind == "Pod" else None
+    return f"Deployment {match['name']}" if match else ""

@@ -1,4 +1,4 @@
-"""What events tell: warnings, evictions, pods that fit on no node, and replicas that were scaled."""
+"""Derives changes from events: warnings, evictions, unschedulable pods and scalings."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from core.kube.rows.status_text import event_time
 from core.kube.tables.events import count
 from core.kube.tables.kinds import known_kind
 
-_SORTS: Mapping[str, ChangeType] = {
+_CHANGE_TYPES: Mapping[str, ChangeType] = {
     "FailedScheduling": "scheduling",
     "Preempted": "eviction",
     "Evicted": "eviction",
@@ -29,7 +29,7 @@ _SORTS: Mapping[str, ChangeType] = {
 
 _TEXTS = {"NodeNotSchedulable": "cordoned", "NodeSchedulable": "uncordoned"}
 
-_TROUBLING = ("Preempted", "TaintManagerEviction", "NodeNotSchedulable")
+_WARNING_REASONS = ("Preempted", "TaintManagerEviction", "NodeNotSchedulable")
 
 _SCALED = re.compile(r"Scaled (?:up|down) replica set (\S+) from (\d+) to (\d+)")
 """kubernetes/pkg/controller/deployment/sync.go, `scaleReplicaSet`."""
@@ -40,18 +40,20 @@ _RECREATED_WITHIN = 120.0
 
 def event_changes(ref: ClusterRef, event: EventRow, since: float) -> Iterator[Change]:
     """The change that an event reports, if it is a warning or has a known reason."""
-    seen = event_seconds(event)
-    what = _SORTS.get(event.reason, "warning" if event.type == "Warning" else None)
-    if what is None or seen < since:
+    timestamp = event_seconds(event)
+    change_type = _CHANGE_TYPES.get(event.reason, "warning" if event.type == "Warning" else None)
+    if change_type is None or timestamp < since:
         return
     message = " ".join(event.message.split())
-    plain = _TEXTS.get(event.reason, message if what in ("eviction", "scale", "node") else f"{event.reason}: {message}")
+    text = _TEXTS.get(
+        event.reason, message if change_type in ("eviction", "scale", "node") else f"{event.reason}: {message}"
+    )
     yield involved(ref, event).change(
-        what,
-        seen,
-        plain,
+        change_type,
+        timestamp,
+        text,
         part=event.reason,
-        health="warn" if event.type == "Warning" or event.reason in _TROUBLING else "good",
+        health="warn" if event.type == "Warning" or event.reason in _WARNING_REASONS else "good",
         count=count(event),
         details=(f"{event.involved_object.name}: {message}",),
     )
@@ -59,22 +61,24 @@ def event_changes(ref: ClusterRef, event: EventRow, since: float) -> Iterator[Ch
 
 def event_seconds(event: EventRow) -> float:
     """When an event was seen last, 0 if it does not say."""
-    seen = event_time(event)
-    return seen.timestamp() if seen else 0.0
+    last_seen = event_time(event)
+    return last_seen.timestamp() if last_seen else 0.0
 
 
 def involved(ref: ClusterRef, event: EventRow) -> About:
     """The object that an event is about; the kind has no `resource` if only the cluster knows it."""
-    found = event.involved_object
-    kind = known_kind(found.built_in) or Kind(found.kind, "", found.api_version)
+    reference = event.involved_object
+    kind = known_kind(reference.built_in) or Kind(reference.kind, "", reference.api_version)
     # The kubelet gives a node its name as uid.
-    target = Target(ref, kind, found.name, found.namespace, "" if found.uid == found.name else found.uid)
-    return About(target, workload_by_name(found.built_in, found.name))
+    target = Target(
+        ref, kind, reference.name, reference.namespace, "" if reference.uid == reference.name else reference.uid
+    )
+    return About(target, workload_by_name(reference.built_in, reference.name))
 
 
 @dataclass(frozen=True, slots=True)
-class _Step:
-    """A ReplicaSet of a Deployment got another size."""
+class _Resize:
+    """A resize of one of a Deployment's ReplicaSets."""
 
     time: float
     replicas: str
@@ -84,42 +88,42 @@ class _Step:
 
 def scalings(ref: ClusterRef, events: Iterable[EventRow], since: float) -> Iterator[Change]:
     """How Deployments were scaled, without the steps of rollouts, in which one ReplicaSet replaces another."""
-    steps: dict[tuple[str, str], list[_Step]] = defaultdict(list)
-    abouts: dict[tuple[str, str], About] = {}
+    steps: dict[tuple[str, str], list[_Resize]] = defaultdict(list)
+    subjects: dict[tuple[str, str], About] = {}
     for event in events:
-        found = _SCALED.match(event.message)
-        if event.reason == "ScalingReplicaSet" and found:
-            place = event.involved_object.namespace, event.involved_object.name
-            steps[place].append(_Step(event_seconds(event), found[1], int(found[2]), int(found[3])))
-            abouts[place] = involved(ref, event)
-    for place, taken in steps.items():
-        taken.sort(key=lambda step: step.time)
-        for number, step in enumerate(taken):
-            around = taken[max(number - 1, 0) : number + 2]
-            if step.time >= since and not _is_replacing(step, taken) and not _is_recreating(step, around):
+        match = _SCALED.match(event.message)
+        if event.reason == "ScalingReplicaSet" and match:
+            deployment = event.involved_object.namespace, event.involved_object.name
+            steps[deployment].append(_Resize(event_seconds(event), match[1], int(match[2]), int(match[3])))
+            subjects[deployment] = involved(ref, event)
+    for deployment, history in steps.items():
+        history.sort(key=lambda step: step.time)
+        for number, step in enumerate(history):
+            neighbours = history[max(number - 1, 0) : number + 2]
+            if step.time >= since and not _is_replacing(step, history) and not _is_recreating(step, neighbours):
                 text = f"{step.before} → {step.after} replicas"
-                yield abouts[place].change("scale", step.time, text, health="good")
+                yield subjects[deployment].change("scale", step.time, text, health="good")
 
 
-def _is_replacing(step: _Step, taken: Sequence[_Step]) -> bool:
+def _is_replacing(step: _Resize, history: Sequence[_Resize]) -> bool:
     """Whether another ReplicaSet of the Deployment had replicas at the time of this step."""
-    others = {other.replicas for other in taken} - {step.replicas}
-    return any(_size(other, step.time, taken) > 0 for other in others)
+    other_sets = {entry.replicas for entry in history} - {step.replicas}
+    return any(_size(entry, step.time, history) > 0 for entry in other_sets)
 
 
-def _is_recreating(step: _Step, around: Sequence[_Step]) -> bool:
+def _is_recreating(step: _Resize, neighbours: Sequence[_Resize]) -> bool:
     """Whether the strategy `Recreate` removed all old replicas for new ones, or started these."""
     return any(
-        other.replicas != step.replicas
-        and abs(other.time - step.time) <= _RECREATED_WITHIN
-        and ((step.after == 0 and other.before == 0) or (step.before == 0 and other.after == 0))
-        for other in around
+        neighbour.replicas != step.replicas
+        and abs(neighbour.time - step.time) <= _RECREATED_WITHIN
+        and ((step.after == 0 and neighbour.before == 0) or (step.before == 0 and neighbour.after == 0))
+        for neighbour in neighbours
     )
 
 
-def _size(replicas: str, time: float, taken: Sequence[_Step]) -> int:
+def _size(replicas: str, time: float, history: Sequence[_Resize]) -> int:
     """The largest size of a ReplicaSet in the second of this time, which is as exact as events are."""
-    mine = [step for step in taken if step.replicas == replicas]
-    earlier = [step for step in mine if step.time < time]
-    before = earlier[-1].after if earlier else mine[0].before
-    return max(before, *(step.after for step in mine if step.time == time), 0)
+    own_steps = [step for step in history if step.replicas == replicas]
+    earlier = [step for step in own_steps if step.time < time]
+    before = earlier[-1].after if earlier else own_steps[0].before
+    return max(before, *(step.after for step in own_steps if step.time == time), 0)

@@ -13,7 +13,7 @@ from core.api.live.comparison import FieldDifference
 from core.kube.comparison.fields import find_differences, find_reorderings, most_important
 from core.support.redact.objects import hide_secrets
 
-_MOST_SHOWN = 4
+_MAX_SHOWN = 4
 _PREFIXES = ("spec.", "template.", "metadata.")
 _CONTAINER = re.compile(r"^(?:initC|c)ontainers\[([^]]*)\]\.?")
 _ELEMENT = re.compile(r"\[([^]]*)\]")
@@ -29,16 +29,16 @@ def managed_names(fields: msgspec.Raw | bytes) -> tuple[str, ...]:
 
 
 def _names(tree: Mapping[str, Any], path: str) -> Iterator[str]:
-    inner = [(key, value) for key, value in tree.items() if key != "."]
-    if not inner and path:
+    children = [(key, subtree) for key, subtree in tree.items() if key != "."]
+    if not children and path:
         yield path
-    for key, value in inner:
-        sort, _, name = key.partition(":")
-        if sort == "f":
-            yield from _names(value, f"{path}.{name}" if path else name)
-        elif sort == "k":
+    for key, subtree in children:
+        prefix, _, name = key.partition(":")
+        if prefix == "f":
+            yield from _names(subtree, f"{path}.{name}" if path else name)
+        elif prefix == "k":
             element = json.loads(name)
-            yield from _names(value, f"{path}[{element.get('name', next(iter(element.values()), ''))}]")
+            yield from _names(subtree, f"{path}[{element.get('name', next(iter(element.values()), ''))}]")
         else:
             yield f"{path}[{name}]"
 
@@ -51,21 +51,21 @@ def differences(before: Any, after: Any, path: str) -> tuple[FieldDifference, ..
     return tuple(dict.fromkeys([*find_differences(*shown), *find_reorderings(before, after)]))
 
 
-def _named_variables(value: Any) -> Any:
-    """A specification with the variables of its containers as a map, so that a new one is told with its value."""
-    if isinstance(value, list):
-        return [_named_variables(item) for item in value]
-    if not isinstance(value, dict):
-        return value
-    # A container without variables has an empty map, so that its first ones are told one by one.
-    found = {"env": [], **value} if "image" in value else value
-    return {key: _variables(item) if key == "env" else _named_variables(item) for key, item in found.items()}
+def _named_variables(node: Any) -> Any:
+    """A specification with the variables of its containers as a map, so that a new one is shown with its value."""
+    if isinstance(node, list):
+        return [_named_variables(child) for child in node]
+    if not isinstance(node, dict):
+        return node
+    # A container without variables has an empty map, so that its first ones are listed individually.
+    fields = {"env": [], **node} if "image" in node else node
+    return {key: _variables(child) if key == "env" else _named_variables(child) for key, child in fields.items()}
 
 
 def _variables(env: Any) -> Any:
     if not isinstance(env, list):
         return env
-    return {item["name"]: item.get("value", item.get("valueFrom", "")) for item in env}
+    return {variable["name"]: variable.get("value", variable.get("valueFrom", "")) for variable in env}
 
 
 def hide_in_spec(spec: bytes) -> bytes:
@@ -78,26 +78,26 @@ def label(path: str) -> str:
     short = path
     while prefix := next((prefix for prefix in _PREFIXES if short.startswith(prefix)), ""):
         short = short.removeprefix(prefix)
-    if found := _CONTAINER.match(short):
-        short = f"{found[1]} {short[found.end() :]}".strip()
+    if match := _CONTAINER.match(short):
+        short = f"{match[1]} {short[match.end() :]}".strip()
     return _ELEMENT.sub(r" \1", short).replace(" env.", " ").removesuffix(".value") or path
 
 
-def describe_fields(found: Sequence[FieldDifference]) -> str:
-    """The changed fields in one line, those that tell most first."""
-    shown = ", ".join(_describe(one) for one in most_important(found, _MOST_SHOWN))
-    return f"{shown}, and {len(found) - _MOST_SHOWN} more" if len(found) > _MOST_SHOWN else shown
+def describe_fields(changed: Sequence[FieldDifference]) -> str:
+    """The changed fields in one line, the most important first."""
+    shown = ", ".join(_describe(difference) for difference in most_important(changed, _MAX_SHOWN))
+    return f"{shown}, and {len(changed) - _MAX_SHOWN} more" if len(changed) > _MAX_SHOWN else shown
 
 
-def _describe(one: FieldDifference) -> str:
-    name = label(one.path)
-    if one.left is None:
-        return f"{name}: {one.right}"
-    if one.right is None:
+def _describe(difference: FieldDifference) -> str:
+    name = label(difference.path)
+    if difference.left is None:
+        return f"{name}: {difference.right}"
+    if difference.right is None:
         return f"{name} removed"
-    repository, colon, tag = one.right.rpartition(":")
-    same = colon and "/" not in tag and one.left.startswith(f"{repository}:")
-    return f"{name} {one.left} → {tag if same else one.right}"
+    repository, colon, tag = difference.right.rpartition(":")
+    same_repository = colon and "/" not in tag and difference.left.startswith(f"{repository}:")
+    return f"{name} {difference.left} → {tag if same_repository else difference.right}"
 
 
 def describe_names(names: Sequence[str]) -> str:

@@ -17,15 +17,15 @@ def is_release(trace: Trace) -> bool:
     return trace.metadata.labels.get("owner") == "helm"
 
 
-def release_changes(about: About, trace: Trace, since: float) -> Iterator[Change]:
-    """The revision of a release, at the time of its last status; an older one that was replaced is no news."""
+def release_changes(changed_object: About, trace: Trace, since: float) -> Iterator[Change]:
+    """The revision of a release, at the time of its last status; a superseded one is skipped."""
     labels = trace.metadata.labels
     status = labels.get("status", "")
     time = max(_seconds(labels.get("createdAt", "")), _seconds(labels.get("modifiedAt", "")))
     if time < since or status == "superseded":
         return
     text = f"{labels.get('name', '')}: revision {labels.get('version', '?')} {status}"
-    yield about.change("release", time, text, who="helm", health=_HEALTHS.get(status, "busy"))
+    yield changed_object.change("release", time, text, who="helm", health=_HEALTHS.get(status, "busy"))
 
 
 def _seconds(text: str) -> float:

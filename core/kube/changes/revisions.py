@@ -52,57 +52,59 @@ async def read_revisions(
 ) -> Mapping[str, Sequence[KeptRevision]]:
     """The revisions that still exist of these Deployments, StatefulSets or DaemonSets, by uid, oldest first."""
     resource, row, read = _SETS if kind.built_in == "Deployment" else _REVISIONS
-    found: dict[str, list[KeptRevision]] = {uid: [] for uid in uids}
-    for one in await cluster.list(paths.collection("apps/v1", resource, namespace), row):
-        uid = next((owner.uid for owner in one.metadata.owner_references if owner.controller), "")
-        if uid in found:
-            found[uid] += read(one)
-    return {uid: sorted(kept, key=lambda one: one.number) for uid, kept in found.items()}
+    by_owner: dict[str, list[KeptRevision]] = {uid: [] for uid in uids}
+    for revision in await cluster.list(paths.collection("apps/v1", resource, namespace), row):
+        uid = next((owner.uid for owner in revision.metadata.owner_references if owner.controller), "")
+        if uid in by_owner:
+            by_owner[uid] += read(revision)
+    return {uid: sorted(revisions, key=lambda revision: revision.number) for uid, revisions in by_owner.items()}
 
 
-def rollouts(about: About, kept: Sequence[KeptRevision], since: float, edits: Sequence[float] = ()) -> Iterator[Change]:
+def rollouts(
+    workload: About, revisions: Sequence[KeptRevision], since: float, edits: Sequence[float] = ()
+) -> Iterator[Change]:
     """The rollouts since then, with the fields that each changed.
 
     `edits` are the times at which the pod template may have been edited: one of them is when an old revision came back.
     """
-    for number, (before, after) in enumerate(pairwise(kept), 1):
-        returned = after.created < before.created
-        time = _returned(kept, number, edits) if returned else after.created
+    for number, (before, after) in enumerate(pairwise(revisions), 1):
+        rolled_back = after.created < before.created
+        time = _rollback_time(revisions, number, edits) if rolled_back else after.created
         if time >= since:
-            found = differences(before.template, after.template, "spec.template")
-            change = fields_change(about, found, time)
-            yield replace(change, text=f"rolled back: {change.text}") if returned else change
+            changed = differences(before.template, after.template, "spec.template")
+            change = fields_change(workload, changed, time)
+            yield replace(change, text=f"rolled back: {change.text}") if rolled_back else change
 
 
-def _returned(kept: Sequence[KeptRevision], number: int, edits: Sequence[float]) -> float:
+def _rollback_time(revisions: Sequence[KeptRevision], number: int, edits: Sequence[float]) -> float:
     """The last edit between the revision before this one and the next new one, 0 if there is none."""
-    earliest = max(one.created for one in kept[:number])
-    latest = min((one.created for one in kept[number + 1 :] if one.created > earliest), default=inf)
+    earliest = max(revision.created for revision in revisions[:number])
+    latest = min((revision.created for revision in revisions[number + 1 :] if revision.created > earliest), default=inf)
     return max((time for time in edits if earliest <= time < latest), default=0.0)
 
 
-def _of_set(found: _ReplicaSet) -> list[KeptRevision]:
+def _from_replica_set(replica_set: _ReplicaSet) -> list[KeptRevision]:
     """The revisions that a ReplicaSet serves and served: after a roll back it has a new number."""
-    template = msgspec.json.decode(found.spec.template)
+    template = msgspec.json.decode(replica_set.spec.template)
     template.get("metadata", {}).get("labels", {}).pop(_HASH, None)
-    notes = found.metadata.annotations
-    numbers = [int(word) for word in f"{notes.earlier},{notes.revision}".split(",") if word.isdecimal()]
-    return [KeptRevision(number, _created(found.metadata), template) for number in numbers]
+    annotations = replica_set.metadata.annotations
+    numbers = [int(entry) for entry in f"{annotations.earlier},{annotations.revision}".split(",") if entry.isdecimal()]
+    return [KeptRevision(number, _created(replica_set.metadata), template) for number in numbers]
 
 
-def _of_revision(found: _ControllerRevision) -> list[KeptRevision]:
-    template = msgspec.json.decode(found.data).get("spec", {}).get("template", {})
+def _from_controller_revision(revision: _ControllerRevision) -> list[KeptRevision]:
+    template = msgspec.json.decode(revision.data).get("spec", {}).get("template", {})
     template.pop("$patch", None)
-    return [KeptRevision(found.revision, _created(found.metadata), template)]
+    return [KeptRevision(revision.revision, _created(revision.metadata), template)]
 
 
 def _created(metadata: ManagedMetadata) -> float:
     return metadata.creation_timestamp.timestamp() if metadata.creation_timestamp else 0.0
 
 
-_SETS: tuple[str, type[Any], Callable[[Any], list[KeptRevision]]] = ("replicasets", _ReplicaSet, _of_set)
+_SETS: tuple[str, type[Any], Callable[[Any], list[KeptRevision]]] = ("replicasets", _ReplicaSet, _from_replica_set)
 _REVISIONS: tuple[str, type[Any], Callable[[Any], list[KeptRevision]]] = (
     "controllerrevisions",
     _ControllerRevision,
-    _of_revision,
+    _from_controller_revision,
 )

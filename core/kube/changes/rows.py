@@ -54,7 +54,7 @@ class Edit(msgspec.Struct, frozen=True, gc=False):
 class Trace(msgspec.Struct, frozen=True, gc=False):
     """An object with its edits since a time, and its specification as JSON if the kind's is compared.
 
-    `scaled_by` set the replicas last; the server does not say when. `rollout` is how far the pods of a workload are.
+    `scaled_by` set the replicas last; the server does not say when. `rollout` is the progress of a workload's pods.
     """
 
     metadata: Metadata
@@ -155,9 +155,9 @@ class _Progress(Part, frozen=True):
     def health(self) -> Health:
         if any(condition.reason == "ProgressDeadlineExceeded" for condition in self.conditions):
             return "bad"
-        wanted = self.replicas + self.desired_number_scheduled
+        desired = self.replicas + self.desired_number_scheduled
         updated = self.updated_replicas + self.updated_number_scheduled
-        return "good" if wanted == updated == self.available_replicas + self.number_available else "busy"
+        return "good" if desired == updated == self.available_replicas + self.number_available else "busy"
 
 
 class _Manifest(Part, frozen=True):
@@ -198,10 +198,10 @@ class _Workload(_Manifest, frozen=True):
 def workload_rows(since: float) -> TypedRows[Any]:
     """Workloads with their specification and their progress."""
 
-    def reduce(found: _Workload) -> Trace:
-        scalers = [entry.manager for entry in found.metadata.managed_fields if entry.subresource == "scale"]
+    def reduce(workload: _Workload) -> Trace:
+        scalers = [entry.manager for entry in workload.metadata.managed_fields if entry.subresource == "scale"]
         scaler = scalers[-1] if scalers else ""
-        return Trace(*_split(found.metadata, since), bytes(found.spec), scaler, found.status.health)
+        return Trace(*_split(workload.metadata, since), bytes(workload.spec), scaler, workload.status.health)
 
     return _ReducedRows(_Workload, reduce)
 
@@ -209,8 +209,8 @@ def workload_rows(since: float) -> TypedRows[Any]:
 def manifest_rows(since: float) -> TypedRows[Any]:
     """Objects with their specification."""
 
-    def reduce(found: _Manifest) -> Trace:
-        return Trace(*_split(found.metadata, since), bytes(found.spec))
+    def reduce(manifest: _Manifest) -> Trace:
+        return Trace(*_split(manifest.metadata, since), bytes(manifest.spec))
 
     return _ReducedRows(_Manifest, reduce)
 
@@ -240,14 +240,14 @@ class MetadataRows(TableRows):
         return table.rows or (), table.metadata
 
     def rows(self, items: Sequence[Any]) -> Sequence[Any]:
-        return [Trace(*_split(item.object.metadata, self._since)) for item in items]
+        return [Trace(*_split(row.object.metadata, self._since)) for row in items]
 
     def event(self, body: msgspec.Raw) -> Any:
         return self.rows(decode(body, _Table).rows or ())[0]
 
 
 def _split(metadata: ManagedMetadata, since: float) -> tuple[Metadata, tuple[Edit, ...]]:
-    """The metadata without managers, and the edits since then; changes of the status are none."""
+    """The metadata without managers, and the edits since then; status updates do not count."""
     edits = [
         Edit(entry.time.timestamp(), entry.manager, managed_names(entry.fields_v1))
         for entry in metadata.managed_fields

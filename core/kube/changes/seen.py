@@ -1,4 +1,4 @@
-"""What two versions of a table's row tell about the time between them."""
+"""Derives changes from two versions of a table's row."""
 
 from __future__ import annotations
 
@@ -17,19 +17,19 @@ from core.kube.rows import PodRow
 
 def seen_changes(time: float, cluster: ClusterRef, kind: Kind, before: Any, after: Any) -> Iterator[Change]:
     """The changes between two rows at this time; `after` is None if the object was deleted."""
-    this = about(cluster, kind, before.metadata)
+    changed_object = about(cluster, kind, before.metadata)
     if after is None:
-        yield deleted(this, time)
+        yield deleted(changed_object, time)
     elif kind.built_in == "Pod":
-        yield from _restarts(this, before, after)
+        yield from _restarts(changed_object, before, after)
     elif kind.built_in == "Node":
-        yield cordoned(this, after.spec.unschedulable, time)
-    elif found := differences(msgspec.to_builtins(before.spec), msgspec.to_builtins(after.spec), "spec"):
-        yield fields_change(this, found, time)
+        yield cordoned(changed_object, after.spec.unschedulable, time)
+    elif changed := differences(msgspec.to_builtins(before.spec), msgspec.to_builtins(after.spec), "spec"):
+        yield fields_change(changed_object, changed, time)
 
 
-def _restarts(this: About, before: PodRow, after: PodRow) -> Iterator[Change]:
+def _restarts(pod: About, before: PodRow, after: PodRow) -> Iterator[Change]:
     counts = {status.name: status.restart_count for status in before.status.container_statuses}
     for status in after.status.container_statuses:
         if status.restart_count > counts.get(status.name, 0):
-            yield from restarted(this, status)
+            yield from restarted(pod, status)

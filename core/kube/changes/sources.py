@@ -61,7 +61,7 @@ _BINDING = Kind("RoleBinding", "rolebindings", "rbac.authorization.k8s.io/v1")
 
 @dataclass(frozen=True, slots=True)
 class Moment:
-    """What a reader needs besides the object: its cluster and kind, the begin of the timeline, and the present time."""
+    """What a reader needs besides the object: its cluster and kind, the start of the timeline, and the present time."""
 
     cluster: ClusterRef
     kind: Kind
@@ -70,22 +70,22 @@ class Moment:
 
 
 Reader = Callable[[Moment, Any, Any], Iterator[Change]]
-"""The changes that an object tells; `before` is the version before it, None if none was seen."""
+"""Derives the changes of an object; `before` is the version before it, None if none was seen."""
 
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """A kind, the form of its rows, and the function that reads their changes."""
+    """A kind, the format of its rows, and the function that reads their changes."""
 
     kind: Kind
     rows: Callable[[float], RowFormat[Any]]
     read: Reader
 
 
-def gone(moment: Moment, row: Any) -> Iterator[Change]:
+def gone(context: Moment, row: Any) -> Iterator[Change]:
     """The deletion of an object; events only expire, and Helm removes its old revisions."""
-    if moment.kind != EVENT and not (isinstance(row, Trace) and is_release(row)):
-        yield deleted(about(moment.cluster, moment.kind, row.metadata), moment.now)
+    if context.kind != EVENT and not (isinstance(row, Trace) and is_release(row)):
+        yield deleted(about(context.cluster, context.kind, row.metadata), context.now)
 
 
 def sources(query: ChangesQuery) -> Sequence[Source]:
@@ -93,40 +93,40 @@ def sources(query: ChangesQuery) -> Sequence[Source]:
     target = query.target
     if target is None:
         return [source for source in _SOURCES if source.kind.namespaced or not query.namespaces]
-    wanted = [source for source in _SOURCES if source.kind == target.kind or source.kind in (EVENT, *_OWNED)]
+    relevant = [source for source in _SOURCES if source.kind == target.kind or source.kind in (EVENT, *_OWNED)]
     if not target.kind.namespaced:
-        wanted = [source for source in wanted if source.kind in (EVENT, target.kind)]
-    known = any(source.kind == target.kind for source in wanted)
-    return wanted if known else [*wanted, Source(target.kind, MetadataRows, _read_metadata)]
+        relevant = [source for source in relevant if source.kind in (EVENT, target.kind)]
+    has_source = any(source.kind == target.kind for source in relevant)
+    return relevant if has_source else [*relevant, Source(target.kind, MetadataRows, _read_metadata)]
 
 
-def _read_metadata(moment: Moment, before: Any, row: Trace) -> Iterator[Change]:
-    this = about(moment.cluster, moment.kind, row.metadata)
+def _read_metadata(context: Moment, before: Any, row: Trace) -> Iterator[Change]:
+    changed_object = about(context.cluster, context.kind, row.metadata)
     read = release_changes if is_release(row) else object_changes
-    yield from read(this, row, moment.since)
+    yield from read(changed_object, row, context.since)
 
 
-def _read_manifest(moment: Moment, before: Trace | None, row: Trace) -> Iterator[Change]:
-    this = about(moment.cluster, moment.kind, row.metadata)
-    yield from object_changes(this, row, moment.since)
+def _read_manifest(context: Moment, before: Trace | None, row: Trace) -> Iterator[Change]:
+    changed_object = about(context.cluster, context.kind, row.metadata)
+    yield from object_changes(changed_object, row, context.since)
     if before is not None and before.spec:
-        yield from spec_change(this, before.spec, row, moment.now)
+        yield from spec_change(changed_object, before.spec, row, context.now)
 
 
-def _read_pod(moment: Moment, before: Any, row: PodTrace) -> Iterator[Change]:
-    if not is_calm(row, moment.since):
-        yield from pod_changes(about(moment.cluster, moment.kind, row.metadata), row, moment.since)
+def _read_pod(context: Moment, before: Any, row: PodTrace) -> Iterator[Change]:
+    if not is_calm(row, context.since):
+        yield from pod_changes(about(context.cluster, context.kind, row.metadata), row, context.since)
 
 
-def _read_node(moment: Moment, before: NodeTrace | None, row: NodeTrace) -> Iterator[Change]:
-    this = about(moment.cluster, moment.kind, row.metadata)
-    yield from node_changes(this, row, moment.since)
+def _read_node(context: Moment, before: NodeTrace | None, row: NodeTrace) -> Iterator[Change]:
+    node = about(context.cluster, context.kind, row.metadata)
+    yield from node_changes(node, row, context.since)
     if before is not None and before.unschedulable != row.unschedulable:
-        yield cordoned(this, row.unschedulable, moment.now)
+        yield cordoned(node, row.unschedulable, context.now)
 
 
-def _read_event(moment: Moment, before: Any, row: EventRow) -> Iterator[Change]:
-    yield from event_changes(moment.cluster, row, moment.since)
+def _read_event(context: Moment, before: Any, row: EventRow) -> Iterator[Change]:
+    yield from event_changes(context.cluster, row, context.since)
 
 
 def _event_rows(since: float) -> TypedRows[Any]:
@@ -142,7 +142,7 @@ _SOURCES: tuple[Source, ...] = (
     *(Source(kind, MetadataRows, _read_metadata) for kind in (_POLICY, _BUDGET, _ROLE, _BINDING)),
     Source(POD, pod_rows, _read_pod),
 )
-"""In the order in which they are asked: the first lines come from small answers, the many pods last."""
+"""In request order: the first lines come from small responses, the many pods last."""
 
 _OWNED = (DEPLOYMENT, STATEFUL_SET, DAEMON_SET, JOB, POD)
 """Kinds that other objects own."""

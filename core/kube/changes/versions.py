@@ -31,19 +31,22 @@ async def list_versions(
 ) -> list[Version]:
     """The earlier versions of an object, newest first; `seen` are those that consoles saw, with the times."""
     metadata = present["metadata"]
-    found = [
-        Version(f"{_SEEN} {one.generation}", f"seen by a console, generation {one.generation}", time)
-        for one, time in seen.items()
-        if one.generation != metadata.get("generation")
+    versions = [
+        Version(f"{_SEEN} {earlier.generation}", f"seen by a console, generation {earlier.generation}", time)
+        for earlier, time in seen.items()
+        if earlier.generation != metadata.get("generation")
     ]
-    kept = await _revisions(cluster, target, metadata["uid"])
-    found += [Version(f"{_REVISION} {one.number}", f"revision {one.number}", one.created) for one in kept[:-1]]
-    found.sort(key=lambda version: -(version.time or 0))
+    revisions = await _revisions(cluster, target, metadata["uid"])
+    versions += [
+        Version(f"{_REVISION} {earlier.number}", f"revision {earlier.number}", earlier.created)
+        for earlier in revisions[:-1]
+    ]
+    versions.sort(key=lambda version: -(version.time or 0))
     try:
-        _, _, who = last_applied(present, target)
+        _, _, applier = last_applied(present, target)
     except Refusal:
-        return found
-    return [Version(_APPLIED, f"what {who} set last"), *found]
+        return versions
+    return [Version(_APPLIED, f"what {applier} set last"), *versions]
 
 
 async def compare(cluster: Cluster, target: Target, present: Object, version: str, seen: Iterable[SeenSpec]) -> str:
@@ -52,16 +55,18 @@ async def compare(cluster: Cluster, target: Target, present: Object, version: st
     Raises:
         Refusal: the version no longer exists.
     """
-    sort, _, number = version.partition(" ")
-    if sort == _APPLIED:
-        applied, now, who = last_applied(present, target)
+    source, _, number = version.partition(" ")
+    if source == _APPLIED:
+        applied, now, applier = last_applied(present, target)
         sides = Sides.of(applied, now)
-        return _diff(f"applied by {who}", sides.left, sides.right)
-    if sort == _REVISION:
-        kept = await _revisions(cluster, target, present["metadata"]["uid"])
-        if found := next((one for one in kept if str(one.number) == number), None):
-            return _diff(version, *hide_compared(found.template, kept[-1].template))
-    if sort == _SEEN and (spec := next((one.spec for one in seen if str(one.generation) == number), None)):
+        return _diff(f"applied by {applier}", sides.left, sides.right)
+    if source == _REVISION:
+        revisions = await _revisions(cluster, target, present["metadata"]["uid"])
+        if revision := next((earlier for earlier in revisions if str(earlier.number) == number), None):
+            return _diff(version, *hide_compared(revision.template, revisions[-1].template))
+    if source == _SEEN and (
+        spec := next((earlier.spec for earlier in seen if str(earlier.generation) == number), None)
+    ):
         present_spec = hide_in_spec(msgspec.json.encode(present.get("spec", {})))
         return _diff(version, msgspec.json.decode(spec), msgspec.json.decode(present_spec))
     raise Refusal(f"version {version} of {target} no longer exists", where=cluster.name)

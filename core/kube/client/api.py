@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 FIELD_MANAGER = "gondolier"
 PAGE = 500
 SLICE = 100
-"""The number of rows decoded before the event loop gets its turn, which takes a few milliseconds."""
+"""The number of rows decoded before yielding to the event loop, which takes a few milliseconds."""
 
 Object = dict[str, Any]
 T = TypeVar("T")
@@ -91,11 +91,11 @@ class Cluster:
         await self._session.close()
 
     async def retire(self, reason: str) -> None:
-        """Close all connections for good; every further request is refused with this reason."""
+        """Close all connections permanently; every further request is refused with this reason."""
         await self._session.retire(reason)
 
     async def server(self) -> str:
-        """The name of the API server that is asked now, "" if there is only that of the kubeconfig."""
+        """The name of the API server in use, "" if there is only that of the kubeconfig."""
         return await self._session.server()
 
     @property
@@ -104,7 +104,7 @@ class Cluster:
         return self._session.message
 
     async def url(self) -> str:
-        """The address at which this program reaches the API server that is asked now."""
+        """The address at which this program reaches the API server in use."""
         return await self._session.url()
 
     def kubeconfig_file(self) -> AbstractAsyncContextManager[tuple[Path, str]]:
@@ -124,48 +124,54 @@ class Cluster:
     async def fetch(self, path: str, query: Query = ()) -> bytes | None:
         """The body of the answer, None for 404; identical requests that are still queued share one answer."""
         key = path, tuple(query)
-        asked = self._pending.get(key)
-        if asked is None:
-            asked = self._pending[key] = SharedRequest(lambda: self._transport.send("GET", path, query, absent_ok=True))
-        return await asked.answer()
+        request = self._pending.get(key)
+        if request is None:
+            request = self._pending[key] = SharedRequest(
+                lambda: self._transport.send("GET", path, query, absent_ok=True)
+            )
+        return await request.answer()
 
     async def fetch_from_all(self, path: str) -> Sequence[bytes]:
-        """The answers of all API servers that give one: each has metrics of its own."""
+        """The responses of all API servers that answer: each has its own metrics."""
         return await self._transport.fetch_from_all(path)
 
     async def list(self, path: str, row: type[T], *, labels: str = "", fields: str = "") -> Sequence[T]:
         """All rows of a collection that match both selectors."""
-        form, rows = TypedRows(row), list[T]()
+        row_format, rows = TypedRows(row), list[T]()
         try:
-            async for page, _ in self.pages(path, form, labels, fields):
+            async for page, _ in self.pages(path, row_format, labels, fields):
                 rows += page
         except Expired:
             # Page tokens expire after five minutes: then list everything at once (client-go, tools/pager/pager.go).
-            rows = [found async for page, _ in self.pages(path, form, labels, fields, whole=True) for found in page]
+            rows = [
+                decoded
+                async for page, _ in self.pages(path, row_format, labels, fields, whole=True)
+                for decoded in page
+            ]
         return rows
 
     async def pages(
-        self, path: str, form: RowFormat[T], labels: str = "", fields: str = "", *, whole: bool = False
+        self, path: str, row_format: RowFormat[T], labels: str = "", fields: str = "", *, whole: bool = False
     ) -> AsyncIterator[tuple[Sequence[T], str]]:
         """The rows of a collection in batches (at least one), each with the resource version of the list.
 
         Pages are decoded in slices, so that the event loop is not blocked; a `whole` list is a single page.
 
         Raises:
-            Gone: reading took so long that the token of the next page has expired.
+            Expired: reading took so long that the token of the next page has expired.
         """
-        more: str | None = None
+        token: str | None = None
         matches = selector_filter(labels, fields)
-        while more != "":
-            asked = [*selectors(labels, fields), *form.query, *([] if whole else [("limit", str(PAGE))])]
-            asked += [("continue", more)] if more else []
-            body = await self._transport.send("GET", path, asked, accept=form.accept)
-            items, place = form.page(body or b"{}")
+        while token != "":
+            query = [*selectors(labels, fields), *row_format.query, *([] if whole else [("limit", str(PAGE))])]
+            query += [("continue", token)] if token else []
+            body = await self._transport.send("GET", path, query, accept=row_format.accept)
+            items, list_meta = row_format.page(body or b"{}")
             for start in range(0, max(1, len(items)), SLICE):
-                rows = form.rows(items[start : start + SLICE])
-                yield [row for row in rows if matches(row)], place.resource_version
+                rows = row_format.rows(items[start : start + SLICE])
+                yield [row for row in rows if matches(row)], list_meta.resource_version
                 await asyncio.sleep(0)
-            more = place.continue_
+            token = list_meta.continue_
 
     async def create(self, path: str, body: Object) -> Object:
         """Create an object in a collection, or call a subresource; raises Conflict if the object exists."""
@@ -213,8 +219,8 @@ class Cluster:
         `uid` and `version` are preconditions on its uid and resourceVersion; raises Conflict if they do not match.
         """
         options: Object = {"kind": "DeleteOptions", "apiVersion": "v1", "propagationPolicy": propagation}
-        if wanted := {key: value for key, value in (("uid", uid), ("resourceVersion", version)) if value}:
-            options["preconditions"] = wanted
+        if preconditions := {key: value for key, value in (("uid", uid), ("resourceVersion", version)) if value}:
+            options["preconditions"] = preconditions
         if grace is not None:
             options["gracePeriodSeconds"] = grace
         return await self._transport.send("DELETE", path, body=options, absent_ok=True) is not None
@@ -235,7 +241,7 @@ class Cluster:
         return await self._transport.send("POST", path, body=request_body(eviction), absent_ok=True) is not None
 
     async def serves(self, manifest: Object) -> bool:
-        """Whether the server has the kind of a manifest; one that it lacked is asked for again."""
+        """Whether the server serves the kind of a manifest; discovery is repeated for a kind that was missing."""
         version, kind = manifest["apiVersion"], manifest["kind"]
         if kind not in self._kinds.get(version, ()):
             self._kinds[version] = await self._discover(version)
@@ -270,15 +276,14 @@ class Cluster:
     async def _write(
         self, method: str, path: str, body: Object | Sequence[Object], *, query: Query, content: str = ""
     ) -> Object:
-        answer = await self._transport.send(method, path, query, body=body, content=content or JSON)
-        return decode(answer or b"{}", Object)
+        response_body = await self._transport.send(method, path, query, body=body, content=content or JSON)
+        return decode(response_body or b"{}", Object)
 
     async def _discover(self, version: str) -> dict[str, tuple[str, bool]]:
-        root = f"/apis/{version}" if "/" in version else f"/api/{version}"
-        found = await self.get(root) or {}
+        resource_list = await self.get(paths.root(version)) or {}
         return {
             entry["kind"]: (entry["name"], entry["namespaced"])
-            for entry in found.get("resources") or ()
+            for entry in resource_list.get("resources") or ()
             if "/" not in entry["name"]
         }
 
@@ -290,5 +295,5 @@ def _with_uid(patch: Object, uid: str) -> Object:
 
 def selectors(labels: str, fields: str) -> list[tuple[str, str]]:
     """The query parameters for a label and a field selector; empty selectors are omitted."""
-    wanted = (("labelSelector", labels), ("fieldSelector", fields))
-    return [(name, value) for name, value in wanted if value]
+    parameters = (("labelSelector", labels), ("fieldSelector", fields))
+    return [(name, value) for name, value in parameters if value]

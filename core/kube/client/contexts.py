@@ -26,7 +26,7 @@ _IMPERSONATION = ("as", "as-uid", "as-groups", "as-user-extra")
 (tools/clientcmd/client_config.go, `ClientConfig`)."""
 
 Entry = Mapping[str, Any]
-Found = tuple[Entry, Path]
+SourcedEntry = tuple[Entry, Path]
 """An entry, and the file that contains it."""
 
 
@@ -55,7 +55,7 @@ class KubeContext:
 
     @property
     def origin(self) -> str:
-        """What tells its cluster from another one that gets its name: the address, and a digest of the authority."""
+        """Identifies its cluster even if the context name is reused: the address, and a digest of the authority."""
         return f"{self.server} {hashlib.sha256(self.authority).hexdigest()[:16]}"
 
 
@@ -73,23 +73,23 @@ class ContextFiles:
 
     def __init__(self, environ: Mapping[str, str] = os.environ) -> None:
         self._environ = environ
-        self._seen: Sequence[tuple[object, ...]] = ()
+        self._signatures: Sequence[tuple[object, ...]] = ()
         self._contexts = Contexts()
 
     def read(self) -> Contexts:
         """The contexts as they are now."""
         paths = kubeconfig_paths(self._environ)
-        seen = [_signature(path) for path in paths]
-        if seen != self._seen:
-            self._seen, self._contexts = seen, read_contexts(paths)
+        signatures = [_signature(path) for path in paths]
+        if signatures != self._signatures:
+            self._signatures, self._contexts = signatures, read_contexts(paths)
         return self._contexts
 
 
 def embedded_or_file(entry: Entry, name: str) -> bytes:
     """The content of a field that has a `-data` form; empty if it cannot be read, which opening the context reports."""
     try:
-        if data := entry.get(f"{name}-data"):
-            return base64.b64decode(str(data))
+        if encoded := entry.get(f"{name}-data"):
+            return base64.b64decode(str(encoded))
         return Path(entry[name]).read_bytes() if entry.get(name) else b""
     except (OSError, ValueError):
         return b""
@@ -97,13 +97,13 @@ def embedded_or_file(entry: Entry, name: str) -> bytes:
 
 def kubeconfig_paths(environ: Mapping[str, str] = os.environ) -> list[Path]:
     """The files in $KUBECONFIG, otherwise ~/.kube/config."""
-    named = dict.fromkeys(name for name in environ.get(VARIABLE, "").split(os.pathsep) if name)
-    return [Path(name) for name in named] or [Path(environ.get("HOME") or Path.home()) / _DEFAULT]
+    names = dict.fromkeys(name for name in environ.get(VARIABLE, "").split(os.pathsep) if name)
+    return [Path(name) for name in names] or [Path(environ.get("HOME") or Path.home()) / _DEFAULT]
 
 
 def read_contexts(paths: Iterable[Path]) -> Contexts:
     """Merge these files: the first one that has an entry or a current context wins, and missing files are ignored."""
-    entries: dict[str, dict[str, Found]] = {"clusters": {}, "users": {}, "contexts": {}}
+    entries: dict[str, dict[str, SourcedEntry]] = {"clusters": {}, "users": {}, "contexts": {}}
     current, errors = "", []
     for path in paths:
         try:
@@ -114,11 +114,11 @@ def read_contexts(paths: Iterable[Path]) -> Contexts:
             errors.append(f"{path}: {getattr(error, 'strerror', None) or error}")
             continue
         current = current or str(config.get("current-context") or "")
-        for part, known in entries.items():
-            for name, value in _named(config, part):
-                known.setdefault(name, (_absolute(value, path.absolute().parent), path))
-    found = {name: _context(name, value, path, entries) for name, (value, path) in entries["contexts"].items()}
-    return Contexts(found, current, tuple(errors))
+        for part, by_name in entries.items():
+            for name, entry in _entries_by_name(config, part):
+                by_name.setdefault(name, (_with_absolute_paths(entry, path.absolute().parent), path))
+    contexts = {name: _context(name, entry, path, entries) for name, (entry, path) in entries["contexts"].items()}
+    return Contexts(contexts, current, tuple(errors))
 
 
 def _signature(path: Path) -> tuple[object, ...]:
@@ -134,27 +134,27 @@ def _load(path: Path) -> Entry:
 
     try:
         # The pure Python parser takes seconds for some hundred contexts with certificates.
-        found = yaml.load(decode_text(path.read_bytes()), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))
+        config = yaml.load(decode_text(path.read_bytes()), Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))
     except EncodingError as error:
         raise ValueError(f"the kubeconfig cannot be read: {error}") from None
     except yaml.YAMLError as error:
         mark = getattr(error, "problem_mark", None)
         line = f" in line {mark.line + 1}" if mark is not None else ""
         raise ValueError(f"the kubeconfig is not valid YAML{line}: {getattr(error, 'problem', '')}") from None
-    if not isinstance(found, dict | None):
+    if not isinstance(config, dict | None):
         raise ValueError("this file is not a kubeconfig")
-    return found or {}
+    return config or {}
 
 
-def _named(config: Entry, part: str) -> Iterable[tuple[str, Entry]]:
+def _entries_by_name(config: Entry, part: str) -> Iterable[tuple[str, Entry]]:
     """The entries of a list by name; `part` is its plural."""
     for entry in config.get(part) or ():
-        value = entry.get(part[:-1]) if isinstance(entry, dict) else None
-        if isinstance(value, dict | None) and isinstance(entry, dict) and entry.get("name") is not None:
-            yield str(entry["name"]), value or {}
+        fields = entry.get(part[:-1]) if isinstance(entry, dict) else None
+        if isinstance(fields, dict | None) and isinstance(entry, dict) and entry.get("name") is not None:
+            yield str(entry["name"]), fields or {}
 
 
-def _absolute(entry: Entry, directory: Path) -> Entry:
+def _with_absolute_paths(entry: Entry, directory: Path) -> Entry:
     """The entry with absolute paths; a plug-in without a slash is looked up in $PATH."""
     paths: dict[str, Any] = {name: str(directory / str(entry[name])) for name in _FILES if entry.get(name)}
     plugin = entry.get("exec")
@@ -163,8 +163,10 @@ def _absolute(entry: Entry, directory: Path) -> Entry:
     return {**entry, **paths}
 
 
-def _context(name: str, value: Entry, path: Path, entries: Mapping[str, Mapping[str, Found]]) -> KubeContext:
-    cluster_name, user_name = str(value.get("cluster") or ""), str(value.get("user") or "")
+def _context(
+    name: str, context_entry: Entry, path: Path, entries: Mapping[str, Mapping[str, SourcedEntry]]
+) -> KubeContext:
+    cluster_name, user_name = str(context_entry.get("cluster") or ""), str(context_entry.get("user") or "")
     cluster, _ = entries["clusters"].get(cluster_name, ({}, path))
     user, _ = entries["users"].get(user_name, ({}, path))
     trouble = ""
@@ -173,5 +175,7 @@ def _context(name: str, value: Entry, path: Path, entries: Mapping[str, Mapping[
     elif user_name and user_name not in entries["users"]:
         trouble = f"context {name} in {path} names the user {user_name!r}, who does not exist"
     if not str(cluster.get("server")).lower().startswith("https://"):
-        user = {field: value for field, value in user.items() if field in _IMPERSONATION}
-    return KubeContext(name, path, str(value.get("namespace") or ""), cluster_name, user_name, cluster, user, trouble)
+        user = {field: context_entry for field, context_entry in user.items() if field in _IMPERSONATION}
+    return KubeContext(
+        name, path, str(context_entry.get("namespace") or ""), cluster_name, user_name, cluster, user, trouble
+    )

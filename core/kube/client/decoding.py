@@ -69,9 +69,9 @@ class TypedRows(Generic[T]):
         self._decoder = msgspec.json.Decoder(row)
 
     def page(self, body: bytes) -> tuple[Sequence[msgspec.Raw], ListMeta]:
-        """The items of a list's page, and where the list stands."""
-        found = decode(body, Page)
-        return found.items or (), found.metadata
+        """The items of a page, and the metadata of the list."""
+        page = decode(body, Page)
+        return page.items or (), page.metadata
 
     def rows(self, items: Sequence[msgspec.Raw]) -> Sequence[T]:
         """Decode items of a page."""
@@ -132,7 +132,7 @@ class _Table(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class ServerRow(msgspec.Struct, frozen=True, gc=False):
-    """A row of a server-side table: the metadata of the object, and the cells with their places by column name.
+    """A row of a server-side table: the metadata of the object, and the cells with their indexes by column name.
 
     All rows of a table share `places`. Other clusters may have other columns for the same kind.
     """
@@ -160,8 +160,8 @@ class TableRows:
         table = decode(body, _Table)
         if table.kind == "Table":
             return self._rows(table), table.metadata
-        found = decode(body, Page)
-        return [ServerRow(decode(raw, _Object).metadata) for raw in found.items or ()], found.metadata
+        plain_list = decode(body, Page)
+        return [ServerRow(decode(raw, _Object).metadata) for raw in plain_list.items or ()], plain_list.metadata
 
     def rows(self, items: Sequence[ServerRow]) -> Sequence[ServerRow]:
         """The rows are already decoded."""
@@ -186,7 +186,7 @@ class TableRows:
     def _rows(self, table: _Table) -> list[ServerRow]:
         if table.column_definitions:
             self.columns = table.column_definitions
-            self._places = {column.name: place for place, column in enumerate(self.columns)}
+            self._places = {column.name: index for index, column in enumerate(self.columns)}
         return [ServerRow(row.object.metadata, row.cells, self._places) for row in table.rows or ()]
 
 

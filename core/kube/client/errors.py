@@ -75,8 +75,8 @@ class Status(msgspec.Struct, frozen=True, rename="camel"):
 
     def causes(self, reason: str) -> list[str]:
         """The messages of the causes with this reason."""
-        found = self.details.causes if self.details else None
-        return [cause.message for cause in found or () if cause.reason == reason]
+        all_causes = self.details.causes if self.details else None
+        return [cause.message for cause in all_causes or () if cause.reason == reason]
 
 
 _VERBS = {"GET": "read", "POST": "create", "PUT": "replace", "PATCH": "change", "DELETE": "delete"}
@@ -85,8 +85,8 @@ _VERBS = {"GET": "read", "POST": "create", "PUT": "replace", "PATCH": "change", 
 def api_error(code: int, body: bytes, headers: Mapping[str, str], *, method: str, path: str, where: str) -> Trouble:
     """The exception for an answer with this HTTP status; `where` is the name of the cluster."""
     status = decode_status(body)
-    asked = f"{_VERBS.get(method, method.lower())} {path}"
-    text = f"{asked}: {status.message or status.reason or f'HTTP {code}'}"
+    request = f"{_VERBS.get(method, method.lower())} {path}"
+    text = f"{request}: {status.message or status.reason or f'HTTP {code}'}"
     match code:
         case 401:
             return Trouble(text, where=where, fix="the credentials in the kubeconfig are not accepted")
@@ -103,7 +103,7 @@ def api_error(code: int, body: bytes, headers: Mapping[str, str], *, method: str
         case 410:
             return Expired(text, where=where)
         case 429:
-            return _too_many(text, status, headers, where)
+            return _too_many_requests(text, status, headers, where)
     if code >= 500:
         return Busy(text, where=where, after=_retry_after(status, headers))
     return Refusal(text, where=where, fix="the API server rejected the request as invalid")
@@ -117,7 +117,7 @@ def decode_status(body: bytes) -> Status:
         return Status(message=body.decode(errors="replace").strip()[:_LONGEST_TEXT])
 
 
-def _too_many(text: str, status: Status, headers: Mapping[str, str], where: str) -> Busy:
+def _too_many_requests(text: str, status: Status, headers: Mapping[str, str], where: str) -> Busy:
     budgets = status.causes("DisruptionBudget")
     after = _retry_after(status, headers)
     if budgets:

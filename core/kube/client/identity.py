@@ -1,4 +1,4 @@
-"""Recognises a cluster again, whatever its context is called by now."""
+"""Identifies a cluster independently of the name of its context."""
 
 from __future__ import annotations
 
@@ -39,14 +39,16 @@ class ClusterIdentity(msgspec.Struct, frozen=True):
 
 
 async def identify(cluster: Cluster, context: KubeContext) -> tuple[ClusterIdentity, bool]:
-    """The identity of a context's cluster, and whether the cluster's default namespace exists, as far as one may know.
+    """The identity of a context's cluster, and whether its default namespace exists; True if it may not be read.
 
     Raises:
         Trouble: the cluster does not answer, or refuses the login.
     """
     names = (_SYSTEM, cluster.namespace)
-    system, own = await asyncio.gather(*(_uid(cluster, name) for name in names))
-    return ClusterIdentity(context.server, _authority(context), system or "", own or ""), own is not None
+    system_uid, namespace_uid = await asyncio.gather(*(_uid(cluster, name) for name in names))
+    return ClusterIdentity(
+        context.server, _authority(context), system_uid or "", namespace_uid or ""
+    ), namespace_uid is not None
 
 
 async def _uid(cluster: Cluster, namespace: str) -> str | None:
@@ -60,7 +62,7 @@ async def _uid(cluster: Cluster, namespace: str) -> str | None:
 
 def _authority(context: KubeContext) -> str:
     """A digest of the certificate authority in the kubeconfig, "" if it names none."""
-    given = str(context.cluster.get("certificate-authority-data") or "")
+    embedded = str(context.cluster.get("certificate-authority-data") or "")
     path = context.cluster.get("certificate-authority")
-    content = Path(path).read_bytes() if path and not given else given.encode()
+    content = Path(path).read_bytes() if path and not embedded else embedded.encode()
     return hashlib.sha256(content).hexdigest() if content else ""

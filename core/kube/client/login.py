@@ -24,7 +24,7 @@ _EXTENSION = "client.authentication.k8s.io/exec"
 """The extension of a cluster that holds settings for its plug-in (tools/clientcmd/client_config.go)."""
 
 _CLUSTER_INFO = ("server", "tls-server-name", "insecure-skip-tls-verify", "proxy-url", "disable-compression")
-_MOST_LINES = 20
+_MAX_LINES = 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +38,7 @@ class Credential:
 
 
 class Login(Protocol):
-    """A source of credentials; `message` is what it wants the user to do, such as to open an address in a browser."""
+    """A source of credentials; `message` is a prompt for the user, such as a URL to open in a browser."""
 
     message: str
 
@@ -73,21 +73,21 @@ class TokenFile:
     def __init__(self, path: Path, clock: Callable[[], float] = time.time) -> None:
         self._path = path
         self._clock = clock
-        self._known: Credential | None = None
+        self._cached: Credential | None = None
 
     async def credential(self) -> Credential:
         now = self._clock()
-        if self._known is None or now >= self._known.expires:
+        if self._cached is None or now >= self._cached.expires:
             try:
                 token = self._path.read_text(encoding="utf-8").strip()
             except (OSError, ValueError) as error:
                 raise Trouble(f"the token cannot be read: {error}", where=str(self._path)) from None
-            self._known = Credential(token, expires=now + _TOKEN_SECONDS)
-        return self._known
+            self._cached = Credential(token, expires=now + _TOKEN_SECONDS)
+        return self._cached
 
     def reject(self, credential: Credential) -> None:
-        if self._known is credential:
-            self._known = None
+        if self._cached is credential:
+            self._cached = None
 
 
 class _Status(msgspec.Struct, frozen=True, rename="camel"):
@@ -97,7 +97,7 @@ class _Status(msgspec.Struct, frozen=True, rename="camel"):
     expiration_timestamp: str | None = None
 
 
-class _Answer(msgspec.Struct, frozen=True, rename="camel"):
+class _ExecCredential(msgspec.Struct, frozen=True, rename="camel"):
     api_version: str
     kind: str
     status: _Status | None = None
@@ -107,28 +107,28 @@ class PluginLogin:
     """A credential plug-in (`exec`); several requests at the same time start it once.
 
     The rules are those of k8s.io/client-go, plugin/pkg/client/auth/exec/exec.go. kubernetes-asyncio runs plug-ins, too,
-    but neither keeps their credentials nor gives them the cluster, nor shows what they write for the user.
+    but does not cache their credentials, pass them the cluster, or show their prompts.
     """
 
     def __init__(self, context: KubeContext, clock: Callable[[], float] = time.time) -> None:
         self._context = context
         self._config: Entry = context.user["exec"]
         self._clock = clock
-        self._known: Credential | None = None
+        self._cached: Credential | None = None
         self._running = asyncio.Lock()
         self.message = ""
 
     async def credential(self) -> Credential:
         async with self._running:
-            if self._known is None or self._clock() >= self._known.expires:
-                self._known = await self._ask()
-            return self._known
+            if self._cached is None or self._clock() >= self._cached.expires:
+                self._cached = await self._obtain()
+            return self._cached
 
     def reject(self, credential: Credential) -> None:
-        if self._known is credential:
-            self._known = None
+        if self._cached is credential:
+            self._cached = None
 
-    async def _ask(self) -> Credential:
+    async def _obtain(self) -> Credential:
         if self._config.get("interactiveMode") == "Always":
             raise Refusal(
                 f"the login program {self._command[0]} needs a terminal",
@@ -137,7 +137,7 @@ class PluginLogin:
             )
         output, errors, status = await self._run()
         if status:
-            reason = " ".join(errors[-_MOST_LINES:]) or "it says nothing"
+            reason = " ".join(errors[-_MAX_LINES:]) or "it says nothing"
             raise self._trouble(f"the login failed: {self._command[0]} exited with {status}: {reason}")
         return self._read(output)
 
@@ -146,7 +146,7 @@ class PluginLogin:
         return str(self._config.get("command") or ""), *map(str, self._config.get("args") or ())
 
     async def _run(self) -> tuple[bytes, list[str], int]:
-        """Run the plug-in; what it writes for the user is shown while it runs."""
+        """Run the plug-in; its prompts are shown while it runs."""
         try:
             process = await asyncio.create_subprocess_exec(
                 *self._command, env=self._environment(), stdin=DEVNULL, stdout=PIPE, stderr=PIPE
@@ -158,7 +158,7 @@ class PluginLogin:
         assert process.stdout is not None
         assert process.stderr is not None
         try:
-            output, errors = await asyncio.gather(process.stdout.read(), self._follow(process.stderr))
+            output, errors = await asyncio.gather(process.stdout.read(), self._read_prompts(process.stderr))
             return output, errors, await process.wait()
         finally:
             self.message = ""
@@ -166,31 +166,33 @@ class PluginLogin:
                 process.kill()
                 await process.wait()
 
-    async def _follow(self, stream: asyncio.StreamReader) -> list[str]:
+    async def _read_prompts(self, stream: asyncio.StreamReader) -> list[str]:
         lines: list[str] = []
         async for line in stream:
             if text := line.decode(errors="replace").strip():
-                lines = [*lines, text][-_MOST_LINES:]
+                lines = [*lines, text][-_MAX_LINES:]
                 self.message = " ".join(lines)
         return lines
 
     def _environment(self) -> Mapping[str, str]:
-        own = {str(entry["name"]): str(entry.get("value") or "") for entry in self._config.get("env") or ()}
+        configured = {str(entry["name"]): str(entry.get("value") or "") for entry in self._config.get("env") or ()}
         spec: dict[str, Any] = {"interactive": False}
         if self._config.get("provideClusterInfo"):
             spec["cluster"] = _cluster_info(self._context.cluster)
         info = {"apiVersion": self._config.get("apiVersion"), "kind": "ExecCredential", "spec": spec}
-        return {**os.environ, **own, "KUBERNETES_EXEC_INFO": json.dumps(info)}
+        return {**os.environ, **configured, "KUBERNETES_EXEC_INFO": json.dumps(info)}
 
     def _read(self, output: bytes) -> Credential:
         try:
-            answer = msgspec.json.decode(output, type=_Answer)
-            expires = _seconds(answer.status.expiration_timestamp) if answer.status else 0.0
+            exec_credential = msgspec.json.decode(output, type=_ExecCredential)
+            expires = _seconds(exec_credential.status.expiration_timestamp) if exec_credential.status else 0.0
         except (msgspec.MsgspecError, ValueError) as error:
             raise self._trouble(f"{self._command[0]} did not print credentials: {error}") from None
-        status, version = answer.status, self._config.get("apiVersion")
-        if answer.api_version != version:
-            raise self._trouble(f"{self._command[0]} answers with {answer.api_version}, the kubeconfig has {version}")
+        status, version = exec_credential.status, self._config.get("apiVersion")
+        if exec_credential.api_version != version:
+            raise self._trouble(
+                f"{self._command[0]} answers with {exec_credential.api_version}, the kubeconfig has {version}"
+            )
         if status is None or not (status.token or status.client_certificate_data):
             raise self._trouble(f"{self._command[0]} printed neither a token nor a certificate")
         if bool(status.client_certificate_data) != bool(status.client_key_data):
@@ -204,8 +206,8 @@ class PluginLogin:
 def _cluster_info(cluster: Entry) -> Entry:
     """The cluster as a plug-in gets it (k8s.io/client-go, rest/exec.go, `ConfigToExecCluster`)."""
     info = {name: cluster[name] for name in _CLUSTER_INFO if cluster.get(name)}
-    if data := cluster.get("certificate-authority-data"):
-        info["certificate-authority-data"] = data
+    if encoded := cluster.get("certificate-authority-data"):
+        info["certificate-authority-data"] = encoded
     elif path := cluster.get("certificate-authority"):
         import base64
 

@@ -12,8 +12,8 @@ def root(api_version: str) -> str:
 
 def collection(api_version: str, resource: str, namespace: str | None = None) -> str:
     """The path of a kind's collection: ("apps/v1", "deployments", "default") → /apis/apps/v1/namespaces/…"""
-    inside = f"/namespaces/{quote(namespace, safe='')}" if namespace else ""
-    return f"{root(api_version)}{inside}/{resource}"
+    scope = f"/namespaces/{quote(namespace, safe='')}" if namespace else ""
+    return f"{root(api_version)}{scope}/{resource}"
 
 
 def item(api_version: str, resource: str, namespace: str | None, name: str, part: str = "") -> str:

@@ -20,15 +20,15 @@ def selector_filter(labels: str, fields: str) -> Callable[[Any], bool]:
     Selectors on fields that the row type lacks are ignored. Label selectors that only the server can parse, such as
     `size>5`, are left to the server, which reports invalid ones.
     """
-    label_rules, wanted = _requirements(labels), [_parsed(term) for term in fields.split(",") if term]
-    if not label_rules and not wanted:
+    label_rules, field_rules = _requirements(labels), [_parse_field_rule(term) for term in fields.split(",") if term]
+    if not label_rules and not field_rules:
         return lambda _: True
 
-    def matches(item: Any) -> bool:
-        found = _at(item, "metadata.labels")
-        if label_rules and found is not _UNKNOWN and not selects(label_rules, found or {}):
+    def matches(row: Any) -> bool:
+        row_labels = _value_at(row, "metadata.labels")
+        if label_rules and row_labels is not _UNKNOWN and not selects(label_rules, row_labels or {}):
             return False
-        return all(_holds(_at(item, path), value, same) for path, value, same in wanted)
+        return all(_satisfies(_value_at(row, path), expected, must_equal) for path, expected, must_equal in field_rules)
 
     return matches
 
@@ -40,7 +40,7 @@ def _requirements(labels: str) -> Selector:
         return ()
 
 
-def _parsed(term: str) -> tuple[str, str, bool]:
+def _parse_field_rule(term: str) -> tuple[str, str, bool]:
     """Path, value, and whether the field must be equal to it (kubernetes.io: "Field Selectors")."""
     path, differs, value = term.partition("!=")
     if differs:
@@ -49,29 +49,29 @@ def _parsed(term: str) -> tuple[str, str, bool]:
     return path, value.removeprefix("="), True
 
 
-def _holds(found: Any, value: str, same: bool) -> bool:
-    return found is _UNKNOWN or (_text(found) == value) is same
+def _satisfies(actual: Any, expected: str, must_equal: bool) -> bool:
+    return actual is _UNKNOWN or (_text(actual) == expected) is must_equal
 
 
-def _text(found: Any) -> str:
+def _text(actual: Any) -> str:
     """A field as selectors write it: booleans are "true" and "false"."""
-    return str(found).lower() if isinstance(found, bool) else str(found or "")
+    return str(actual).lower() if isinstance(actual, bool) else str(actual or "")
 
 
-def _at(item: Any, path: str) -> Any:
+def _value_at(node: Any, path: str) -> Any:
     for name in path.split("."):
-        item = _field(item, name)
-        if item is _UNKNOWN:
+        node = _field(node, name)
+        if node is _UNKNOWN:
             break
-    return item
+    return node
 
 
-def _field(item: Any, name: str) -> Any:
-    if isinstance(item, Mapping):
-        return item.get(name)
-    if isinstance(item, msgspec.Struct) and (attribute := _attribute_names(type(item)).get(name)):
-        return getattr(item, attribute)
-    return None if item is None else _UNKNOWN
+def _field(node: Any, name: str) -> Any:
+    if isinstance(node, Mapping):
+        return node.get(name)
+    if isinstance(node, msgspec.Struct) and (attribute := _attribute_names(type(node)).get(name)):
+        return getattr(node, attribute)
+    return None if node is None else _UNKNOWN
 
 
 @cache

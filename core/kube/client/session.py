@@ -1,4 +1,4 @@
-"""The HTTP session with an API server: opened with the first request, and again when the login brings a certificate."""
+"""The HTTP session with an API server: opened by the first request, and reopened for each new client certificate."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ if TYPE_CHECKING:
     from aiohttp import ClientResponse, ClientSession
     from multidict import CIMultiDict
 
-_CHECK_SECONDS = 3.0
-"""How long a server may take to say that it is ready; it asks etcd for up to two seconds."""
+_PROBE_SECONDS = 3.0
+"""How long a server may take to report readiness; it waits up to two seconds for etcd."""
 
-_CHANGING = ("exec", "tokenFile")
+_LOGIN_FIELDS = ("exec", "tokenFile")
 """The fields of a user that `Login` handles."""
 
 
@@ -62,8 +62,8 @@ class Session:
         self.kubeconfig = kubeconfig
         self.servers = servers
         self.context = context
-        self.answers: WeakSet[ClientResponse] = WeakSet()
-        """The answers that may still be read."""
+        self.responses: WeakSet[ClientResponse] = WeakSet()
+        """The responses that may still be read."""
         self._retired = ""
         self._name = name
         self._login: Login | None = login_of(kubeconfig) if isinstance(kubeconfig, KubeContext) else None
@@ -78,9 +78,9 @@ class Session:
 
     @property
     def plain_kubeconfig(self) -> Kubeconfig:
-        """The kubeconfig without what a login brings."""
-        known = self.kubeconfig
-        return _kubeconfig(known, Credential()) if isinstance(known, KubeContext) else known
+        """The kubeconfig without the credentials of a login."""
+        source = self.kubeconfig
+        return _kubeconfig(source, Credential()) if isinstance(source, KubeContext) else source
 
     @asynccontextmanager
     async def kubeconfig_file(self) -> AsyncIterator[tuple[Path, str]]:
@@ -92,8 +92,8 @@ class Session:
         if isinstance(self.kubeconfig, Path):
             yield self.kubeconfig, self.context or ""
             return
-        known = self.kubeconfig
-        config = _one_context(known, known.user) if isinstance(known, KubeContext) else known
+        source = self.kubeconfig
+        config = _one_context(source, source.user) if isinstance(source, KubeContext) else source
         if self.servers is not None:
             config = with_server(config, await self.url())
         with private_kubeconfig(config) as path:
@@ -113,10 +113,10 @@ class Session:
         return Connection(client.pool, host, self._headers(client, credential), client.options, credential, server)
 
     async def connections(self) -> list[Connection]:
-        """Connections to all API servers to which there is a way."""
-        one = await self.connection()
-        others = await self.servers.urls() if self.servers is not None else {one.server: one.host}
-        return [replace(one, host=url, server=name) for name, url in others.items()]
+        """Connections to all API servers that have a route."""
+        current = await self.connection()
+        urls = await self.servers.urls() if self.servers is not None else {current.server: current.host}
+        return [replace(current, host=url, server=name) for name, url in urls.items()]
 
     async def server(self) -> str:
         """The name of the API server to which requests go, "" if there is only that of the kubeconfig."""
@@ -128,7 +128,7 @@ class Session:
 
     @property
     def attempts(self) -> int:
-        """How often a request is worth sending: once to each API server."""
+        """How many times a request may be sent: once to each API server."""
         return self.servers.attempts if self.servers is not None else 1
 
     def leave(self, connection: Connection) -> None:
@@ -137,20 +137,20 @@ class Session:
             self.servers.leave(connection.server)
 
     async def _choose(self, client: HttpClient) -> tuple[str, str]:
-        """The name and URL of the API server to ask."""
+        """The name and URL of the API server to use."""
         if self.servers is None:
             return "", client.host
         from aiohttp import ClientTimeout
 
         async def check(url: str) -> None:
-            limit = ClientTimeout(total=_CHECK_SECONDS)
+            limit = ClientTimeout(total=_PROBE_SECONDS)
             async with client.pool.get(f"{url}/readyz", timeout=limit, raise_for_status=True):
                 pass
 
         return await self.servers.choose(check)
 
     def renew(self, connection: Connection) -> bool:
-        """After the server rejected the credentials: whether a new login may bring others."""
+        """After the server rejected the credentials: whether a new login may provide others."""
         if self._login is None:
             return False
         self._login.reject(connection.credential)
@@ -163,14 +163,14 @@ class Session:
             await client.close()
 
     async def retire(self, reason: str) -> None:
-        """Close all connections for good; every further request is refused with this reason."""
+        """Close all connections permanently; every further request is refused with this reason."""
         self._retired = reason
         await self._interrupt()
 
     async def _interrupt(self) -> None:
         # Closing the pool alone would leave the readers of watches and logs waiting for ever.
-        for answer in list(self.answers):
-            answer.close()
+        for response in list(self.responses):
+            response.close()
         await self.close()
 
     async def _open(self, credential: Credential) -> HttpClient:
@@ -218,7 +218,7 @@ def with_server(config: Mapping[str, Any], url: str) -> dict[str, Any]:
 
 def _kubeconfig(context: KubeContext, credential: Credential) -> dict[str, Any]:
     """The context alone as a kubeconfig, with the certificate of the login."""
-    user = {name: value for name, value in context.user.items() if name not in _CHANGING}
+    user = {name: value for name, value in context.user.items() if name not in _LOGIN_FIELDS}
     if credential.certificate:
         pair = (("client-certificate-data", credential.certificate), ("client-key-data", credential.key))
         user |= {name: base64.b64encode(text.encode()).decode() for name, text in pair}

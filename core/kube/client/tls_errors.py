@@ -10,7 +10,7 @@ from core.kube.client.session import Session
 from core.support.errors import Trouble
 
 _NOT_YET, _EXPIRED = 9, 10
-_OTHER_NAME = (62, 64)
+_NAME_MISMATCH = (62, 64)
 """Codes of OpenSSL (x509_vfy.h): X509_V_ERR_CERT_NOT_YET_VALID, CERT_HAS_EXPIRED, HOSTNAME_MISMATCH and
 IP_ADDRESS_MISMATCH; all other codes concern the issuer."""
 
@@ -28,18 +28,18 @@ _FOREIGN_NAME = "use an address that it contains, or name one of them as `tls-se
 
 def certificate_error(error: Exception, session: Session, where: str) -> Trouble:
     """The error for a certificate of an API server that was rejected."""
-    code, said = getattr(error, "verify_code", 0), getattr(error, "verify_message", "") or str(error)
+    code, reason = getattr(error, "verify_code", 0), getattr(error, "verify_message", "") or str(error)
     if code == _EXPIRED:
         return Trouble(f"the API server's certificate has expired ({_clock()})", where=where, fix=_renewal(session))
     if code == _NOT_YET:
-        what = f"the API server's certificate is not valid yet ({_clock()})"
-        return Trouble(what, where=where, fix="correct the clock of this machine, or of the machine that issued it")
-    if code in _OTHER_NAME:
-        what = f"the API server's certificate is not valid for this address: {said.rstrip('.')}"
+        message = f"the API server's certificate is not valid yet ({_clock()})"
+        return Trouble(message, where=where, fix="correct the clock of this machine, or of the machine that issued it")
+    if code in _NAME_MISMATCH:
+        message = f"the API server's certificate is not valid for this address: {reason.rstrip('.')}"
         fix = "deploy the environment to issue one for the current addresses"
-        return Trouble(what, where=where, fix=_FOREIGN_NAME if _is_foreign(session) else fix)
+        return Trouble(message, where=where, fix=_FOREIGN_NAME if _is_foreign(session) else fix)
     return Trouble(
-        f"the API server's certificate is signed by an unknown authority: {said}",
+        f"the API server's certificate is signed by an unknown authority: {reason}",
         where=where,
         fix=_FOREIGN_ISSUER if _is_foreign(session) else _ISSUER,
     )
@@ -50,19 +50,21 @@ def expired_certificate(session: Session, where: str) -> Trouble | None:
     from cryptography import x509
 
     try:
-        ours = x509.load_pem_x509_certificate(client_certificate(session.plain_kubeconfig, where, session.context))
+        certificate = x509.load_pem_x509_certificate(
+            client_certificate(session.plain_kubeconfig, where, session.context)
+        )
     except (OSError, ValueError):
         return None
-    if ours.not_valid_after_utc > datetime.now(UTC):
+    if certificate.not_valid_after_utc > datetime.now(UTC):
         return None
-    end = f"{ours.not_valid_after_utc:%Y-%m-%d %H:%M} UTC"
+    end = f"{certificate.not_valid_after_utc:%Y-%m-%d %H:%M} UTC"
     return Trouble(
         f"the client certificate in the kubeconfig expired on {end} ({_clock()})", where=where, fix=_renewal(session)
     )
 
 
 def _is_foreign(session: Session) -> bool:
-    """Whether the cluster is from a kubeconfig of the user, so that no deployment can mend it."""
+    """Whether the cluster is from a kubeconfig of the user, so that no deployment can fix it."""
     return isinstance(session.kubeconfig, KubeContext)
 
 

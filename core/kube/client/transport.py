@@ -1,4 +1,4 @@
-"""Requests to a cluster's API servers: sent again where that is safe, and their failures turned into our errors."""
+"""Sends requests to a cluster's API servers, retries them where that is safe, and translates their failures."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ HEARTBEAT = 40.0
 A lost connection is detected after 61 s, as in kubectl (k8s.io/client-go, tools/remotecommand/websocket.go).
 """
 
-_AT_ONCE = 8
+_MAX_CONCURRENT = 8
 """The maximum number of concurrent requests: each needs a connection, whose TLS handshake is expensive."""
 
 
@@ -42,7 +42,7 @@ class Transport:
         self._session = session
         self._name = name
         self._timeout = timeout
-        self._slots = asyncio.Semaphore(_AT_ONCE)
+        self._slots = asyncio.Semaphore(_MAX_CONCURRENT)
 
     async def send(
         self,
@@ -56,25 +56,25 @@ class Transport:
         absent_ok: bool = False,
     ) -> bytes | None:
         """The body of a successful answer; None for a 404 if `absent_ok`."""
-        answer = self._answer(method, path, query, body=body, content=content, accept=accept, absent_ok=absent_ok)
+        request = self._response(method, path, query, body=body, content=content, accept=accept, absent_ok=absent_ok)
         try:
-            async with self._slots, answer as response:
+            async with self._slots, request as response:
                 return None if response.status == 404 else await response.read()
         except TimeoutError as error:
             raise self._unreachable(error) from None
 
     async def fetch_from_all(self, path: str) -> Sequence[bytes]:
-        """The answers of all API servers that give one: each has metrics of its own."""
+        """The responses of all API servers that answer: each has its own metrics."""
         await ensure_aiohttp()
         import aiohttp
 
-        async def ask(connection: Connection) -> bytes:
+        async def fetch(connection: Connection) -> bytes:
             limit = aiohttp.ClientTimeout(total=self._timeout, sock_connect=_CONNECT_SECONDS)
             async with await self._request_once(connection, "GET", path, {"Accept": "*/*"}, timeout=limit) as response:
                 return await response.read() if response.status == 200 else b""
 
-        answers = await asyncio.gather(*map(ask, await self._session.connections()), return_exceptions=True)
-        return [answer for answer in answers if isinstance(answer, bytes)]
+        bodies = await asyncio.gather(*map(fetch, await self._session.connections()), return_exceptions=True)
+        return [body for body in bodies if isinstance(body, bytes)]
 
     @asynccontextmanager
     async def stream(
@@ -85,7 +85,7 @@ class Transport:
         import aiohttp
 
         timeout = aiohttp.ClientTimeout(total=None, sock_connect=_CONNECT_SECONDS, sock_read=silence)
-        async with self._answer("GET", path, query, timeout=timeout, accept=accept) as response:
+        async with self._response("GET", path, query, timeout=timeout, accept=accept) as response:
             yield response
 
     @asynccontextmanager
@@ -112,13 +112,13 @@ class Transport:
             ) as socket:
                 yield socket
         except aiohttp.WSServerHandshakeError as error:
-            raise self._error_answer(error.status, b"", {}, "GET", path) from None
+            raise self._status_error(error.status, b"", {}, "GET", path) from None
         except (aiohttp.ClientError, OSError, TimeoutError) as error:
             self._session.leave(connection)
             raise self._connection_error(error) from None
 
     @asynccontextmanager
-    async def _answer(
+    async def _response(
         self,
         method: str,
         path: str,
@@ -134,53 +134,62 @@ class Transport:
         await ensure_aiohttp()
         import aiohttp
 
-        data = None if body is None else msgspec.json.encode(body)
+        payload = None if body is None else msgspec.json.encode(body)
         limit = timeout or aiohttp.ClientTimeout(total=self._timeout, sock_connect=_CONNECT_SECONDS)
-        own = {"Content-Type": content, "Accept": accept}
+        extra_headers = {"Content-Type": content, "Accept": accept}
         try:
-            async with await self._request(method, path, own, params=list(query), data=data, timeout=limit) as response:
+            async with await self._request(
+                method, path, extra_headers, params=list(query), data=payload, timeout=limit
+            ) as response:
                 if response.status >= 400 and not (absent_ok and response.status == 404):
-                    raise self._error_answer(response.status, await response.read(), response.headers, method, path)
-                self._session.answers.add(response)
+                    raise self._status_error(response.status, await response.read(), response.headers, method, path)
+                self._session.responses.add(response)
                 yield response
         except aiohttp.SocketTimeoutError:
             raise StreamTimeout(f"{path}: no data was received for too long", where=self._name) from None
         except (aiohttp.ClientError, OSError, TimeoutError) as error:
             raise self._connection_error(error) from None
 
-    async def _request(self, method: str, path: str, own: Mapping[str, str], **options: Any) -> ClientResponse:
+    async def _request(
+        self, method: str, path: str, extra_headers: Mapping[str, str], **options: Any
+    ) -> ClientResponse:
         """Send a request; where there are several API servers, again to another one if the first fails.
 
-        What changes something is sent again only if it has not reached a server.
+        A write is retried only if it has not reached a server.
         """
         from aiohttp import ClientConnectorError, ClientError, ConnectionTimeoutError
 
-        for left in reversed(range(self._session.attempts)):
+        for remaining in reversed(range(self._session.attempts)):
             connection = await self._session.connection()
             try:
-                response = await self._request_once(connection, method, path, own, **options)
+                response = await self._request_once(connection, method, path, extra_headers, **options)
             except (ClientError, OSError) as error:
                 self._session.leave(connection)
                 unsent = isinstance(error, (ClientConnectorError, ConnectionTimeoutError))
-                if not left or not (unsent or (method == "GET" and not isinstance(error, TimeoutError))):
+                if not remaining or not (unsent or (method == "GET" and not isinstance(error, TimeoutError))):
                     raise
             else:
-                if not left or method != "GET" or response.status not in _UNREADY or not await self._moves(connection):
+                if (
+                    not remaining
+                    or method != "GET"
+                    or response.status not in _UNREADY
+                    or not await self._fails_over(connection)
+                ):
                     return response
                 response.release()
         raise AssertionError("the last attempt returns or raises")
 
-    async def _moves(self, connection: Connection) -> bool:
-        """After an answer that an API server without etcd gives, too: whether another server is ready instead."""
+    async def _fails_over(self, connection: Connection) -> bool:
+        """After a 500 or 503, which a server without etcd also returns: whether another server is ready instead."""
         self._session.leave(connection)
         return await self._session.server() != connection.server
 
     async def _request_once(
-        self, connection: Connection, method: str, path: str, own: Mapping[str, str], **options: Any
+        self, connection: Connection, method: str, path: str, extra_headers: Mapping[str, str], **options: Any
     ) -> ClientResponse:
         """Send a request; if the credentials are rejected, again with those of a new login."""
         for last in (False, True):
-            connection.headers.update(own)
+            connection.headers.update(extra_headers)
             response = await connection.pool.request(
                 method, f"{connection.host}{path}", headers=connection.headers, **options, **connection.options
             )
@@ -190,15 +199,15 @@ class Transport:
             connection = await self._session.connection()
         return response
 
-    def _error_answer(self, status: int, body: bytes, headers: Mapping[str, str], method: str, path: str) -> Trouble:
+    def _status_error(self, status: int, body: bytes, headers: Mapping[str, str], method: str, path: str) -> Trouble:
         expired = expired_certificate(self._session, self._name) if status == 401 else None
         return expired or api_error(status, body, headers, method=method, path=path, where=self._name)
 
     def _connection_error(self, error: BaseException) -> Trouble:
-        distrusted = getattr(error, "certificate_error", None)
-        if distrusted is None:
+        tls_error = getattr(error, "certificate_error", None)
+        if tls_error is None:
             return self._unreachable(error)
-        return certificate_error(distrusted, self._session, self._name)
+        return certificate_error(tls_error, self._session, self._name)
 
     def _unreachable(self, error: BaseException) -> Unreachable:
         return Unreachable(f"the API server does not answer: {_describe_error(error)}", where=self._name)

@@ -16,12 +16,12 @@ async def wait_until(
     cluster: Cluster,
     path: str,
     row: type[R],
-    done: Callable[[Mapping[str, R]], bool],
+    condition: Callable[[Mapping[str, R]], bool],
     *,
     labels: str = "",
     fields: str = "",
 ) -> Mapping[str, R]:
-    """Wait until `done` is True for the rows that match the selectors, and return them by uid.
+    """Wait until `condition` is True for the rows that match the selectors, and return them by uid.
 
     Waits across lost connections and has no time limit: use `asyncio.timeout`.
     """
@@ -33,7 +33,7 @@ async def wait_until(
         elif isinstance(delta, Deleted):
             rows.pop(delta.row.metadata.uid, None)
         synced = synced or isinstance(delta, Synced)
-        if synced and done(rows):
+        if synced and condition(rows):
             break
     return rows
 

@@ -88,7 +88,7 @@ def watch(
 async def watch_rows(
     cluster: Cluster,
     path: str,
-    form: RowFormat[R],
+    row_format: RowFormat[R],
     *,
     labels: str = "",
     fields: str = "",
@@ -99,26 +99,26 @@ async def watch_rows(
     Errors (network, unavailable server, missing rights) are never raised, but reported as `Lost` and retried with
     increasing pauses. After an interruption, only differences to the previously reported state are reported.
     """
-    following = _Watch(cluster, path, form, labels, fields)
+    watcher = _Watch(cluster, path, row_format, labels, fields)
     clock = asyncio.get_running_loop().time
     failures = 0
     while True:
-        began = clock()
+        started = clock()
         trouble = Trouble("the server ended the watch at once", where=cluster.name)
         try:
-            async for delta in following.run():
+            async for delta in watcher.run():
                 yield delta
         except Expired:
-            following.version = ""
-            following.connected = True
+            watcher.version = ""
+            watcher.connected = True
         except Trouble as error:
             trouble = error
-        failures = 1 if clock() - began >= _STEADY_SECONDS else failures + 1
-        if failures <= _SILENT_TRIES and following.connected:
+        failures = 1 if clock() - started >= _STEADY_SECONDS else failures + 1
+        if failures <= _SILENT_TRIES and watcher.connected:
             # The watch was interrupted, timed out or too old: resuming or listing again immediately loses nothing.
             continue
         pause = _pause(failures, trouble)
-        following.lost = True
+        watcher.lost = True
         yield Lost(str(trouble), pause, isinstance(trouble, Forbidden))
         await _sleep(pause, retry_now)
 
@@ -126,17 +126,17 @@ async def watch_rows(
 async def poll_rows(
     cluster: Cluster,
     path: str,
-    form: RowFormat[R],
+    row_format: RowFormat[R],
     *,
     labels: str = "",
     fields: str = "",
     retry_now: asyncio.Event | None = None,
 ) -> AsyncGenerator[Delta[R], None]:
     """Like `watch_rows`, for collections that do not support watches: lists them at intervals."""
-    following = _Watch(cluster, path, form, labels, fields)
+    watcher = _Watch(cluster, path, row_format, labels, fields)
     while True:
         try:
-            async for delta in following.relist():
+            async for delta in watcher.relist():
                 yield delta
             yield Synced()
         except Trouble as error:
@@ -147,15 +147,15 @@ async def poll_rows(
 class _Watch(Generic[R]):
     """The state of a watch: the reported rows, and their resource version."""
 
-    def __init__(self, cluster: Cluster, path: str, form: RowFormat[R], labels: str, fields: str) -> None:
+    def __init__(self, cluster: Cluster, path: str, row_format: RowFormat[R], labels: str, fields: str) -> None:
         self._cluster = cluster
         self._path = path
-        self._form = form
+        self._row_format = row_format
         self._labels = labels
         self._fields = fields
         self._matches = selector_filter(labels, fields)
-        self._whole = False
-        self._known: dict[str, R] = {}
+        self._unpaged = False
+        self._reported: dict[str, R] = {}
         self.version = ""
         self.lost = False
         self.connected = False
@@ -170,13 +170,13 @@ class _Watch(Generic[R]):
             yield Synced()
         query = [
             *selectors(self._labels, self._fields),
-            *self._form.query,
+            *self._row_format.query,
             ("watch", "true"),
             ("allowWatchBookmarks", "true"),
             ("resourceVersion", self.version),
             ("timeoutSeconds", str(_WATCH_SECONDS)),
         ]
-        accept = self._form.accept
+        accept = self._row_format.accept
         async with self._cluster.stream(self._path, query, silence=_SILENCE_SECONDS, accept=accept) as response:
             self.connected = True
             if self.lost:
@@ -188,9 +188,9 @@ class _Watch(Generic[R]):
 
     async def relist(self) -> AsyncIterator[Delta[R]]:
         """List the collection, and report the differences to the previous state."""
-        unseen = dict(self._known)
+        unseen = dict(self._reported)
         version = ""
-        pages = self._cluster.pages(self._path, self._form, self._labels, self._fields, whole=self._whole)
+        pages = self._cluster.pages(self._path, self._row_format, self._labels, self._fields, whole=self._unpaged)
         try:
             async for rows, version in pages:  # noqa: B007
                 for row in rows:
@@ -199,16 +199,16 @@ class _Watch(Generic[R]):
                         yield delta
         except Expired:
             # The page token expired before the end: the next list has a single page.
-            self._whole = True
+            self._unpaged = True
             raise
-        self._whole = False
+        self._unpaged = False
         for row in unseen.values():
-            self._known.pop(identity(row), None)
+            self._reported.pop(identity(row), None)
             yield Deleted(row)
         self.version = version
 
     def _delta(self, row: R, before: R | None) -> list[Delta[R]]:
-        self._known[identity(row)] = row
+        self._reported[identity(row)] = row
         if before is None:
             return [Added(row)]
         return [Modified(row)] if before.metadata.resource_version != row.metadata.resource_version else []
@@ -220,14 +220,14 @@ class _Watch(Generic[R]):
                 status.code, bytes(event.object), {}, method="watch", path=self._path, where=self._cluster.name
             )
         if event.type == "BOOKMARK":
-            self.version = self._form.bookmark(event.object)
+            self.version = self._row_format.bookmark(event.object)
             return []
-        row = self._form.event(event.object)
+        row = self._row_format.event(event.object)
         self.version = row.metadata.resource_version
-        before = self._known.get(identity(row))
+        before = self._reported.get(identity(row))
         if event.type != "DELETED" and self._matches(row):
             return self._delta(row, before)
-        self._known.pop(identity(row), None)
+        self._reported.pop(identity(row), None)
         return [Deleted(row)] if before is not None else []
 
 

@@ -11,7 +11,9 @@ from core.kube.client.api import Object
 from core.kube.objects.editing import APPLIED
 from core.support.errors import Refusal
 
-_FREE = frozenset({"labels", "annotations", "data", "binaryData", "matchLabels", "nodeSelector", "limits", "requests"})
+_FREE_FORM_MAPS = frozenset(
+    {"labels", "annotations", "data", "binaryData", "matchLabels", "nodeSelector", "limits", "requests"}
+)
 """Maps whose names users choose: the server adds no defaults, so that an additional name is somebody's change."""
 
 Fields = Mapping[str, Any]
@@ -21,75 +23,84 @@ Fields = Mapping[str, Any]
 """
 
 
-def last_applied(found: Object, target: Target) -> tuple[Object, Object, str]:
+def last_applied(live: Object, target: Target) -> tuple[Object, Object, str]:
     """What was applied, the same part of the object as it is now, and who applied it.
 
     Raises:
         Refusal: the object does not record it.
     """
-    metadata = found["metadata"]
+    metadata = live["metadata"]
     if text := (metadata.get("annotations") or {}).get(APPLIED):
         manifest: Object = json.loads(text)
-        return manifest, _same_part(found, manifest), "kubectl apply"
+        return manifest, _applied_part(live, manifest), "kubectl apply"
     entries = [entry for entry in metadata.get("managedFields") or () if not entry.get("subresource")]
     appliers = [entry for entry in entries if entry.get("operation") == "Apply"]
     if not appliers:
         raise Refusal(f"{target} was never applied", fix="compare it with another object or cluster")
     identity: Fields = {"f:apiVersion": {}, "f:kind": {}, "f:metadata": {"f:name": {}}}
-    mine, everybodys = (_union(identity, *(entry["fieldsV1"] for entry in some)) for some in (appliers, entries))
+    applied_fields, managed_fields = (
+        _union(identity, *(entry["fieldsV1"] for entry in group)) for group in (appliers, entries)
+    )
     managers = dict.fromkeys(str(entry["manager"]) for entry in appliers)
-    return _owned(found, mine), _owned(found, everybodys), ", ".join(managers)
+    return _owned(live, applied_fields), _owned(live, managed_fields), ", ".join(managers)
 
 
-def _same_part(now: Any, applied: Any, name: str = "") -> Any:
+def _applied_part(live: Any, applied: Any, name: str = "") -> Any:
     """The fields of an object that were applied, with what was added to lists and free maps since."""
-    if isinstance(now, dict) and isinstance(applied, dict):
+    if isinstance(live, dict) and isinstance(applied, dict):
         return {
-            key: _same_part(value, applied[key], key) if key in applied else value
-            for key, value in now.items()
-            if key in applied or name in _FREE
+            key: _applied_part(child, applied[key], key) if key in applied else child
+            for key, child in live.items()
+            if key in applied or name in _FREE_FORM_MAPS
         }
-    if isinstance(now, list) and isinstance(applied, list):
-        known = {_name(item, number): item for number, item in enumerate(applied)}
-        return [_same_part(item, known.get(_name(item, number), item)) for number, item in enumerate(now)]
-    return now
+    if isinstance(live, list) and isinstance(applied, list):
+        applied_items = {_name(element, number): element for number, element in enumerate(applied)}
+        return [
+            _applied_part(element, applied_items.get(_name(element, number), element))
+            for number, element in enumerate(live)
+        ]
+    return live
 
 
-def _name(item: Any, number: int) -> object:
-    return item.get("name", number) if isinstance(item, dict) else number
+def _name(element: Any, number: int) -> object:
+    return element.get("name", number) if isinstance(element, dict) else number
 
 
-def _owned(value: Any, fields: Fields) -> Any:
+def _owned(node: Any, fields: Fields) -> Any:
     """The part of a value that these fields describe."""
-    inner = {key: below for key, below in fields.items() if key != "."}
-    if not inner:
-        return value
-    if isinstance(value, dict):
-        named = {key.removeprefix("f:"): below for key, below in inner.items()}
-        return {key: _owned(part, named[key]) for key, part in value.items() if key in named}
-    if isinstance(value, list):
-        kept = [(item, _fields_of_item(item, inner)) for item in value]
-        return [_owned(item, below) for item, below in kept if below is not None]
-    return value
+    children = {key: subfields for key, subfields in fields.items() if key != "."}
+    if not children:
+        return node
+    if isinstance(node, dict):
+        named = {key.removeprefix("f:"): subfields for key, subfields in children.items()}
+        return {key: _owned(part, named[key]) for key, part in node.items() if key in named}
+    if isinstance(node, list):
+        paired = [(element, _fields_of_item(element, children)) for element in node]
+        return [_owned(element, subfields) for element, subfields in paired if subfields is not None]
+    return node
 
 
-def _fields_of_item(item: Any, fields: Fields) -> Fields | None:
+def _fields_of_item(element: Any, fields: Fields) -> Fields | None:
     """The fields of a list's item, None if it is not among them."""
-    below: Fields
-    for key, below in fields.items():
-        sort, _, text = key.partition(":")
-        wanted = json.loads(text)
-        if sort == "v" and wanted == item:
+    subfields: Fields
+    for key, subfields in fields.items():
+        prefix, _, text = key.partition(":")
+        keys = json.loads(text)
+        if prefix == "v" and keys == element:
             return {}
-        if sort == "k" and isinstance(item, dict) and all(item.get(name) == part for name, part in wanted.items()):
-            return below
+        if (
+            prefix == "k"
+            and isinstance(element, dict)
+            and all(element.get(name) == part for name, part in keys.items())
+        ):
+            return subfields
     return None
 
 
 def _union(*parts: Fields) -> Fields:
     """The fields of all parts."""
-    found: dict[str, Any] = {}
+    merged: dict[str, Any] = {}
     for part in parts:
-        for key, below in part.items():
-            found[key] = _union(found.get(key, {}), below)
-    return found
+        for key, subfields in part.items():
+            merged[key] = _union(merged.get(key, {}), subfields)
+    return merged

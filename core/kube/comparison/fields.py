@@ -11,13 +11,13 @@ from core.api.live.comparison import FieldDifference
 from core.kube.comparison.order import are_named, is_reordered
 
 _ORDER = " (order)"
-"""Ends the path of a list whose items have changed places."""
+"""The suffix of the path of a reordered list."""
 
 _LONGEST = 80
 _ABSENT = object()
 
 _IMPORTANT = ("image", "replicas", "schedule", "type", "host")
-"""The names of fields that tell most about a difference, the most important first."""
+"""The names of the most informative fields, the most important first."""
 
 
 def find_differences(left: Any, right: Any) -> list[FieldDifference]:
@@ -30,14 +30,14 @@ def find_reorderings(left: Any, right: Any) -> list[FieldDifference]:
     return [difference for difference in _walk("", left, right) if difference.path.endswith(_ORDER)]
 
 
-def most_important(found: Sequence[FieldDifference], most: int) -> tuple[FieldDifference, ...]:
-    """The differences that tell most, at most this many."""
+def most_important(differences: Sequence[FieldDifference], limit: int) -> tuple[FieldDifference, ...]:
+    """The most informative differences, at most `limit`."""
 
     def importance(difference: FieldDifference) -> int:
         name = difference.path.rpartition(".")[2]
         return _IMPORTANT.index(name) if name in _IMPORTANT else len(_IMPORTANT)
 
-    return tuple(sorted(found, key=importance)[:most])
+    return tuple(sorted(differences, key=importance)[:limit])
 
 
 def _walk(path: str, left: Any, right: Any) -> Iterator[FieldDifference]:
@@ -45,11 +45,11 @@ def _walk(path: str, left: Any, right: Any) -> Iterator[FieldDifference]:
         return
     if isinstance(left, dict) and isinstance(right, dict):
         for name in dict.fromkeys((*left, *right)):
-            yield from _walk(_inner(path, name), left.get(name, _ABSENT), right.get(name, _ABSENT))
-    elif _holds_objects(left) and _holds_objects(right):
+            yield from _walk(_child_path(path, name), left.get(name, _ABSENT), right.get(name, _ABSENT))
+    elif _is_object_list(left) and _is_object_list(right):
         yield from _reordering(path, left, right)
-        for name, mine, theirs in _items(left, right):
-            yield from _walk(f"{path}[{name}]", mine, theirs)
+        for name, left_item, right_item in _paired_items(left, right):
+            yield from _walk(f"{path}[{name}]", left_item, right_item)
     else:
         yield FieldDifference(path, *map(_text, _first_changed_lines(left, right)))
 
@@ -58,29 +58,33 @@ def _reordering(path: str, left: list[Any], right: list[Any]) -> Iterator[FieldD
     if are_named(left) and are_named(right) and is_reordered(path.rpartition(".")[2], left, right):
         names = [[item["name"] for item in side] for side in (left, right)]
         # From the first place that differs, which would otherwise be cut off in a long list.
-        start = next(number for number, (mine, theirs) in enumerate(zip(*names, strict=False)) if mine != theirs)
+        start = next(
+            number
+            for number, (left_name, right_name) in enumerate(zip(*names, strict=False))
+            if left_name != right_name
+        )
         yield FieldDifference(f"{path}{_ORDER}", *(_text(", ".join(side[start:])) for side in names))
 
 
-def _inner(path: str, name: str) -> str:
+def _child_path(path: str, name: str) -> str:
     if "." in name:
         return f"{path}[{name}]"
     return f"{path}.{name}" if path else name
 
 
-def _holds_objects(value: Any) -> bool:
+def _is_object_list(value: Any) -> bool:
     return isinstance(value, list) and bool(value) and all(isinstance(item, dict) for item in value)
 
 
-def _items(left: list[Any], right: list[Any]) -> Iterator[tuple[object, Any, Any]]:
+def _paired_items(left: list[Any], right: list[Any]) -> Iterator[tuple[object, Any, Any]]:
     """Pairs of items with the same name, or the same position if they have no unique names."""
     if are_named(left) and are_named(right):
-        mine, theirs = ({item["name"]: item for item in side} for side in (left, right))
-        for name in dict.fromkeys((*mine, *theirs)):
-            yield name, mine.get(name, _ABSENT), theirs.get(name, _ABSENT)
+        left_by_name, right_by_name = ({item["name"]: item for item in side} for side in (left, right))
+        for name in dict.fromkeys((*left_by_name, *right_by_name)):
+            yield name, left_by_name.get(name, _ABSENT), right_by_name.get(name, _ABSENT)
     else:
-        for number, (one, other) in enumerate(zip_longest(left, right, fillvalue=_ABSENT)):
-            yield number, one, other
+        for number, (left_item, right_item) in enumerate(zip_longest(left, right, fillvalue=_ABSENT)):
+            yield number, left_item, right_item
 
 
 def _first_changed_lines(left: Any, right: Any) -> tuple[Any, Any]:
@@ -88,7 +92,7 @@ def _first_changed_lines(left: Any, right: Any) -> tuple[Any, Any]:
     if not (isinstance(left, str) and isinstance(right, str)) or "\n" not in left + right:
         return left, right
     pairs = zip_longest(left.splitlines(), right.splitlines(), fillvalue=_ABSENT)
-    return next(((mine, theirs) for mine, theirs in pairs if mine != theirs), (left, right))
+    return next(((left_line, right_line) for left_line, right_line in pairs if left_line != right_line), (left, right))
 
 
 def _text(value: Any) -> str | None:

@@ -1,4 +1,4 @@
-"""Where the order of a list's named items has a meaning."""
+"""Decides whether the order of a list's named items matters."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _REFERENCE = re.compile(r"\$\$|\$\(([^()]*)\)")
 
 
 def are_named(items: Sequence[Any]) -> bool:
-    """Whether each item has a name of its own; those of other lists are told apart by their positions."""
+    """Whether each item has a name of its own; those of other lists are identified by position."""
     names = [item.get("name") if isinstance(item, dict) else None for item in items]
     return all(isinstance(name, str) for name in names) and len(set(names)) == len(names)
 
@@ -30,15 +30,19 @@ def are_named(items: Sequence[Any]) -> bool:
 def is_reordered(field: str, left: Items, right: Items) -> bool:
     """Whether the items that both lists have are in another order, and that changes what they do."""
     shared = {item["name"] for item in left} & {item["name"] for item in right}
-    mine, theirs = ([item["name"] for item in side if item["name"] in shared] for side in (left, right))
-    if mine == theirs or field in _UNORDERED:
+    left_names, right_names = ([item["name"] for item in side if item["name"] in shared] for side in (left, right))
+    if left_names == right_names or field in _UNORDERED:
         return False
     if field != "env":
         return True
-    here, there = ({name: position for position, name in enumerate(names)} for names in (mine, theirs))
+    left_index, right_index = (
+        {name: position for position, name in enumerate(names)} for names in (left_names, right_names)
+    )
     references = [(item["name"], used) for item in (*left, *right) for used in _variables_in(item)]
     return any(
-        (here[used] < here[name]) != (there[used] < there[name]) for name, used in references if {name, used} <= shared
+        (left_index[used] < left_index[name]) != (right_index[used] < right_index[name])
+        for name, used in references
+        if {name, used} <= shared
     )
 
 

@@ -71,22 +71,22 @@ _OF_KIND: Mapping[str, tuple[Path, ...]] = {
 }
 
 _TOKENS = "kube-api-access-"
-"""Begins the names of volumes that pods get (k8s.io/kubernetes, plugin/pkg/admission/serviceaccount/admission.go)."""
+"""The prefix of injected token volumes (k8s.io/kubernetes, plugin/pkg/admission/serviceaccount/admission.go)."""
 
 _HEADLESS = ("None", ["None"])
 """The cluster IP of a headless service, which is declared, unlike all others."""
 
 
-def remove_server_fields(found: Object, *, status: bool = False) -> Object:
+def remove_server_fields(manifest: Object, *, status: bool = False) -> Object:
     """The object without these fields, and without its status unless `status` is set."""
-    kept: Object = _without_nulls(found)
+    cleaned: Object = _without_nulls(manifest)
     if not status:
-        kept.pop("status", None)
-    for path in (*_METADATA, *_OF_KIND.get(str(found.get("kind")), ())):
-        _remove(kept, path)
-    if found.get("kind") == "Pod":
-        _remove_tokens(kept.get("spec") or {})
-    return kept
+        cleaned.pop("status", None)
+    for path in (*_METADATA, *_OF_KIND.get(str(manifest.get("kind")), ())):
+        _remove(cleaned, path)
+    if manifest.get("kind") == "Pod":
+        _remove_tokens(cleaned.get("spec") or {})
+    return cleaned
 
 
 def _without_nulls(value: Any) -> Any:
@@ -96,20 +96,23 @@ def _without_nulls(value: Any) -> Any:
     return [_without_nulls(item) for item in value] if isinstance(value, list) else value
 
 
-def _remove(found: Any, path: Path) -> None:
+def _remove(node: Any, path: Path) -> None:
     """Remove a field, and the maps that are empty without it."""
     name, *rest = path
     if name == "*":
-        for item in found if isinstance(found, list) else ():
-            _remove(item, tuple(rest))
-    elif isinstance(found, dict) and name in found:
+        for element in node if isinstance(node, list) else ():
+            _remove(element, tuple(rest))
+    elif isinstance(node, dict) and name in node:
         if rest:
-            _remove(found[name], tuple(rest))
-        if (not rest and found[name] not in _HEADLESS) or found[name] == {}:
-            del found[name]
+            _remove(node[name], tuple(rest))
+        if (not rest and node[name] not in _HEADLESS) or node[name] == {}:
+            del node[name]
 
 
 def _remove_tokens(spec: Object) -> None:
-    for holder, name in ((spec, "volumes"), *((one, "volumeMounts") for one in spec.get("containers") or ())):
+    for holder, name in (
+        (spec, "volumes"),
+        *((container, "volumeMounts") for container in spec.get("containers") or ()),
+    ):
         if name in holder:
-            holder[name] = [item for item in holder[name] if not str(item.get("name")).startswith(_TOKENS)]
+            holder[name] = [entry for entry in holder[name] if not str(entry.get("name")).startswith(_TOKENS)]

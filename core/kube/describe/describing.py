@@ -49,27 +49,27 @@ def description(manifest: Object) -> list[str]:
     ]
     if owners := metadata.get("ownerReferences"):
         pairs.append(("Owned by", ", ".join(f"{owner['kind']} {owner['name']}" for owner in owners)))
-    if gone := metadata.get("deletionTimestamp"):
-        held = ", ".join(metadata.get("finalizers") or ())
-        pairs.append(("Deleted", f"{gone}{', held by ' + held if held else ''}"))
+    if deleted_at := metadata.get("deletionTimestamp"):
+        finalizers = ", ".join(metadata.get("finalizers") or ())
+        pairs.append(("Deleted", f"{deleted_at}{', held by ' + finalizers if finalizers else ''}"))
     describer = DESCRIBERS.get(built_in(str(manifest.get("apiVersion", "")), str(manifest.get("kind"))))
     return [*fields(pairs), *(describer or anything)(manifest)]
 
 
 async def _events(cluster: Cluster, target: Target) -> list[str]:
-    wanted = f"involvedObject.name={target.name},involvedObject.kind={target.kind.kind}"
+    selector = f"involvedObject.name={target.name},involvedObject.kind={target.kind.kind}"
     path = paths.events(target.namespace) if target.namespace else paths.collection("v1", "events")
     try:
-        found = await cluster.list(path, EventRow, fields=wanted)
+        events = await cluster.list(path, EventRow, fields=selector)
     except Trouble as trouble:
         return [f"the events cannot be read: {trouble}"]
-    mine = [event for event in found if event.involved_object.names(target)]
-    return event_lines(mine, datetime.now(UTC))
+    matching = [event for event in events if event.involved_object.names(target)]
+    return event_lines(matching, datetime.now(UTC))
 
 
-def event_lines(found: Sequence[EventRow], now: datetime) -> list[str]:
+def event_lines(events: Sequence[EventRow], now: datetime) -> list[str]:
     """The latest events as a table, oldest first."""
-    newest = sorted(found, key=lambda event: event_time(event) or _LONG_AGO)[-_MOST_EVENTS:]
+    newest = sorted(events, key=lambda event: event_time(event) or _LONG_AGO)[-_MOST_EVENTS:]
     rows = [
         [_ago(event, now), event.type, event.reason, f"x{count(event)}", " ".join(event.message.split())]
         for event in newest

@@ -17,8 +17,8 @@ def fields(pairs: Iterable[Field], indent: int = 0) -> list[str]:
     """Fields, a line each; the lines of a multi-line value are aligned."""
     lines = []
     for name, value in pairs:
-        head, *rest = (value or NONE).splitlines() or [NONE]
-        lines.append(f"{' ' * indent}{name + ':':<{_WIDTH}} {head}")
+        first, *rest = (value or NONE).splitlines() or [NONE]
+        lines.append(f"{' ' * indent}{name + ':':<{_WIDTH}} {first}")
         lines += [f"{' ' * (indent + _WIDTH)} {line}" for line in rest]
     return lines
 
@@ -30,23 +30,23 @@ def section(title: str, lines: Sequence[str]) -> list[str]:
 
 def listed(entries: Mapping[str, Any] | None) -> str:
     """Labels or annotations, a line each; long lines are truncated."""
-    found = [f"{key}={value}" for key, value in sorted((entries or {}).items())]
-    return "\n".join(line if len(line) <= _LONGEST else f"{line[: _LONGEST - 1]}…" for line in found)
+    lines = [f"{key}={value}" for key, value in sorted((entries or {}).items())]
+    return "\n".join(line if len(line) <= _LONGEST else f"{line[: _LONGEST - 1]}…" for line in lines)
 
 
-def table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> list[str]:
+def table(header: Sequence[str], rows: Iterable[Sequence[str]]) -> list[str]:
     """A table with a header row and aligned columns."""
-    found = [list(head), *(list(row) for row in rows)]
-    widths = [max(len(row[index]) for row in found) for index in range(len(head))]
-    return ["  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in found]
+    all_rows = [list(header), *(list(row) for row in rows)]
+    widths = [max(len(row[index]) for row in all_rows) for index in range(len(header))]
+    return ["  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in all_rows]
 
 
 def conditions(status: Object) -> list[str]:
     """The conditions of an object as a table."""
-    found = status.get("conditions") or ()
-    if not found:
+    entries = status.get("conditions") or ()
+    if not entries:
         return []
-    rows = [[str(condition.get(name, "")) for name in ("type", "status", "reason", "message")] for condition in found]
+    rows = [[str(condition.get(name, "")) for name in ("type", "status", "reason", "message")] for condition in entries]
     return section("Conditions", table(["Type", "Status", "Reason", "Message"], rows))
 
 

@@ -108,14 +108,14 @@ def _cron_job(manifest: Object) -> list[str]:
 def _service(manifest: Object) -> list[str]:
     spec = manifest["spec"]
     ports = [msgspec.convert(port, ServicePort) for port in spec.get("ports") or ()]
-    outside = [
+    external = [
         at(ingress, "ip") or at(ingress, "hostname")
         for ingress in at(manifest, "status", "loadBalancer", "ingress") or ()
     ]
     pairs = [
         ("Type", word(spec.get("type"))),
         ("Cluster IP", word(spec.get("clusterIP"))),
-        ("External", ", ".join([*(spec.get("externalIPs") or ()), *(str(address) for address in outside)])),
+        ("External", ", ".join([*(spec.get("externalIPs") or ()), *(str(address) for address in external)])),
         ("Selector", listed(spec.get("selector"))),
         ("Ports", "\n".join(f"{port_text(port)} → {port.target_port or port.port}" for port in ports)),
         ("Affinity", word(spec.get("sessionAffinity"))),
@@ -131,8 +131,8 @@ def _ingress(manifest: Object) -> list[str]:
             port = at(service, "port", "number") or at(service, "port", "name")
             rows.append([rule.get("host", "*"), path.get("path", "/"), f"{service.get('name')}:{port}"])
     secrets = ", ".join(str(tls.get("secretName")) for tls in manifest["spec"].get("tls") or ())
-    head = fields([("Class", word(manifest["spec"].get("ingressClassName"))), ("Certificates", secrets)])
-    return [*head, *(section("Rules", table(["Host", "Path", "Backend"], rows)) if rows else [])]
+    summary = fields([("Class", word(manifest["spec"].get("ingressClassName"))), ("Certificates", secrets)])
+    return [*summary, *(section("Rules", table(["Host", "Path", "Backend"], rows)) if rows else [])]
 
 
 def _claim(manifest: Object) -> list[str]:
@@ -170,9 +170,9 @@ def _namespace(manifest: Object) -> list[str]:
 
 
 def _event(manifest: Object) -> list[str]:
-    about = manifest.get("involvedObject", {})
+    involved = manifest.get("involvedObject", {})
     pairs = [
-        ("Object", f"{about.get('kind')} {about.get('namespace', '')}/{about.get('name')}"),
+        ("Object", f"{involved.get('kind')} {involved.get('namespace', '')}/{involved.get('name')}"),
         ("Type", word(manifest.get("type"))),
         ("Reason", word(manifest.get("reason"))),
         ("Message", word(manifest.get("message"))),

@@ -14,11 +14,11 @@ from core.kube.rows.status_text import pod_summary
 def pod(manifest: Object) -> list[str]:
     """Describe a pod: status, node, containers and volumes."""
     spec, status = manifest["spec"], manifest.get("status", {})
-    words = pod_summary(msgspec.convert(manifest, PodRow))
-    head = fields(
+    summary = pod_summary(msgspec.convert(manifest, PodRow))
+    overview = fields(
         [
-            ("Status", words.status),
-            ("Ready", f"{words.ready}/{words.total}"),
+            ("Status", summary.status),
+            ("Ready", f"{summary.ready}/{summary.total}"),
             ("Node", "/".join(part for part in (spec.get("nodeName"), status.get("hostIP")) if part)),
             ("IP", word(status.get("podIP"))),
             ("Service account", word(spec.get("serviceAccountName"))),
@@ -27,23 +27,23 @@ def pod(manifest: Object) -> list[str]:
         ]
     )
     if message := status.get("message"):
-        head += fields([("Message", message)])
+        overview += fields([("Message", message)])
     states = {
         state["name"]: state
         for name in ("containerStatuses", "initContainerStatuses")
         for state in status.get(name) or ()
     }
-    return [*head, *template(spec, states), *conditions(status), *_placing(spec)]
+    return [*overview, *template(spec, states), *conditions(status), *_scheduling(spec)]
 
 
 def template(spec: Object, states: dict[str, Any] | None = None) -> list[str]:
     """Describe a pod specification: containers, with their states if known, and volumes."""
     lines: list[str] = []
     for title, name in (("Init containers", "initContainers"), ("Containers", "containers")):
-        inside = [
+        container_lines = [
             line for entry in spec.get(name) or () for line in container(entry, (states or {}).get(entry["name"]))
         ]
-        lines += section(title, inside)
+        lines += section(title, container_lines)
     volumes = [f"{volume['name']}: {_volume(volume)}" for volume in spec.get("volumes") or ()]
     return lines + section("Volumes", volumes)
 
@@ -62,8 +62,8 @@ def container(manifest: Object, status: Object | None) -> list[str]:
             ("Restarts", word(status.get("restartCount"))),
         ]
     for kind in ("requests", "limits"):
-        if found := at(manifest, "resources", kind):
-            pairs.append((kind.capitalize(), ", ".join(f"{name} {amount}" for name, amount in found.items())))
+        if amounts := at(manifest, "resources", kind):
+            pairs.append((kind.capitalize(), ", ".join(f"{name} {amount}" for name, amount in amounts.items())))
     pairs += [(name, _probe(manifest[field])) for field, name in _PROBES.items() if manifest.get(field)]
     pairs += [("Environment", "\n".join(_variables(manifest)))] if _variables(manifest) else []
     mounts = [f"{mount['mountPath']} from {mount['name']}" for mount in manifest.get("volumeMounts") or ()]
@@ -79,13 +79,13 @@ def _port(port: Object) -> str:
 
 
 def _state(state: Object) -> str:
-    if found := state.get("running"):
-        return f"running since {found.get('startedAt')}"
-    if found := state.get("waiting"):
-        return _joined("waiting", found.get("reason"), found.get("message"))
-    if found := state.get("terminated"):
-        ended = f"ended with {found.get('exitCode')} at {found.get('finishedAt')}"
-        return _joined(ended, found.get("reason"), found.get("message"))
+    if details := state.get("running"):
+        return f"running since {details.get('startedAt')}"
+    if details := state.get("waiting"):
+        return _joined("waiting", details.get("reason"), details.get("message"))
+    if details := state.get("terminated"):
+        ended = f"ended with {details.get('exitCode')} at {details.get('finishedAt')}"
+        return _joined(ended, details.get("reason"), details.get("message"))
     return ""
 
 
@@ -94,16 +94,16 @@ def _joined(*parts: Any) -> str:
 
 
 def _probe(probe: Object) -> str:
-    if found := probe.get("httpGet"):
-        how = f"http {found.get('path', '/')} on {found.get('port')}"
-    elif found := probe.get("tcpSocket"):
-        how = f"tcp {found.get('port')}"
-    elif found := probe.get("grpc"):
-        how = f"grpc {found.get('port')}"
+    if handler := probe.get("httpGet"):
+        check = f"http {handler.get('path', '/')} on {handler.get('port')}"
+    elif handler := probe.get("tcpSocket"):
+        check = f"tcp {handler.get('port')}"
+    elif handler := probe.get("grpc"):
+        check = f"grpc {handler.get('port')}"
     else:
-        how = " ".join(at(probe, "exec", "command") or [])
+        check = " ".join(at(probe, "exec", "command") or [])
     times = (probe.get("periodSeconds", 10), probe.get("timeoutSeconds", 1), probe.get("failureThreshold", 3))
-    return f"{how}, every {times[0]} s, within {times[1]} s, fails after {times[2]}"
+    return f"{check}, every {times[0]} s, within {times[1]} s, fails after {times[2]}"
 
 
 def _variables(manifest: Object) -> list[str]:
@@ -128,8 +128,8 @@ def _source(entry: Object) -> str:
 
 def _key(source: Object) -> str:
     for field, kind in (("configMapKeyRef", "config map"), ("secretKeyRef", "secret")):
-        if found := source.get(field):
-            return f"{kind} {found.get('name')}, key {found.get('key')}"
+        if reference := source.get(field):
+            return f"{kind} {reference.get('name')}, key {reference.get('key')}"
     return word(at(source, "fieldRef", "fieldPath") or at(source, "resourceFieldRef", "resource"))
 
 
@@ -144,20 +144,20 @@ _VOLUMES = {
 
 def _volume(volume: Object) -> str:
     for field, (kind, name) in _VOLUMES.items():
-        if found := volume.get(field):
-            return f"{kind} {found.get(name)}"
+        if source := volume.get(field):
+            return f"{kind} {source.get(name)}"
     if "emptyDir" in volume:
         return "emptyDir"
     return next((key for key in volume if key != "name"), "?")
 
 
-def _placing(spec: Object) -> list[str]:
+def _scheduling(spec: Object) -> list[str]:
     tolerations = [_toleration(toleration) for toleration in spec.get("tolerations") or ()]
     return fields([("Node selector", listed(spec.get("nodeSelector"))), ("Tolerations", "\n".join(tolerations))])
 
 
-def _toleration(one: Object) -> str:
-    value = f"={one['value']}" if one.get("value") else ""
-    effect = f":{one['effect']}" if one.get("effect") else ""
-    seconds = f" for {one['tolerationSeconds']} s" if one.get("tolerationSeconds") is not None else ""
-    return f"{one.get('key', '*')}{value}{effect}{seconds}"
+def _toleration(toleration: Object) -> str:
+    value = f"={toleration['value']}" if toleration.get("value") else ""
+    effect = f":{toleration['effect']}" if toleration.get("effect") else ""
+    seconds = f" for {toleration['tolerationSeconds']} s" if toleration.get("tolerationSeconds") is not None else ""
+    return f"{toleration.get('key', '*')}{value}{effect}{seconds}"

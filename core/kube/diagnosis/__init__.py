@@ -1,1 +1,4 @@
-"""Explains why objects are not healthy: rules are pure functions over typed objects, one module for each subject."""
+"""Explains why objects are not healthy, with one module of rules for each subject.
+
+Rules are pure functions of typed objects: only `reading` and `explaining` call the API server.
+"""

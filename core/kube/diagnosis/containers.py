@@ -19,10 +19,10 @@ from core.kube.diagnosis.phrases import one_line, repeated, since
 from core.kube.tables.kinds import POD
 
 _STARTING = frozenset({"", "ContainerCreating", "PodInitializing"})
-_RECENTLY = 3600.0
-"""Seconds for which the end of a container that runs again is still worth telling."""
+_RECENT_SECONDS = 3600.0
+"""Seconds for which the end of a container that runs again is still reported."""
 
-_TRIED = 60.0
+_STABLE_SECONDS = 60.0
 """Seconds after which a container that was restarted several times counts as running."""
 
 _MEANINGS = {
@@ -33,7 +33,7 @@ _MEANINGS = {
     139: "it accessed memory that is not its own",
     143: "it was asked to end",
 }
-"""What shells and signals say with an exit code: 128 and the number of the signal."""
+"""The usual meanings of exit codes; a signal gives 128 plus its number."""
 
 _MISSING = re.compile(r'(configmap|secret) "([^"]+)" not found')
 _KEY = re.compile(r"couldn't find key (\S+) in (ConfigMap|Secret) \S+?/(\S+)")
@@ -72,96 +72,108 @@ class Held:
 
         kubernetes/pkg/kubelet/kubelet_pods.go, `validateContainerLogStatus`.
         """
-        again = self.status.restart_count and self.status.state.terminated is None
-        return self.link("previous-logs" if again else "instance-logs")
+        has_restarted = self.status.restart_count and self.status.state.terminated is None
+        return self.link("previous-logs" if has_restarted else "instance-logs")
 
-    def events(self, *reasons: str, words: str = "") -> tuple[Evidence, ...]:
+    def events(self, *reasons: str, containing: str = "") -> tuple[Evidence, ...]:
         """The newest event with one of these reasons, as evidence."""
-        return event_evidence(self.facts.event(self.pod.metadata.uid, reasons, words), self.facts.cluster)
+        return event_evidence(self.facts.event(self.pod.metadata.uid, reasons, containing), self.facts.cluster)
 
 
 def container_troubles(pod: Pod, facts: Facts) -> Iterator[Finding]:
     """What is wrong with the containers, in the order in which they start."""
-    statuses = {found.name: found for found in (*pod.status.init_container_statuses, *pod.status.container_statuses)}
+    statuses = {entry.name: entry for entry in (*pod.status.init_container_statuses, *pod.status.container_statuses)}
     for spec in (*pod.spec.init_containers, *pod.spec.containers):
         if (status := statuses.get(spec.name)) is not None:
-            held = Held(pod, spec, status, facts)
-            found = next((finding for rule in _RULES for finding in rule(held)), None)
-            if found is not None:
-                yield found
+            container = Held(pod, spec, status, facts)
+            first = next((finding for rule in _RULES for finding in rule(container)), None)
+            if first is not None:
+                yield first
 
 
-def cannot_pull(held: Held) -> Iterator[Finding]:
+def cannot_pull(container: Held) -> Iterator[Finding]:
     """Its image cannot be pulled."""
-    waiting = held.status.state.waiting
+    waiting = container.status.state.waiting
     if waiting is None or waiting.reason not in PULLING:
         return
-    # While the kubelet pauses between two tries, older versions tell the cause only in the event of the last try.
-    event = held.events("Failed", "InspectFailed", "ErrImageNeverPull", words=held.image)
-    said = " ".join((waiting.reason, waiting.message, *(one.text for one in event)))
-    cause, sentence = image_fault(held.image, said)
+    # While the kubelet backs off, older versions report the cause only in the last event.
+    event = container.events("Failed", "InspectFailed", "ErrImageNeverPull", containing=container.image)
+    messages = " ".join((waiting.reason, waiting.message, *(entry.text for entry in event)))
+    cause, sentence = image_fault(container.image, messages)
     evidence = event or (Evidence("container", f"{waiting.reason}: {one_line(waiting.message)}"),)
-    remedies = held.facts.change(held.pod, "set-image", held.spec.name)
+    remedies = container.facts.change(container.pod, "set-image", container.spec.name)
     yield _finding(
-        held, cause, f"{held.name} cannot start: {sentence}", evidence, held.link("describe"), remedies=remedies
+        container,
+        cause,
+        f"{container.name} cannot start: {sentence}",
+        evidence,
+        container.link("describe"),
+        remedies=remedies,
     )
 
 
-def cannot_be_made(held: Held) -> Iterator[Finding]:
+def cannot_be_made(container: Held) -> Iterator[Finding]:
     """Something that it refers to is missing, or the runtime refuses it."""
-    waiting = held.status.state.waiting
+    waiting = container.status.state.waiting
     if waiting is None or waiting.reason in (*_STARTING, *PULLING, "CrashLoopBackOff"):
         return
     message = one_line(waiting.message) or waiting.reason
-    cause, why = _refusal(message)
+    cause, why = _creation_error(message)
     evidence = (Evidence("container", f"{waiting.reason}: {message}"),)
     yield _finding(
-        held, cause, f"{held.name} cannot start: {why}", evidence, held.link("describe"), remedies=_edit(held)
+        container,
+        cause,
+        f"{container.name} cannot start: {why}",
+        evidence,
+        container.link("describe"),
+        remedies=_edit(container),
     )
 
 
-def _refusal(message: str) -> tuple[str, str]:
-    if found := _MISSING.search(message):
-        return "reference-missing", f"its {_KINDS[found[1]]} {found[2]} does not exist"
-    if found := _KEY.search(message):
-        return "key-missing", f"its {found[2]} {found[3]} has no key {found[1]}"
+def _creation_error(message: str) -> tuple[str, str]:
+    if match := _MISSING.search(message):
+        return "reference-missing", f"its {_KINDS[match[1]]} {match[2]} does not exist"
+    if match := _KEY.search(message):
+        return "key-missing", f"its {match[2]} {match[3]} has no key {match[1]}"
     if "runAsNonRoot" in message:
         return "root", "its image runs as root, which its security context forbids"
     return "container", message
 
 
-def out_of_memory(held: Held) -> Iterator[Finding]:
+def out_of_memory(container: Held) -> Iterator[Finding]:
     """It was killed because it used more memory than it may."""
-    ended = _current_end(held)
+    ended = _current_termination(container)
     if ended is None or ended.reason != "OOMKilled":
         return
-    limit = held.spec.resources.limits.get("memory", "")
+    limit = container.spec.resources.limits.get("memory", "")
     why = f"it used more than its limit of {limit}" if limit else "the node had no memory left"
-    text = f"{held.name} was killed: {why}{_repeated(held, ended)}"
-    yield _finding(held, "memory", text, _ending(held, ended), held.log, remedies=_edit(held))
+    text = f"{container.name} was killed: {why}{_repeated(container, ended)}"
+    yield _finding(
+        container, "memory", text, _termination_evidence(container, ended), container.log, remedies=_edit(container)
+    )
 
 
-def unhealthy(held: Held) -> Iterator[Finding]:
+def unhealthy(container: Held) -> Iterator[Finding]:
     """The kubelet restarts it because its liveness or startup probe fails."""
-    ended = _current_end(held)
+    ended = _current_termination(container)
     # kubernetes/pkg/kubelet/prober/prober.go and kuberuntime/kuberuntime_manager.go.
-    killed = held.facts.event(held.pod.metadata.uid, ("Killing",), f"{held.spec.name} failed ")
+    killed = container.facts.event(container.pod.metadata.uid, ("Killing",), f"{container.spec.name} failed ")
     if ended is None or killed is None:
         return
     probe = "startup" if "startup probe" in killed.message else "liveness"
-    said = held.facts.event(held.pod.metadata.uid, ("Unhealthy",), f"{probe.capitalize()} probe")
-    answer = "" if said is None else f": {one_line(said.message.partition(': ')[2])}"
-    text = f"{held.name} is restarted because its {probe} probe fails{answer}{_repeated(held, ended)}"
-    evidence = event_evidence(said, held.facts.cluster) + _ending(held, ended)
-    yield _finding(held, "liveness", text, evidence, held.log, remedies=_edit(held))
+    probe_event = container.facts.event(container.pod.metadata.uid, ("Unhealthy",), f"{probe.capitalize()} probe")
+    output = "" if probe_event is None else f": {one_line(probe_event.message.partition(': ')[2])}"
+    text = f"{container.name} is restarted because its {probe} probe fails{output}{_repeated(container, ended)}"
+    evidence = event_evidence(probe_event, container.facts.cluster) + _termination_evidence(container, ended)
+    yield _finding(container, "liveness", text, evidence, container.log, remedies=_edit(container))
 
 
-def crashes(held: Held) -> Iterator[Finding]:
+def crashes(container: Held) -> Iterator[Finding]:
     """Its process ends though it should run."""
-    ended = _current_end(held)
+    ended = _current_termination(container)
     if ended is None:
         return
-    if ended.exit_code == 0 and held.pod.spec.restart_policy != "Always":
+    if ended.exit_code == 0 and container.pod.spec.restart_policy != "Always":
         return
     if ended.reason in ("StartError", "ContainerCannotRun"):
         cause, why = "command", f"cannot start: {_start_error(ended.message)}"
@@ -170,90 +182,98 @@ def crashes(held: Held) -> Iterator[Finding]:
     else:
         meaning = _MEANINGS.get(ended.exit_code, "")
         cause, why = "crash", f"crashes with exit code {ended.exit_code}{f' ({meaning})' * bool(meaning)}"
-    text = f"{held.name} {why}{_repeated(held, ended)}"
-    remedies = (*_undo(held), *_edit(held))
-    yield _finding(held, cause, text, _ending(held, ended), held.log, remedies=remedies)
+    text = f"{container.name} {why}{_repeated(container, ended)}"
+    remedies = (*_undo(container), *_edit(container))
+    yield _finding(container, cause, text, _termination_evidence(container, ended), container.log, remedies=remedies)
 
 
-def not_ready(held: Held) -> Iterator[Finding]:
+def not_ready(container: Held) -> Iterator[Finding]:
     """It runs, but gets no traffic."""
-    if held.status.state.running is None or held.status.ready:
+    if container.status.state.running is None or container.status.ready:
         return
-    said = held.facts.event(held.pod.metadata.uid, ("Unhealthy",))
-    if said is None:
-        text = f"{held.name} runs, but is not ready yet"
-        yield _finding(held, "readiness", text, (), held.link("instance-logs"), health="busy")
+    probe_event = container.facts.event(container.pod.metadata.uid, ("Unhealthy",))
+    if probe_event is None:
+        text = f"{container.name} runs, but is not ready yet"
+        yield _finding(container, "readiness", text, (), container.link("instance-logs"), health="busy")
         return
-    probe, _, answer = said.message.partition(" probe ")
-    answer = one_line(answer.partition(": ")[2])
-    text = f"{held.name} runs, but is not ready: its {probe.lower()} probe fails{f' ({answer})' * bool(answer)}"
-    evidence = event_evidence(said, held.facts.cluster)
-    yield _finding(held, "readiness", text, evidence, held.link("instance-logs"), remedies=_edit(held), health="warn")
+    probe, _, output = probe_event.message.partition(" probe ")
+    output = one_line(output.partition(": ")[2])
+    text = f"{container.name} runs, but is not ready: its {probe.lower()} probe fails{f' ({output})' * bool(output)}"
+    evidence = event_evidence(probe_event, container.facts.cluster)
+    yield _finding(
+        container,
+        "readiness",
+        text,
+        evidence,
+        container.link("instance-logs"),
+        remedies=_edit(container),
+        health="warn",
+    )
 
 
-def ran_into_trouble(held: Held) -> Iterator[Finding]:
+def ran_into_trouble(container: Held) -> Iterator[Finding]:
     """It runs again after a recent failure."""
-    ended = held.status.last_state.terminated
-    recent = ended is not None and since(ended.finished_at, held.facts.now) < _RECENTLY
-    if ended is None or not recent or ended.exit_code == 0 or held.status.state.running is None:
+    ended = container.status.last_state.terminated
+    recent = ended is not None and since(ended.finished_at, container.facts.now) < _RECENT_SECONDS
+    if ended is None or not recent or ended.exit_code == 0 or container.status.state.running is None:
         return
-    limit = held.spec.resources.limits.get("memory", "no limit")
+    limit = container.spec.resources.limits.get("memory", "no limit")
     why = f"it was out of memory ({limit})" if ended.reason == "OOMKilled" else f"exit code {ended.exit_code}"
-    text = f"{held.name} runs again after a restart: {why}{_repeated(held, ended)}"
-    yield _finding(held, "restarted", text, (), held.log, health="warn")
+    text = f"{container.name} runs again after a restart: {why}{_repeated(container, ended)}"
+    yield _finding(container, "restarted", text, (), container.log, health="warn")
 
 
 _RULES = (cannot_pull, cannot_be_made, out_of_memory, unhealthy, crashes, not_ready, ran_into_trouble)
 """From the cause to the symptom: the first finding counts."""
 
 
-def _current_end(held: Held) -> Terminated | None:
-    """How it ended, if it does not run now, or was only just started again after several failures."""
-    running = held.status.state.running
+def _current_termination(container: Held) -> Terminated | None:
+    """Its last termination, if it is not running or has only just restarted after several failures."""
+    running = container.status.state.running
     steady = running is not None and (
-        held.status.restart_count < 2 or since(running.started_at, held.facts.now) > _TRIED
+        container.status.restart_count < 2 or since(running.started_at, container.facts.now) > _STABLE_SECONDS
     )
-    return None if steady or _done(held) else held.status.ended
+    return None if steady or _has_completed(container) else container.status.ended
 
 
-def _done(held: Held) -> bool:
-    """Whether it has done its work."""
-    ended = held.status.state.terminated
-    return ended is not None and ended.exit_code == 0 and held.status.state.waiting is None
+def _has_completed(container: Held) -> bool:
+    """Whether it has completed."""
+    ended = container.status.state.terminated
+    return ended is not None and ended.exit_code == 0 and container.status.state.waiting is None
 
 
-def _repeated(held: Held, ended: Terminated) -> str:
-    return repeated(max(held.status.restart_count, 1), ended.finished_at, held.facts.now)
+def _repeated(container: Held, ended: Terminated) -> str:
+    return repeated(max(container.status.restart_count, 1), ended.finished_at, container.facts.now)
 
 
-def _ending(held: Held, ended: Terminated) -> tuple[Evidence, ...]:
+def _termination_evidence(container: Held, ended: Terminated) -> tuple[Evidence, ...]:
     reason = f"{ended.reason}, " if ended.reason not in ("", "Error", "Completed") else ""
     moment = ended.finished_at.timestamp() if ended.finished_at else None
-    text = f"container {held.spec.name} ended: {reason}exit code {ended.exit_code}"
-    return (Evidence("container", text, moment, max(held.status.restart_count, 1), held.log),)
+    text = f"container {container.spec.name} ended: {reason}exit code {ended.exit_code}"
+    return (Evidence("container", text, moment, max(container.status.restart_count, 1), container.log),)
 
 
 def _start_error(message: str) -> str:
     """The part of the runtime's message that names the command (opencontainers/runc, exec: "app": …)."""
-    found = re.search(r'exec: "([^"]+)": (.+?)(?:: unknown)?$', one_line(message))
-    if found is None:
+    match = re.search(r'exec: "([^"]+)": (.+?)(?:: unknown)?$', one_line(message))
+    if match is None:
         return one_line(message) or "the runtime refused it"
-    if "not found" in found[2] or "no such file" in found[2]:
-        return f"its command {found[1]} does not exist in the image"
-    return f"its command {found[1]}: {found[2]}"
+    if "not found" in match[2] or "no such file" in match[2]:
+        return f"its command {match[1]} does not exist in the image"
+    return f"its command {match[1]}: {match[2]}"
 
 
-def _undo(held: Held) -> tuple[ActionLink, ...]:
-    """Rolling back, if its controller has been changed since it was made."""
-    return tuple(link for link in held.facts.change(held.pod, "undo") if was_changed(link.target.row))
+def _undo(container: Held) -> tuple[ActionLink, ...]:
+    """Rolling back, if its controller has been changed since it was created."""
+    return tuple(link for link in container.facts.change(container.pod, "undo") if was_changed(link.target.row))
 
 
-def _edit(held: Held) -> tuple[ActionLink, ...]:
-    return held.facts.change(held.pod, "edit")
+def _edit(container: Held) -> tuple[ActionLink, ...]:
+    return container.facts.change(container.pod, "edit")
 
 
 def _finding(
-    held: Held,
+    container: Held,
     cause: str,
     text: str,
     evidence: tuple[Evidence, ...],
@@ -262,4 +282,4 @@ def _finding(
     remedies: tuple[ActionLink, ...] = (),
     health: Health = "bad",
 ) -> Finding:
-    return Finding(cause, text, health, evidence, link, remedies, held.spec.name)
+    return Finding(cause, text, health, evidence, link, remedies, container.spec.name)

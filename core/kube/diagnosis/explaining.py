@@ -26,7 +26,7 @@ from core.kube.diagnosis.others import (
 from core.kube.diagnosis.phrases import amount
 from core.kube.diagnosis.pods import pod_troubles
 from core.kube.diagnosis.reading import Reader
-from core.kube.diagnosis.services import SERVICE_NAME, ingress_troubles, service_troubles, services_of
+from core.kube.diagnosis.services import SERVICE_NAME, ingress_troubles, service_troubles
 from core.kube.diagnosis.volumes import claim_troubles
 from core.kube.diagnosis.workloads import (
     cron_troubles,
@@ -42,7 +42,7 @@ from core.kube.tables.kinds import ENDPOINT_SLICE, JOB, SERVICE
 
 
 @dataclass(frozen=True, slots=True)
-class Explained:
+class Explanation:
     """The findings about an object, and its sentence without any; `effect` is what the first finding causes."""
 
     findings: Sequence[Finding]
@@ -50,7 +50,7 @@ class Explained:
     effect: str = ""
 
 
-Explainer = Callable[[Reader, Target], Awaitable[Explained]]
+Explainer = Callable[[Reader, Target], Awaitable[Explanation]]
 
 
 async def explain(cluster: Cluster, target: Target, now: datetime) -> Diagnosis:
@@ -61,16 +61,16 @@ async def explain(cluster: Cluster, target: Target, now: datetime) -> Diagnosis:
         Trouble: the cluster does not answer.
     """
     reader = Reader(cluster, target.cluster, now)
-    explainer = EXPLAINERS.get(target.kind.built_in, _anything)
-    found = await explainer(reader, target)
-    findings = tuple(found.findings)
+    explainer = EXPLAINERS.get(target.kind.built_in, _generic)
+    explained = await explainer(reader, target)
+    findings = tuple(explained.findings)
     if not findings:
-        return Diagnosis(target, "good", found.healthy, (), tuple(reader.notes), now.timestamp())
-    reason = f"{found.effect}, because {findings[0].text}" if found.effect else findings[0].text
+        return Diagnosis(target, "good", explained.healthy, (), tuple(reader.notes), now.timestamp())
+    reason = f"{explained.effect}, because {findings[0].text}" if explained.effect else findings[0].text
     return Diagnosis(target, findings[0].health, reason, findings, tuple(reader.notes), now.timestamp())
 
 
-async def _pod(reader: Reader, target: Target) -> Explained:
+async def _pod(reader: Reader, target: Target) -> Explanation:
     pod = await reader.read(target, Pod)
     summary = pod_summary(pod)
     facts = await reader.around([pod])
@@ -78,10 +78,10 @@ async def _pod(reader: Reader, target: Target) -> Explained:
         healthy = f"{target.name} has done its work"
     else:
         healthy = f"{target.name} is healthy: {summary.ready} of {amount(summary.total, 'container')} ready"
-    return Explained(pod_troubles(pod, facts), healthy)
+    return Explanation(pod_troubles(pod, facts), healthy)
 
 
-async def _workload(reader: Reader, target: Target) -> Explained:
+async def _workload(reader: Reader, target: Target) -> Explanation:
     workload: Workload | DaemonSetRow
     if target.kind.kind == "DaemonSet":
         workload = await reader.read(target, DaemonSetRow)
@@ -89,140 +89,143 @@ async def _workload(reader: Reader, target: Target) -> Explained:
         workload = await reader.read(target, Workload)
     target = replace(target, uid=workload.metadata.uid, row=workload)
     pods = await reader.pods(target.namespace, selector_of(workload.spec.selector))
-    facts, findings = await _of_pods(reader, pods, target, target)
-    own = [] if isinstance(workload, DaemonSetRow) else list(workload_troubles(target, workload, facts))
-    ready, wanted = numbers(workload)
-    effect = f"{target.name} has {f'only {ready} of {wanted} pods' if ready else 'no pod'} ready"
-    healthy = f"{target.name} is healthy: {ready} of {amount(wanted, 'pod')} ready"
-    found = _ordered(own, findings)
-    if ready < wanted and not found:
-        found = [Finding("incomplete", f"{effect}: the others are being made", "busy")]
+    facts, findings = await _diagnose_pods(reader, pods, target, target)
+    own_findings = [] if isinstance(workload, DaemonSetRow) else list(workload_troubles(target, workload, facts))
+    ready, desired = numbers(workload)
+    effect = f"{target.name} has {f'only {ready} of {desired} pods' if ready else 'no pod'} ready"
+    healthy = f"{target.name} is healthy: {ready} of {amount(desired, 'pod')} ready"
+    ordered = _ordered(own_findings, findings)
+    if ready < desired and not ordered:
+        ordered = [Finding("incomplete", f"{effect}: the others are being made", "busy")]
         effect = ""
-    return Explained(found, healthy, effect if ready < wanted else "")
+    return Explanation(ordered, healthy, effect if ready < desired else "")
 
 
-async def _job(reader: Reader, target: Target) -> Explained:
+async def _job(reader: Reader, target: Target) -> Explanation:
     job = await reader.read(target, Job)
     target = replace(target, uid=job.metadata.uid, row=job)
     pods = await reader.pods(target.namespace, selector_of(job.spec.selector))
-    facts, findings = await _of_pods(reader, pods, None, target)
-    own = list(job_troubles(target, job, facts))
-    done = f"{target.name} has done its work" if job.status.completion_time else f"{target.name} is at work"
-    if not own and job.status.completion_time:
-        return Explained((), done)
-    effect = own[0].text if own and own[0].cause == "job-failed" and findings else ""
-    return Explained([*findings, *own] if effect else [*own, *findings], done, effect)
+    facts, findings = await _diagnose_pods(reader, pods, None, target)
+    own_findings = list(job_troubles(target, job, facts))
+    healthy = f"{target.name} has done its work" if job.status.completion_time else f"{target.name} is at work"
+    if not own_findings and job.status.completion_time:
+        return Explanation((), healthy)
+    effect = own_findings[0].text if own_findings and own_findings[0].cause == "job-failed" and findings else ""
+    return Explanation([*findings, *own_findings] if effect else [*own_findings, *findings], healthy, effect)
 
 
-async def _cron_job(reader: Reader, target: Target) -> Explained:
+async def _cron_job(reader: Reader, target: Target) -> Explanation:
     cron = await reader.read(target, CronJobRow)
     target = replace(target, uid=cron.metadata.uid, row=cron)
     path = paths.collection(JOB.version, JOB.resource, target.namespace)
     jobs = await reader.attempt("the jobs", reader.cluster.list(path, Job), ())
-    mine = [job for job in jobs if any(owner.uid == target.uid for owner in job.metadata.owner_references)]
+    owned_jobs = [job for job in jobs if any(owner.uid == target.uid for owner in job.metadata.owner_references)]
     facts = await reader.around((), target)
     findings = list(cron_troubles(target, cron, facts))
-    if mine:
-        newest = max(mine, key=lambda job: str(job.metadata.creation_timestamp))
+    if owned_jobs:
+        newest = max(owned_jobs, key=lambda job: str(job.metadata.creation_timestamp))
         last = Target(reader.ref, JOB, newest.metadata.name, newest.metadata.namespace, newest.metadata.uid)
         findings += (await _job(reader, last)).findings
-    return Explained(findings, f"{target.name} is healthy: its last job did not fail")
+    return Explanation(findings, f"{target.name} is healthy: its last job did not fail")
 
 
-async def _service(reader: Reader, target: Target) -> Explained:
+async def _service(reader: Reader, target: Target) -> Explanation:
     service = await reader.read(target, ServiceRow)
     target = replace(target, uid=service.metadata.uid, row=service)
     selector = service.spec.selector
     pods = await reader.pods(target.namespace, paths.selector(selector)) if selector else ()
     ready = sum(map(pod_ready, pods))
-    facts, findings = await _of_pods(reader, pods, None, target)
-    own = list(service_troubles(target, service, pods, facts))
-    effect = f"{target.name} leads nowhere" if pods and not ready and findings and not own else ""
+    facts, findings = await _diagnose_pods(reader, pods, None, target)
+    own_findings = list(service_troubles(target, service, pods, facts))
+    effect = f"{target.name} leads nowhere" if pods and not ready and findings and not own_findings else ""
     healthy = f"{target.name} is healthy: it leads to {amount(ready, 'ready pod')}"
-    return Explained([*own, *findings], healthy if selector else _nothing(target), effect)
+    return Explanation([*own_findings, *findings], healthy if selector else _no_known_problem(target), effect)
 
 
-async def _ingress(reader: Reader, target: Target) -> Explained:
+async def _ingress(reader: Reader, target: Target) -> Explanation:
     ingress = await reader.read(target, IngressRow)
     target = replace(target, uid=ingress.metadata.uid, row=ingress)
-    names = services_of(ingress)
+    names = ingress.service_names
     read = (reader.cluster.read(paths.item(SERVICE.version, SERVICE.resource, target.namespace, name), ServiceRow)
             for name in names)  # fmt: skip
     path = paths.collection(ENDPOINT_SLICE.version, ENDPOINT_SLICE.resource, target.namespace)
     labels = f"{SERVICE_NAME} in ({','.join(names)})" if names else SERVICE_NAME
     slices = reader.attempt("the endpoints", reader.cluster.list(path, EndpointSliceRow, labels=labels), ())
     facts, endpoints, services = await asyncio.gather(reader.around((), target), slices, asyncio.gather(*read))
-    behind = dict(zip(names, services, strict=True))
-    findings = list(ingress_troubles(target, ingress, behind, endpoints, facts))
-    return Explained(findings, f"{target.name} is healthy: it leads to {amount(len(names), 'Service')} with ready pods")
+    backends = dict(zip(names, services, strict=True))
+    findings = list(ingress_troubles(target, ingress, backends, endpoints, facts))
+    return Explanation(
+        findings, f"{target.name} is healthy: it leads to {amount(len(names), 'Service')} with ready pods"
+    )
 
 
-async def _claim(reader: Reader, target: Target) -> Explained:
+async def _claim(reader: Reader, target: Target) -> Explanation:
     claim = await reader.read(target, Claim)
     target = replace(target, uid=claim.metadata.uid)
     facts = await reader.around((), target)
     if claim.status.phase != "Bound":
         facts = replace(facts, classes=await reader.classes())
     healthy = f"{target.name} is healthy: bound to volume {claim.spec.volume_name}"
-    return Explained(list(claim_troubles(claim, facts)), healthy)
+    return Explanation(list(claim_troubles(claim, facts)), healthy)
 
 
-async def _node(reader: Reader, target: Target) -> Explained:
+async def _node(reader: Reader, target: Target) -> Explanation:
     node = await reader.read(target, Node)
     facts = await reader.around((), replace(target, uid=node.metadata.uid))
-    return Explained(list(node_troubles(node, facts)), f"node {target.name} is healthy: it takes and runs pods")
+    return Explanation(list(node_troubles(node, facts)), f"node {target.name} is healthy: it takes and runs pods")
 
 
-async def _autoscaler(reader: Reader, target: Target) -> Explained:
+async def _autoscaler(reader: Reader, target: Target) -> Explanation:
     scaler = await reader.read(target, Autoscaler)
     facts = Facts(reader.ref, reader.now)
-    aim = scaler.spec.scale_target_ref
-    return Explained(
-        list(autoscaler_troubles(target, scaler, facts)), f"{target.name} is healthy: it scales {aim.kind} {aim.name}"
+    scale_target = scaler.spec.scale_target_ref
+    return Explanation(
+        list(autoscaler_troubles(target, scaler, facts)),
+        f"{target.name} is healthy: it scales {scale_target.kind} {scale_target.name}",
     )
 
 
-async def _namespace(reader: Reader, target: Target) -> Explained:
+async def _namespace(reader: Reader, target: Target) -> Explanation:
     namespace = await reader.read(target, Namespace)
-    own = list(namespace_troubles(target, namespace, Facts(reader.ref, reader.now)))
-    if own:
-        return Explained(own, "")
+    own_findings = list(namespace_troubles(target, namespace, Facts(reader.ref, reader.now)))
+    if own_findings:
+        return Explanation(own_findings, "")
     pods = await reader.pods(target.name)
-    _, findings = await _of_pods(reader, pods, None)
-    return Explained(
+    _, findings = await _diagnose_pods(reader, pods, None)
+    return Explanation(
         findings, f"namespace {target.name} is healthy: nothing is wrong with its {amount(len(pods), 'pod')}"
     )
 
 
-async def _anything(reader: Reader, target: Target) -> Explained:
+async def _generic(reader: Reader, target: Target) -> Explanation:
     """An object of any kind, by its conditions, finalizers and warnings."""
-    found = await reader.read(target, dict[str, Any])
-    target = replace(target, uid=found["metadata"].get("uid", ""))
+    manifest = await reader.read(target, dict[str, Any])
+    target = replace(target, uid=manifest["metadata"].get("uid", ""))
     facts = await reader.around((), target)
     findings = [
-        *held_by_finalizers(target, found["metadata"], facts),
-        *condition_troubles(target, found.get("status"), facts),
+        *held_by_finalizers(target, manifest["metadata"], facts),
+        *condition_troubles(target, manifest.get("status"), facts),
     ]
-    return Explained(findings or list(warned(target, facts)), _nothing(target))
+    return Explanation(findings or list(warned(target, facts)), _no_known_problem(target))
 
 
-def _nothing(target: Target) -> str:
+def _no_known_problem(target: Target) -> str:
     return f"nothing is known to be wrong with {target.kind.kind} {target.name}"
 
 
-async def _of_pods(
+async def _diagnose_pods(
     reader: Reader, pods: Sequence[Pod], controller: Target | None, *objects: Target
 ) -> tuple[Facts, list[Finding]]:
-    """The troubles of many pods; the surroundings are read only for an example of each."""
-    found = examples(pods, Facts(reader.ref, reader.now))
-    facts = await reader.around([example.pod for example in found], *objects, controller=controller)
-    return facts, pod_findings(found, facts)
+    """The findings for many pods; related objects are read only for one example of each cause."""
+    samples = examples(pods, Facts(reader.ref, reader.now))
+    facts = await reader.around([example.pod for example in samples], *objects, controller=controller)
+    return facts, pod_findings(samples, facts)
 
 
-def _ordered(own: Sequence[Finding], pods: Sequence[Finding]) -> list[Finding]:
-    """What keeps pods from being created comes first, then what they suffer from, then the state of the rollout."""
-    first = [finding for finding in own if finding.health == "bad"]
-    return [*first, *pods, *(finding for finding in own if finding not in first)]
+def _ordered(own_findings: Sequence[Finding], pods: Sequence[Finding]) -> list[Finding]:
+    """What prevents the creation of pods comes first, then the pods' problems, then the state of the rollout."""
+    first = [finding for finding in own_findings if finding.health == "bad"]
+    return [*first, *pods, *(finding for finding in own_findings if finding not in first)]
 
 
 EXPLAINERS: Mapping[str, Explainer] = {

@@ -1,4 +1,4 @@
-"""What rules are given: an object's surroundings as they were read, and pieces for their findings."""
+"""The input of rules: an object's events and related objects, and helpers for building findings."""
 
 from __future__ import annotations
 
@@ -29,10 +29,10 @@ class Named(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class Facts:
-    """The surroundings of an object; what was not needed or could not be read is missing.
+    """The events and related objects of an object; what was not needed or could not be read is missing.
 
     `events` are newest first, by the uid of their object, because a pod may have the name of its predecessor.
-    `controllers` are the objects whose templates make the pods, by the uid of the pod: their images and limits are
+    `controllers` are the objects with the templates of the pods, by the uid of the pod: their images and limits are
     changed there.
     `claims` and `classes` are None if they are unknown.
     """
@@ -45,41 +45,43 @@ class Facts:
     classes: Sequence[StorageClass] | None = None
     controllers: Mapping[str, Target] = field(default_factory=dict)
 
-    def event(self, uid: str, reasons: Collection[str], words: str = "") -> EventRow | None:
-        """The newest event about this object with one of these reasons, and with these words in its message."""
-        found = (event for event in self.events.get(uid, ()) if event.reason in reasons and words in event.message)
-        return next(found, None)
+    def event(self, uid: str, reasons: Collection[str], containing: str = "") -> EventRow | None:
+        """The newest event about this object with one of these reasons, and with this text in its message."""
+        matching = (
+            event for event in self.events.get(uid, ()) if event.reason in reasons and containing in event.message
+        )
+        return next(matching, None)
 
     def target(self, kind: Kind, name: str, namespace: str = "", row: object = None) -> Target:
         """An object of this cluster."""
         return Target(self.cluster, kind, name, namespace if kind.namespaced else "", row=row)
 
     def change(self, pod: Pod, action: str, container: str = "") -> tuple[ActionLink, ...]:
-        """An action on the object whose template makes the pod; empty if it is unknown."""
+        """An action on the object with the pod's template; empty if it is unknown."""
         controller = self.controllers.get(pod.metadata.uid)
         return () if controller is None else (ActionLink(action, replace(controller, container=container)),)
 
     def open_node(self, name: str) -> ActionLink:
-        """The way to a node."""
+        """A link to the diagnosis of a node."""
         return ActionLink("why", self.target(NODE, name, row=self.nodes.get(name)))
 
 
 def event_evidence(event: EventRow | None, cluster: ClusterRef) -> tuple[Evidence, ...]:
-    """An event as evidence, with the way to its object; empty if there is none."""
+    """An event as evidence, with a link to its object; empty if there is none."""
     if event is None:
         return ()
-    about, moment = event.involved_object, event_time(event)
-    kind = known_kind(about.built_in)
-    link = None if kind is None else ActionLink("describe", Target(cluster, kind, about.name, about.namespace))
+    involved, moment = event.involved_object, event_time(event)
+    kind = known_kind(involved.built_in)
+    link = None if kind is None else ActionLink("describe", Target(cluster, kind, involved.name, involved.namespace))
     text = f"{event.reason}: {one_line(event.message)}"
     return (Evidence("event", text, moment.timestamp() if moment else None, count(event), link),)
 
 
 def condition_evidence(condition: Condition, link: ActionLink | None = None) -> Evidence:
     """A condition as evidence."""
-    said = ", ".join(filter(None, (condition.reason, one_line(condition.message))))
+    details = ", ".join(filter(None, (condition.reason, one_line(condition.message))))
     moment = condition.last_transition_time
-    text = f"{condition.type} is {condition.status}{': ' + said if said else ''}"
+    text = f"{condition.type} is {condition.status}{': ' + details if details else ''}"
     return Evidence("condition", text, moment.timestamp() if moment else None, link=link)
 
 

@@ -61,14 +61,14 @@ _FAULTS: tuple[tuple[str, str, str], ...] = (
     ("disk-full", r"no space left on device", "the disk of the node is full, so its image {image} cannot be stored"),
     ("image-missing", r"not found|manifest unknown|NotFound", "its image {image} does not exist in {registry}"),
 )
-"""The name of each cause, the words by which it is known, and its sentence; the first match counts."""
+"""The name of each cause, the pattern that identifies it, and its sentence; the first match counts."""
 
 
-def image_fault(image: str, said: str) -> tuple[str, str]:
-    """The name and the sentence of the cause that these messages tell of."""
+def image_fault(image: str, messages: str) -> tuple[str, str]:
+    """The name and the sentence of the cause in these messages."""
     names = {"image": image, "registry": registry_of(image)}
-    for cause, words, sentence in _FAULTS:
-        if re.search(words, said):
+    for cause, pattern, sentence in _FAULTS:
+        if re.search(pattern, messages):
             return cause, sentence.format_map(names)
     return "image", f"its image {image} cannot be pulled from {names['registry']}"
 

@@ -1,4 +1,4 @@
-"""Why a node does not take or run pods.
+"""Why a node does not accept or run pods.
 
 The conditions are set by the kubelet (kubernetes/pkg/kubelet/nodestatus/setters.go), or by the node's controller when
 the kubelet is silent (pkg/controller/nodelifecycle/node_lifecycle_controller.go).
@@ -43,16 +43,16 @@ def away(node: Node, facts: Facts) -> Iterator[Finding]:
 
 def under_pressure(node: Node, facts: Facts) -> Iterator[Finding]:
     """The node lacks something."""
-    for kind, (cause, words) in _PRESSURES.items():
-        found = condition_of(node.status.conditions, kind)
-        if found is not None and found.status == "True":
+    for kind, (cause, problem) in _PRESSURES.items():
+        condition = condition_of(node.status.conditions, kind)
+        if condition is not None and condition.status == "True":
             name = node.metadata.name
-            evidence = (condition_evidence(found),)
-            yield Finding(f"node-{cause}", f"node {name} has {words}", "bad", evidence, node=name)
+            evidence = (condition_evidence(condition),)
+            yield Finding(f"node-{cause}", f"node {name} has {problem}", "bad", evidence, node=name)
 
 
 def closed(node: Node, facts: Facts) -> Iterator[Finding]:
-    """The node takes no new pods."""
+    """The node is cordoned."""
     if node.spec.unschedulable:
         name = node.metadata.name
         remedy = ActionLink("uncordon", facts.target(NODE, name, row=node))

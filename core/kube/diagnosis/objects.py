@@ -226,7 +226,7 @@ class Autoscaler(Part, frozen=True):
 
 
 def was_changed(row: object) -> bool:
-    """Whether a workload has a former revision; scaling a Deployment makes none, but counts as a generation."""
+    """Whether a workload has an earlier revision; scaling a Deployment creates none, but counts as a generation."""
     if isinstance(row, Workload) and row.metadata.annotations.number:
         return row.metadata.annotations.number != "1"
     return isinstance(row, Workload | rows.DaemonSetRow) and row.metadata.generation > 1

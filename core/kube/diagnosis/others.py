@@ -1,4 +1,4 @@
-"""Why other objects are not as they should be: autoscalers, namespaces, and whatever has conditions."""
+"""Rules for other kinds: autoscalers, namespaces, and any object with conditions."""
 
 from __future__ import annotations
 
@@ -16,15 +16,15 @@ from core.kube.rows.status_text import event_time
 from core.kube.tables.kinds import known_kind
 
 _REMAINING = re.compile(r"(\S+?)\.? has (\d+) resource instances")
-_HOLDING = re.compile(r"(\S+) in \d+ resource instances")
-_RECENTLY = 3600.0
-_LATE = 30.0
+_FINALIZER = re.compile(r"(\S+) in \d+ resource instances")
+_RECENT_SECONDS = 3600.0
+_OVERDUE_SECONDS = 30.0
 
 _NEGATIVE = ("Fail", "Stalled", "Degraded", "Error", "Pressure", "Unavailable", "Problem")
 """Parts of the types that are true when something is wrong."""
 
 _TRANSITIONAL = frozenset({"Reconciling", "Progressing", "Issuing", "Updating", "Pending"})
-"""Types that are true while a controller is at work, and say nothing when they are false."""
+"""Types that are true while a controller is working, and say nothing when they are false."""
 
 _ESSENTIAL = ("Ready", "Available", "Healthy", "Synced", "Succeeded", "Accepted", "Programmed", "Established")
 """Types that sum up others, by importance."""
@@ -32,17 +32,19 @@ _ESSENTIAL = ("Ready", "Available", "Healthy", "Synced", "Succeeded", "Accepted"
 
 def autoscaler_troubles(target: Target, scaler: Autoscaler, facts: Facts) -> Iterator[Finding]:
     """Why an autoscaler does not scale (kubernetes/pkg/controller/podautoscaler/horizontal.go, `setCondition`)."""
-    aim = scaler.spec.scale_target_ref
-    kind = known_kind(aim.built_in)
-    link = None if kind is None else ActionLink("why", facts.target(kind, aim.name, target.namespace))
+    scale_target = scaler.spec.scale_target_ref
+    kind = known_kind(scale_target.built_in)
+    link = None if kind is None else ActionLink("why", facts.target(kind, scale_target.name, target.namespace))
     edit = (ActionLink("edit", target),)
     for name in ("AbleToScale", "ScalingActive"):
-        found = condition_of(scaler.status.conditions, name)
-        if found is not None and found.status == "False":
-            disabled = found.reason == "ScalingDisabled"
-            why = f"{aim.kind} {aim.name} is scaled to 0" if disabled else one_line(found.message)
-            text = f"{target.name} does not scale {aim.kind} {aim.name}: {why}"
-            yield Finding("not-scaling", text, "warn" if disabled else "bad", (condition_evidence(found),), link, edit)
+        condition = condition_of(scaler.status.conditions, name)
+        if condition is not None and condition.status == "False":
+            disabled = condition.reason == "ScalingDisabled"
+            why = f"{scale_target.kind} {scale_target.name} is scaled to 0" if disabled else one_line(condition.message)
+            text = f"{target.name} does not scale {scale_target.kind} {scale_target.name}: {why}"
+            yield Finding(
+                "not-scaling", text, "warn" if disabled else "bad", (condition_evidence(condition),), link, edit
+            )
             return
     limited = condition_of(scaler.status.conditions, "ScalingLimited")
     if limited is not None and limited.reason == "TooManyReplicas":
@@ -55,38 +57,56 @@ def namespace_troubles(target: Target, namespace: Namespace, facts: Facts) -> It
     if namespace.status.phase != "Terminating":
         return
     conditions = namespace.status.conditions
-    left, held = (
+    content, finalizers = (
         condition_of(conditions, "NamespaceContentRemaining"),
         condition_of(conditions, "NamespaceFinalizersRemaining"),
     )
-    away = condition_of(conditions, "NamespaceDeletionDiscoveryFailure")
+    discovery = condition_of(conditions, "NamespaceDeletionDiscoveryFailure")
     lasted = for_time(namespace.metadata.deletion_timestamp, facts.now)
-    head = f"namespace {target.name} has been ending{lasted}"
-    evidence = tuple(condition_evidence(found) for found in (away, left, held) if found and found.status == "True")
-    if away is not None and away.status == "True":
-        text = f"{head}: a part of the API does not answer, so it is not known what is left: {one_line(away.message)}"
+    prefix = f"namespace {target.name} has been ending{lasted}"
+    evidence = tuple(
+        condition_evidence(condition)
+        for condition in (discovery, content, finalizers)
+        if condition and condition.status == "True"
+    )
+    if discovery is not None and discovery.status == "True":
+        reason = one_line(discovery.message)
+        text = f"{prefix}: a part of the API does not answer, so it is not known what is left: {reason}"
         yield Finding("api-away", text, "bad", evidence)
-    elif left is not None and left.status == "True":
-        things = [f"{count} {kind}" for kind, count in _REMAINING.findall(left.message)]
-        holders = _HOLDING.findall(held.message) if held is not None and held.status == "True" else []
+    elif content is not None and content.status == "True":
+        remaining = [f"{count} {kind}" for kind, count in _REMAINING.findall(content.message)]
+        holders = (
+            _FINALIZER.findall(finalizers.message) if finalizers is not None and finalizers.status == "True" else []
+        )
         why = f", held by the finalizer {listed(holders)}" if holders else ""
-        text = f"{head}: {listed(things) or one_line(left.message)} left{why}"
+        text = f"{prefix}: {listed(remaining) or one_line(content.message)} left{why}"
         yield Finding("finalizer" if holders else "ending", text, "bad" if holders else "busy", evidence)
     else:
-        yield Finding("ending", head, "busy", evidence)
+        yield Finding("ending", prefix, "busy", evidence)
 
 
 def condition_troubles(target: Target, status: Any, facts: Facts) -> Iterator[Finding]:
     """What the conditions of any object say, by the usual conventions (cli-utils, pkg/kstatus/README.md)."""
-    found = status.get("conditions") if isinstance(status, Mapping) else None
-    conditions = [one for one in found or () if isinstance(one, Mapping)] if isinstance(found, Sequence) else []
-    wrong = [one for one in conditions if _is_wrong(str(one.get("type")), str(one.get("status")))]
-    for one in sorted(wrong, key=lambda one: _rank(str(one.get("type")))):
-        kind, message = str(one.get("type")), one_line(str(one.get("message") or one.get("reason") or ""))
-        waits = one.get("status") == "Unknown"
-        verb = ("is" if kind.endswith("ed") else "reports") if _negative(kind) else "is not"
-        text = f"{target.name} {verb} {_words(kind)}{f': {message}' if message else ''}"
-        evidence = Evidence("condition", f"{kind} is {one.get('status')}: {one.get('reason', '')}", _time(one))
+    entries = status.get("conditions") if isinstance(status, Mapping) else None
+    conditions = (
+        [condition for condition in entries or () if isinstance(condition, Mapping)]
+        if isinstance(entries, Sequence)
+        else []
+    )
+    failing = [
+        condition for condition in conditions if _is_wrong(str(condition.get("type")), str(condition.get("status")))
+    ]
+    for condition in sorted(failing, key=lambda condition: _rank(str(condition.get("type")))):
+        kind, message = (
+            str(condition.get("type")),
+            one_line(str(condition.get("message") or condition.get("reason") or "")),
+        )
+        waits = condition.get("status") == "Unknown"
+        verb = ("is" if kind.endswith("ed") else "reports") if _is_negative(kind) else "is not"
+        text = f"{target.name} {verb} {_in_words(kind)}{f': {message}' if message else ''}"
+        evidence = Evidence(
+            "condition", f"{kind} is {condition.get('status')}: {condition.get('reason', '')}", _time(condition)
+        )
         yield Finding("condition", text, "busy" if waits else "bad", (evidence,), ActionLink("describe", target))
 
 
@@ -96,7 +116,7 @@ def held_by_finalizers(target: Target, metadata: Mapping[str, Any], facts: Facts
     if not deleted or not finalizers:
         return
     lasted = since(datetime.fromisoformat(str(deleted)), facts.now)
-    if lasted > _LATE:
+    if lasted > _OVERDUE_SECONDS:
         text = f"{target.name} was deleted {duration(lasted)} ago, but {listed(finalizers)} must release it first"
         yield Finding("finalizer", text, "bad", link=ActionLink("yaml", target), remedies=(ActionLink("edit", target),))
 
@@ -104,7 +124,7 @@ def held_by_finalizers(target: Target, metadata: Mapping[str, Any], facts: Facts
 def warned(target: Target, facts: Facts) -> Iterator[Finding]:
     """The newest warning about the object, if it is recent."""
     event = next((event for event in facts.events.get(target.uid, ()) if event.type == "Warning"), None)
-    if event is not None and since(event_time(event), facts.now) < _RECENTLY:
+    if event is not None and since(event_time(event), facts.now) < _RECENT_SECONDS:
         text = f"{target.name}: {one_line(event.message)}"
         yield Finding("warning", text, "warn", event_evidence(event, facts.cluster), ActionLink("describe", target))
 
@@ -112,10 +132,10 @@ def warned(target: Target, facts: Facts) -> Iterator[Finding]:
 def _is_wrong(kind: str, status: str) -> bool:
     if kind in _TRANSITIONAL:
         return False
-    return status == "True" if _negative(kind) else status in ("False", "Unknown")
+    return status == "True" if _is_negative(kind) else status in ("False", "Unknown")
 
 
-def _negative(kind: str) -> bool:
+def _is_negative(kind: str) -> bool:
     return any(word in kind for word in _NEGATIVE)
 
 
@@ -123,7 +143,7 @@ def _rank(kind: str) -> int:
     return _ESSENTIAL.index(kind) if kind in _ESSENTIAL else len(_ESSENTIAL)
 
 
-def _words(kind: str) -> str:
+def _in_words(kind: str) -> str:
     """A type in words: "DiskPressure" → "disk pressure"."""
     return re.sub(r"(?<=[a-z])(?=[A-Z])", " ", kind).lower()
 

@@ -40,9 +40,9 @@ def amount(number: int, noun: str) -> str:
     return f"{number:,} {noun}{'' if number == 1 else 's'}"
 
 
-def listed(names: Sequence[str], most: int = 3) -> str:
+def listed(names: Sequence[str], limit: int = 3) -> str:
     """Names in a sentence: "a, b and c", "a, b, c and 4 others"."""
-    shown, rest = list(names[:most]), len(names) - most
+    shown, rest = list(names[:limit]), len(names) - limit
     if rest > 0:
         return f"{', '.join(shown)} and {rest} other{'' if rest == 1 else 's'}"
     return " and ".join(filter(None, (", ".join(shown[:-1]), *shown[-1:])))

@@ -16,10 +16,10 @@ from core.kube.tables.kinds import POD
 
 PodRule = Callable[[Pod, Facts], Iterator[Finding]]
 
-_LATE = 30
-"""Seconds after its grace period from which a pod that is still there is worth telling."""
+_OVERDUE_SECONDS = 30
+"""Seconds after its grace period after which a pod that still exists is reported."""
 
-_ENDS = {
+_FAILURES = {
     "Evicted": ("evicted", "was evicted"),
     "DeadlineExceeded": ("deadline", "was ended because it ran longer than its deadline"),
     "Terminated": ("shutdown", "was ended because its node shut down"),
@@ -32,8 +32,8 @@ _ENDS = {
 
 
 def pod_troubles(pod: Pod, facts: Facts) -> list[Finding]:
-    """What is wrong with a pod: the first rule that finds something tells the cause, the others would tell symptoms."""
-    return next((found for rule in POD_RULES if (found := list(rule(pod, facts)))), [])
+    """What is wrong with a pod: the first rule with findings gives the cause, later ones only symptoms."""
+    return next((findings for rule in POD_RULES if (findings := list(rule(pod, facts)))), [])
 
 
 def on_lost_node(pod: Pod, facts: Facts) -> Iterator[Finding]:
@@ -41,46 +41,46 @@ def on_lost_node(pod: Pod, facts: Facts) -> Iterator[Finding]:
     node = facts.nodes.get(pod.spec.node_name)
     if node is None or pod.status.phase in ("Succeeded", "Failed"):
         return
-    leaving = pod.metadata.deletion_timestamp is not None
-    what = "cannot end" if leaving else "cannot be reached"
-    remedies = (_delete(pod, facts),) if leaving else ()
-    for found in away(node, facts):
-        text = f"{pod.metadata.name} {what}: {found.text}"
-        yield Finding(found.cause, text, "bad", found.evidence, found.link, remedies, node=found.node)
+    terminating = pod.metadata.deletion_timestamp is not None
+    problem = "cannot end" if terminating else "cannot be reached"
+    remedies = (_delete(pod, facts),) if terminating else ()
+    for finding in away(node, facts):
+        text = f"{pod.metadata.name} {problem}: {finding.text}"
+        yield Finding(finding.cause, text, "bad", finding.evidence, finding.link, remedies, node=finding.node)
 
 
-def stays_although_deleted(pod: Pod, facts: Facts) -> Iterator[Finding]:
-    """It was deleted, and is still there."""
+def stuck_terminating(pod: Pod, facts: Facts) -> Iterator[Finding]:
+    """It was deleted, but still exists."""
     metadata = pod.metadata
     if metadata.deletion_timestamp is None:
         return
     # The timestamp is the time at which the grace period ends (k8s.io/apiserver, pkg/registry/rest/delete.go).
-    late = since(metadata.deletion_timestamp, facts.now)
-    if late < _LATE:
+    overdue = since(metadata.deletion_timestamp, facts.now)
+    if overdue < _OVERDUE_SECONDS:
         yield Finding("ending", f"{metadata.name} is being deleted", "busy")
     elif metadata.finalizers:
-        held = listed(metadata.finalizers)
-        text = f"{metadata.name} was deleted {duration(late)} ago, but {held} must release it first"
+        finalizers = listed(metadata.finalizers)
+        text = f"{metadata.name} was deleted {duration(overdue)} ago, but {finalizers} must release it first"
         yield Finding("finalizer", text, "warn", remedies=())
     else:
-        text = f"{metadata.name} should have ended {duration(late)} ago, but its node has not confirmed it"
+        text = f"{metadata.name} should have ended {duration(overdue)} ago, but its node has not confirmed it"
         evidence = event_evidence(facts.event(metadata.uid, ("FailedKillPod", "Killing")), facts.cluster)
         yield Finding("ending", text, "warn", evidence, remedies=(_delete(pod, facts),), node=pod.spec.node_name)
 
 
-def failed_as_a_whole(pod: Pod, facts: Facts) -> Iterator[Finding]:
-    """The node ended or refused it."""
+def pod_failed(pod: Pod, facts: Facts) -> Iterator[Finding]:
+    """The node terminated or rejected it."""
     status = pod.status
     if status.phase != "Failed" or not status.reason:
         return
-    cause, words = _ENDS.get(status.reason, ("refused", "was refused by its node"))
+    cause, outcome = _FAILURES.get(status.reason, ("refused", "was refused by its node"))
     message = one_line(status.message) or status.reason
-    text = f"{pod.metadata.name} {words}: {message}"
+    text = f"{pod.metadata.name} {outcome}: {message}"
     evidence = (Evidence("container", f"{status.reason}: {message}"),)
     yield Finding(cause, text, "bad", evidence, remedies=facts.change(pod, "edit"), node=pod.spec.node_name)
 
 
-def has_no_sandbox(pod: Pod, facts: Facts) -> Iterator[Finding]:
+def sandbox_failed(pod: Pod, facts: Facts) -> Iterator[Finding]:
     """The node cannot set up its network or its sandbox."""
     event = facts.event(pod.metadata.uid, ("FailedCreatePodSandBox", "NetworkNotReady"))
     if event is None or pod.status.phase != "Pending" or pod.status.pod_ip:
@@ -90,10 +90,14 @@ def has_no_sandbox(pod: Pod, facts: Facts) -> Iterator[Finding]:
     yield Finding("sandbox", text, "bad", evidence, facts.open_node(pod.spec.node_name), node=pod.spec.node_name)
 
 
-def is_starting(pod: Pod, facts: Facts) -> Iterator[Finding]:
+def starting(pod: Pod, facts: Facts) -> Iterator[Finding]:
     """It has a node, and nothing is known to be wrong."""
     statuses = (*pod.status.init_container_statuses, *pod.status.container_statuses)
-    if pod.status.phase != "Pending" or not pod.spec.node_name or any(_told(found.state) for found in statuses):
+    if (
+        pod.status.phase != "Pending"
+        or not pod.spec.node_name
+        or any(_is_explained(status.state) for status in statuses)
+    ):
         return
     event = next(iter(facts.events.get(pod.metadata.uid, ())), None)
     doing = f": {one_line(event.message)}" if event else ""
@@ -101,32 +105,32 @@ def is_starting(pod: Pod, facts: Facts) -> Iterator[Finding]:
     yield Finding("starting", f"{pod.metadata.name} is starting{doing}", "busy", evidence, node=pod.spec.node_name)
 
 
-def is_not_ready(pod: Pod, facts: Facts) -> Iterator[Finding]:
+def not_ready(pod: Pod, facts: Facts) -> Iterator[Finding]:
     """Its containers are ready, but a readiness gate or the node's controller says that it is not."""
     ready = condition_of(pod.status.conditions, "Ready")
     if pod.status.phase == "Running" and ready is not None and ready.status != "True":
-        said = one_line(ready.message) or ready.reason
-        text = f"{pod.metadata.name} runs, but is not ready{f': {said}' if said else ''}"
+        reason = one_line(ready.message) or ready.reason
+        text = f"{pod.metadata.name} runs, but is not ready{f': {reason}' if reason else ''}"
         yield Finding("gates", text, "warn", (condition_evidence(ready),), node=pod.spec.node_name)
 
 
 POD_RULES: tuple[PodRule, ...] = (
     on_lost_node,
-    stays_although_deleted,
-    failed_as_a_whole,
+    stuck_terminating,
+    pod_failed,
     missing_volumes,
     unscheduled,
     cannot_mount,
-    has_no_sandbox,
+    sandbox_failed,
     container_troubles,
-    is_not_ready,
-    is_starting,
+    not_ready,
+    starting,
 )
 """From the cause to the symptom."""
 
 
-def _told(state: object) -> bool:
-    """Whether another rule tells what a container waits for."""
+def _is_explained(state: object) -> bool:
+    """Whether another rule explains what a container is waiting for."""
     waiting = getattr(state, "waiting", None)
     return waiting is None or waiting.reason not in ("", "ContainerCreating", "PodInitializing")
 

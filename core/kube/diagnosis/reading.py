@@ -1,4 +1,4 @@
-"""Reads what rules need: the object first, and its surroundings only where something is wrong."""
+"""Reads what rules need: the object first, and related objects only where something is wrong."""
 
 from __future__ import annotations
 
@@ -41,60 +41,66 @@ class Reader:
         Raises:
             NotFound: it does not exist.
         """
-        found = await self.cluster.read(path_of(target), row)
-        if found is None:
+        decoded = await self.cluster.read(path_of(target), row)
+        if decoded is None:
             raise NotFound(f"{target} does not exist", where=self.cluster.name)
-        return found
+        return decoded
 
     async def pods(self, namespace: str, labels: str = "") -> Sequence[Pod]:
         """The pods of a namespace that match the labels."""
         return await self.attempt("the pods", self.cluster.list(paths.pods(namespace), Pod, labels=labels), ())
 
-    async def attempt(self, what: str, asked: Awaitable[T], otherwise: T) -> T:
-        """An answer, or a note that it cannot be read."""
+    async def attempt(self, description: str, request: Awaitable[T], default: T) -> T:
+        """The result of a request, or `default` with a note that it cannot be read."""
         try:
-            return await asked
+            return await request
         except Trouble as trouble:
-            note = f"{what} cannot be read: {trouble.what}"
+            note = f"{description} cannot be read: {trouble.what}"
             self.notes += [note] if note not in self.notes else []
-            return otherwise
+            return default
 
     async def around(self, pods: Iterable[Pod], *objects: Target, controller: Target | None = None) -> Facts:
-        """The surroundings of a few pods and other objects; `controller` makes all of them, if it is known."""
-        known = list(pods)
-        ailing = [pod for pod in known if not pod_ready(pod)]
-        waiting = [pod for pod in known if not pod.spec.node_name and pod.metadata.deletion_timestamp is None]
+        """The facts about a few pods and other objects; `controller` owns all of them, if it is known."""
+        pod_list = list(pods)
+        unready = [pod for pod in pod_list if not pod_ready(pod)]
+        waiting = [pod for pod in pod_list if not pod.spec.node_name and pod.metadata.deletion_timestamp is None]
         claims, classes = await self._claims(waiting)
-        targets = [*objects, *(self._target(pod) for pod in ailing)]
+        targets = [*objects, *(self._target(pod) for pod in unready)]
         targets += [Target(self.ref, CLAIM, claim.metadata.name, claim.metadata.namespace, claim.metadata.uid)
                     for claim in claims or () if claim.status.phase != "Bound"]  # fmt: skip
         events, nodes, controllers = await asyncio.gather(
-            self.events(targets), self._nodes(known, waiting), self._controllers(ailing, controller)
+            self.events(targets), self._nodes(pod_list, waiting), self._controllers(unready, controller)
         )
-        named = None if claims is None else {claim.metadata.name: claim for claim in claims}
+        claims_by_name = None if claims is None else {claim.metadata.name: claim for claim in claims}
         return Facts(
-            self.ref, self.now, events, {node.metadata.name: node for node in nodes}, named, classes, controllers
+            self.ref,
+            self.now,
+            events,
+            {node.metadata.name: node for node in nodes},
+            claims_by_name,
+            classes,
+            controllers,
         )
 
     async def events(self, targets: Sequence[Target]) -> dict[str, Sequence[EventRow]]:
         """The events about these objects by uid, newest first."""
-        found = await asyncio.gather(*map(self._events, targets))
-        return {target.uid: events for target, events in zip(targets, found, strict=True)}
+        event_lists = await asyncio.gather(*map(self._events, targets))
+        return {target.uid: events for target, events in zip(targets, event_lists, strict=True)}
 
     async def classes(self) -> Sequence[StorageClass] | None:
         """The storage classes, None if they are unknown."""
         path = paths.collection("storage.k8s.io/v1", "storageclasses")
         return await self.attempt("the StorageClasses", self.cluster.list(path, StorageClass), None)
 
-    async def _controllers(self, pods: Sequence[Pod], known: Target | None) -> dict[str, Target]:
-        """The object that makes each pod, by the uid of the pod; unknown ones are missing."""
-        if known is not None:
-            return {pod.metadata.uid: known for pod in pods}
-        found = await asyncio.gather(*map(self._controller, pods))
-        return {pod.metadata.uid: one for pod, one in zip(pods, found, strict=True) if one is not None}
+    async def _controllers(self, pods: Sequence[Pod], common: Target | None) -> dict[str, Target]:
+        """The object with each pod's template, by the uid of the pod; unknown ones are missing."""
+        if common is not None:
+            return {pod.metadata.uid: common for pod in pods}
+        targets = await asyncio.gather(*map(self._controller, pods))
+        return {pod.metadata.uid: target for pod, target in zip(pods, targets, strict=True) if target is not None}
 
     async def _controller(self, pod: Pod) -> Target | None:
-        """The object whose template makes the pod: the pod itself if it has no controller, None if it is unknown."""
+        """The object with the pod's template: the pod itself if it has no controller, None if it is unknown."""
         owner = next((owner for owner in pod.metadata.owner_references if owner.controller), None)
         if owner is None:
             return self._target(pod)
@@ -109,40 +115,40 @@ class Reader:
         row: type[Workload | DaemonSetRow] = DaemonSetRow if kind is DAEMON_SET else Workload
         if kind is REPLICATION_CONTROLLER:
             return target
-        found = await self.attempt(str(target), self.cluster.read(path_of(target), row), None)
+        workload = await self.attempt(str(target), self.cluster.read(path_of(target), row), None)
         return (
             None
-            if found is None
-            else Target(self.ref, kind, name, pod.metadata.namespace, found.metadata.uid, row=found)
+            if workload is None
+            else Target(self.ref, kind, name, pod.metadata.namespace, workload.metadata.uid, row=workload)
         )
 
     async def _events(self, target: Target) -> Sequence[EventRow]:
         # Events about objects without a namespace are in "default" (client-go, tools/record/event.go).
         path = paths.events(target.namespace or "default")
-        wanted = f"involvedObject.name={target.name},involvedObject.kind={target.kind.kind}"
-        found = await self.attempt("the events", self.cluster.list(path, EventRow, fields=wanted), ())
-        mine = [event for event in found if event.involved_object.names(target)]
-        return sorted(mine, key=lambda event: event_time(event) or _LONG_AGO, reverse=True)
+        fields = f"involvedObject.name={target.name},involvedObject.kind={target.kind.kind}"
+        events = await self.attempt("the events", self.cluster.list(path, EventRow, fields=fields), ())
+        matching = [event for event in events if event.involved_object.names(target)]
+        return sorted(matching, key=lambda event: event_time(event) or _LONG_AGO, reverse=True)
 
     async def _claims(self, pods: Sequence[Pod]) -> tuple[Sequence[Claim] | None, Sequence[StorageClass] | None]:
         """The claims in the namespace of pods that wait for one, and the classes."""
         if not any(map(claims_of, pods)):
             return None, None
         path = paths.collection(CLAIM.version, CLAIM.resource, pods[0].metadata.namespace)
-        asked = self.attempt("the claims", self.cluster.list(path, Claim), None)
-        return await asyncio.gather(asked, self.classes())
+        request = self.attempt("the claims", self.cluster.list(path, Claim), None)
+        return await asyncio.gather(request, self.classes())
 
     async def _nodes(self, pods: Sequence[Pod], waiting: Sequence[Pod]) -> Sequence[Node]:
         """The nodes of the pods, and the cordoned ones if a pod has none."""
         names = sorted({pod.spec.node_name for pod in pods} - {""})
-        found = await asyncio.gather(
+        nodes = await asyncio.gather(
             *(self.attempt("the nodes", self.cluster.read(paths.node(name), Node), None) for name in names)
         )
         cordoned: Sequence[Node] = ()
         if waiting:
             listed = self.cluster.list(paths.collection("v1", "nodes"), Node, fields="spec.unschedulable=true")
             cordoned = await self.attempt("the nodes", listed, ())
-        return [*filter(None, found), *cordoned]
+        return [*filter(None, nodes), *cordoned]
 
     def _target(self, pod: Pod) -> Target:
         metadata = pod.metadata

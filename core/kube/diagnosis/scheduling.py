@@ -39,7 +39,7 @@ _PHRASES: tuple[tuple[str, str], ...] = (
     ("enough free storage", "{have} too little free storage"),
     ("unknown conditions", "{are} in an unknown state"),
 )
-"""The words of a reason, and what it says of the nodes; verbs in braces follow their number."""
+"""A part of a reason, and its phrase about the nodes; verbs in braces agree with their number."""
 
 _SINGULAR = {"run": "runs", "do": "does", "have": "has", "use": "uses", "are": "is"}
 
@@ -65,7 +65,7 @@ def unscheduled(pod: Pod, facts: Facts) -> Iterator[Finding]:
     elif condition.reason == "SchedulingGated":
         text = f"{name} waits until its scheduling gates are removed"
         yield Finding("gated", text, "busy", (condition_evidence(condition),))
-    elif condition.status == "False" and "PersistentVolumeClaim" not in _before_nodes(condition.message):
+    elif condition.status == "False" and "PersistentVolumeClaim" not in _prefilter_message(condition.message):
         total, obstacles = read_obstacles(condition.message)
         why = _sentence(total, obstacles, pod, facts) if obstacles else one_line(condition.message)
         text = f"no node fits {name}: {why}"
@@ -76,12 +76,12 @@ def unscheduled(pod: Pod, facts: Facts) -> Iterator[Finding]:
 
 def read_obstacles(message: str) -> tuple[int, list[Obstacle]]:
     """The number of nodes, and the reasons against them, the most frequent first; empty if it names none."""
-    found = _TOTAL.search(message)
-    if found is None:
+    match = _TOTAL.search(message)
+    if match is None:
         return 0, []
-    said = found[2].partition("preemption:")[0].strip()
-    obstacles = [Obstacle(int(count), reason) for count, reason in _REASON.findall(said)]
-    return int(found[1]), sorted(obstacles, key=lambda one: -one.nodes)
+    reasons = match[2].partition("preemption:")[0].strip()
+    obstacles = [Obstacle(int(count), reason) for count, reason in _REASON.findall(reasons)]
+    return int(match[1]), sorted(obstacles, key=lambda obstacle: -obstacle.nodes)
 
 
 def cordoned(facts: Facts) -> list[Node]:
@@ -89,43 +89,41 @@ def cordoned(facts: Facts) -> list[Node]:
     return [node for _, node in sorted(facts.nodes.items()) if node.spec.unschedulable]
 
 
-def _before_nodes(message: str) -> str:
-    """What the scheduler says where it did not look at single nodes: that claims are missing or not bound."""
+def _prefilter_message(message: str) -> str:
+    """The scheduler's message if it failed before filtering nodes, as for missing or unbound claims."""
     return "" if _REASON.search(message) else message
 
 
 def _sentence(total: int, obstacles: Iterable[Obstacle], pod: Pod, facts: Facts) -> str:
-    pieces = [_piece(obstacle, total, pod, facts) for obstacle in obstacles]
+    pieces = [_describe_obstacle(obstacle, total, pod, facts) for obstacle in obstacles]
     return ", ".join(pieces)
 
 
-def _piece(obstacle: Obstacle, total: int, pod: Pod, facts: Facts) -> str:
+def _describe_obstacle(obstacle: Obstacle, total: int, pod: Pod, facts: Facts) -> str:
     names = [node.metadata.name for node in cordoned(facts)]
-    who = f"all {total}" if obstacle.nodes == total > 1 else f"{obstacle.nodes} of {total}"
+    share = f"all {total}" if obstacle.nodes == total > 1 else f"{obstacle.nodes} of {total}"
     if _CORDONED in obstacle.reason and len(names) == obstacle.nodes:
         return f"{listed(names)} {'is' if len(names) == 1 else 'are'} cordoned"
-    return f"{who} {_predicate(obstacle, pod)}"
+    return f"{share} {_predicate(obstacle, pod)}"
 
 
 def _predicate(obstacle: Obstacle, pod: Pod) -> str:
-    one, reason = obstacle.nodes == 1, obstacle.reason
+    singular, reason = obstacle.nodes == 1, obstacle.reason
     if reason.startswith(_SCARCE):
         resource = reason.removeprefix(_SCARCE)
-        needs = requested(pod, resource)
-        return (
-            f"{'has' if one else 'have'} too little {_LONG.get(resource, resource)}{f' (needs {needs})' * bool(needs)}"
-        )
+        needs, name = requested(pod, resource), _RESOURCE_NAMES.get(resource, resource)
+        return f"{'has' if singular else 'have'} too little {name}{f' (needs {needs})' * bool(needs)}"
     if _CORDONED in reason:
-        return f"{'is' if one else 'are'} cordoned"
+        return f"{'is' if singular else 'are'} cordoned"
     if taint := _TAINT.search(reason):
         key = taint[1].strip()
-        return f"{'has' if one else 'have'} a taint that it does not tolerate{f' ({key})' * bool(key)}"
-    phrase = next((phrase for words, phrase in _PHRASES if words in reason), "")
-    verbs = {verb: _SINGULAR[verb] if one else verb for verb in _SINGULAR}
-    return phrase.format_map(verbs) if phrase else f"{'says' if one else 'say'}: {reason.removeprefix('node(s) ')}"
+        return f"{'has' if singular else 'have'} a taint that it does not tolerate{f' ({key})' * bool(key)}"
+    phrase = next((phrase for fragment, phrase in _PHRASES if fragment in reason), "")
+    verbs = {verb: _SINGULAR[verb] if singular else verb for verb in _SINGULAR}
+    return phrase.format_map(verbs) if phrase else f"{'says' if singular else 'say'}: {reason.removeprefix('node(s) ')}"
 
 
-_LONG = {"cpu": "processor time"}
+_RESOURCE_NAMES = {"cpu": "processor time"}
 
 
 def requested(pod: Pod, resource: str) -> str:
@@ -139,7 +137,7 @@ def requested(pod: Pod, resource: str) -> str:
     if len(amounts) < 2:
         return next(iter(amounts), "")
     total = max(sum(map(_number, running)), *map(_number, before), 0.0)
-    return _written(total, resource)
+    return _format_amount(total, resource)
 
 
 def _request(container: Container, resource: str) -> str:
@@ -150,7 +148,7 @@ def _number(text: str) -> float:
     return parse_quantity(text) if text else 0.0
 
 
-def _written(number: float, resource: str) -> str:
+def _format_amount(number: float, resource: str) -> str:
     """An amount as it is written in a document: cores, or the largest binary unit."""
     if resource not in ("memory", "ephemeral-storage"):
         return f"{number:g}"

@@ -1,4 +1,4 @@
-"""Why a Service or an Ingress leads nowhere."""
+"""Why a Service or an Ingress has no working backend."""
 
 from __future__ import annotations
 
@@ -35,12 +35,12 @@ def service_troubles(target: Target, service: ServiceRow, pods: Sequence[Pod], f
 
 
 def lacks_port(target: Target, service: ServiceRow, pods: Sequence[Pod]) -> Iterator[Finding]:
-    """It leads to a port by a name that its pods do not have."""
+    """It targets a named port that its pods do not have."""
     names = {port.name for pod in pods for container in pod.spec.containers for port in container.ports}
     for port in service.spec.ports:
         if pods and isinstance(port.target_port, str) and port.target_port not in names:
-            have = f" (they have {listed(sorted(filter(None, names)))})" if any(names) else ""
-            missing = f"no port of its pods is called {port.target_port}{have}"
+            available = f" (they have {listed(sorted(filter(None, names)))})" if any(names) else ""
+            missing = f"no port of its pods is called {port.target_port}{available}"
             text = f"port {port.port} of {target.name} leads nowhere: {missing}"
             yield Finding("no-port", text, "bad", remedies=(ActionLink("edit", target),))
 
@@ -53,7 +53,11 @@ def ingress_troubles(
     facts: Facts,
 ) -> Iterator[Finding]:
     """What is wrong with an Ingress; `services` are those behind it, None for one that does not exist."""
-    ready = {one.metadata.labels.get(SERVICE_NAME) for one in slices if _serves(one)}
+    ready = {
+        endpoint_slice.metadata.labels.get(SERVICE_NAME)
+        for endpoint_slice in slices
+        if _has_ready_endpoint(endpoint_slice)
+    }
     for name, service in services.items():
         link = ActionLink("why", facts.target(SERVICE, name, target.namespace, service))
         if service is None:
@@ -69,12 +73,5 @@ def ingress_troubles(
         yield Finding("no-address", text, "warn", event_evidence(event, facts.cluster))
 
 
-def services_of(ingress: IngressRow) -> list[str]:
-    """The names of the Services behind an Ingress."""
-    backends = [path.backend for rule in ingress.spec.rules for path in rule.http.paths]
-    backends += [ingress.spec.default_backend] if ingress.spec.default_backend else []
-    return list(dict.fromkeys(backend.service.name for backend in backends if backend.service))
-
-
-def _serves(found: EndpointSliceRow) -> bool:
-    return any(endpoint.conditions.ready is not False for endpoint in found.endpoints or ())
+def _has_ready_endpoint(endpoint_slice: EndpointSliceRow) -> bool:
+    return any(endpoint.conditions.ready is not False for endpoint in endpoint_slice.endpoints or ())

@@ -1,4 +1,4 @@
-"""Why a workload has fewer pods than it should: what its controller says, then what its pods suffer from."""
+"""Why a workload has fewer pods than desired: what its controller reports, then the problems of its pods."""
 
 from __future__ import annotations
 
@@ -31,36 +31,36 @@ _JOB_ENDS = {
 
 @dataclass(frozen=True, slots=True)
 class Example:
-    """A pod that stands for several with the same trouble."""
+    """A pod that represents several with the same problem."""
 
     pod: Pod
     count: int = 1
 
 
-def examples(pods: Iterable[Pod], facts: Facts, most: int = 3) -> list[Example]:
-    """One pod for each kind of trouble, the worst and most frequent first.
+def examples(pods: Iterable[Pod], facts: Facts, limit: int = 3) -> list[Example]:
+    """One pod for each cause, the worst and most frequent first.
 
     Its events and its node are read only then, so that a thousand broken pods need no more requests than one.
     """
-    found: dict[tuple[str, str], tuple[int, Example]] = {}
+    by_cause: dict[tuple[str, str], tuple[int, Example]] = {}
     for pod in pods:
-        troubles = pod_troubles(pod, facts)
-        if troubles:
+        findings = pod_troubles(pod, facts)
+        if findings:
             owner = next((owner.uid for owner in pod.metadata.owner_references if owner.controller), pod.metadata.uid)
-            level, example = found.get((owner, troubles[0].cause), (_level(troubles[0]), Example(pod, 0)))
-            found[owner, troubles[0].cause] = level, replace(example, count=example.count + 1)
-    return [example for _, example in sorted(found.values(), key=lambda one: (one[0], -one[1].count))][:most]
+            level, example = by_cause.get((owner, findings[0].cause), (_level(findings[0]), Example(pod, 0)))
+            by_cause[owner, findings[0].cause] = level, replace(example, count=example.count + 1)
+    return [example for _, example in sorted(by_cause.values(), key=lambda entry: (entry[0], -entry[1].count))][:limit]
 
 
-def pod_findings(found: Sequence[Example], facts: Facts) -> list[Finding]:
-    """What is wrong with these pods; each leads to its pod."""
+def pod_findings(samples: Sequence[Example], facts: Facts) -> list[Finding]:
+    """What is wrong with these pods; each finding links to its pod."""
     findings: list[Finding] = []
-    for example in found:
+    for example in samples:
         metadata = example.pod.metadata
         for finding in pod_troubles(example.pod, facts):
-            others = f" (and {amount(example.count - 1, 'other pod')})" if example.count > 1 else ""
+            suffix = f" (and {amount(example.count - 1, 'other pod')})" if example.count > 1 else ""
             link = ActionLink("why", facts.target(POD, metadata.name, metadata.namespace, example.pod))
-            findings.append(replace(finding, text=finding.text + others, link=link))
+            findings.append(replace(finding, text=finding.text + suffix, link=link))
     return sorted(findings, key=_level)
 
 
@@ -99,10 +99,10 @@ def cannot_create(target: Target, conditions: Sequence[Condition], facts: Facts)
 
 def stuck(target: Target, conditions: Sequence[Condition], facts: Facts) -> Iterator[Finding]:
     """Its rollout made no progress before the deadline (kubernetes/pkg/controller/deployment/progress.go)."""
-    found = condition_of(conditions, "Progressing")
-    if found is not None and found.reason == "ProgressDeadlineExceeded":
-        text = f"the rollout of {target.name} makes no progress{for_time(found.last_transition_time, facts.now)}"
-        evidence = (condition_evidence(found, ActionLink("history", target)),)
+    condition = condition_of(conditions, "Progressing")
+    if condition is not None and condition.reason == "ProgressDeadlineExceeded":
+        text = f"the rollout of {target.name} makes no progress{for_time(condition.last_transition_time, facts.now)}"
+        evidence = (condition_evidence(condition, ActionLink("history", target)),)
         yield Finding("stuck", text, "warn", evidence, ActionLink("history", target), (ActionLink("undo", target),))
 
 
@@ -111,9 +111,13 @@ def job_troubles(target: Target, job: Job, facts: Facts) -> Iterator[Finding]:
     yield from cannot_create(target, (), facts)
     failed = condition_of(job.status.conditions, "Failed")
     if failed is not None and failed.status == "True":
-        words = _JOB_ENDS.get(failed.reason, f"failed: {one_line(failed.message)}")
+        outcome = _JOB_ENDS.get(failed.reason, f"failed: {one_line(failed.message)}")
         yield Finding(
-            "job-failed", f"{target.name} {words}", "bad", (condition_evidence(failed),), ActionLink("describe", target)
+            "job-failed",
+            f"{target.name} {outcome}",
+            "bad",
+            (condition_evidence(failed),),
+            ActionLink("describe", target),
         )
     elif job.spec.suspend:
         yield Finding(
@@ -153,8 +157,8 @@ def numbers(workload: Workload | DaemonSetRow) -> tuple[int, int]:
 
 
 def _refusal(message: str) -> str:
-    found = _FORBIDDEN.search(message)
-    text = found[1] if found else message
+    match = _FORBIDDEN.search(message)
+    text = match[1] if match else message
     if quota := _QUOTA.search(text):
         return f"it would exceed the quota {quota[1]} ({one_line(quota[2])})"
     return one_line(text)

@@ -1,4 +1,4 @@
-"""The objects of a release, a Kustomization or an Application as a live table."""
+"""The objects that a Helm release, a Flux Kustomization or an Argo CD Application manages, as a live table."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _MANAGED = "app.kubernetes.io/managed-by=Helm"
 """Helm sets this label on all objects of releases (helm/helm, pkg/action/validate.go `setMetadataVisitor`)."""
 
 
-async def objects_listing(query: TableQuery, cluster: Cluster, kinds: Kinds, opened: Opened) -> MixedListing:
+async def objects_listing(query: TableQuery, cluster: Cluster, kinds: Kinds, open_cluster: Opened) -> MixedListing:
     """The table of the objects in the latest revision of a release.
 
     Raises:
@@ -31,10 +31,10 @@ async def objects_listing(query: TableQuery, cluster: Cluster, kinds: Kinds, ope
         raise Refusal("the objects of a release: open them from `:releases`")
     namespace, name = query.namespaces[0], query.fields.removeprefix(_NAME)
     release = await read_revision(cluster, namespace, name)
-    return await _listing(query, read_manifests(release.manifest, namespace), _MANAGED, kinds, opened)
+    return await _listing(query, read_manifests(release.manifest, namespace), _MANAGED, kinds, open_cluster)
 
 
-async def applied_listing(query: TableQuery, cluster: Cluster, kinds: Kinds, opened: Opened) -> MixedListing:
+async def applied_listing(query: TableQuery, cluster: Cluster, kinds: Kinds, open_cluster: Opened) -> MixedListing:
     """The table of the objects that a Kustomization or an Application has applied, by its own status.
 
     Raises:
@@ -44,30 +44,36 @@ async def applied_listing(query: TableQuery, cluster: Cluster, kinds: Kinds, ope
     if len(query.namespaces) != 1 or not name:
         raise Refusal("applied objects: open them from `:releases`, `:kustomizations` or `:applications`")
     kind, namespace = await kinds.find(kind_id), query.namespaces[0]
-    found = await read(cluster, Target(query.clusters[0], kind, name, namespace))
+    manifest = await read(cluster, Target(query.clusters[0], kind, name, namespace))
     labels = f"{kind.group}/name={name},{kind.group}/namespace={namespace}" if kind.kind == "Kustomization" else ""
-    return await _listing(query, applied_objects(found), labels, kinds, opened)
+    return await _listing(query, applied_objects(manifest), labels, kinds, open_cluster)
 
 
 async def _listing(
-    query: TableQuery, manifests: Iterable[Object], labels: str, kinds: Kinds, opened: Opened
+    query: TableQuery, manifests: Iterable[Object], labels: str, kinds: Kinds, open_cluster: Opened
 ) -> MixedListing:
     named = named_objects(manifests, await kinds.all())
     return MixedListing(
-        TableQuery(query.clusters, query.resource, query.namespaces, labels), RELEASE_OBJECTS, named, opened
+        TableQuery(query.clusters, query.resource, query.namespaces, labels), RELEASE_OBJECTS, named, open_cluster
     )
 
 
-def applied_objects(found: Object) -> list[Object]:
+def applied_objects(manifest: Object) -> list[Object]:
     """The objects in the status of a Kustomization or an Application, as manifests without contents.
 
     Flux writes NAMESPACE_NAME_GROUP_KIND (fluxcd/cli-utils, pkg/object/objmetadata.go `ParseObjMetadata`), and Argo CD
     separate fields (argoproj/argo-cd, pkg/apis/application/v1alpha1/types.go `ResourceStatus`).
     """
-    status = found.get("status") or {}
+    status = manifest.get("status") or {}
     objects = [
-        _reference(one.get("group", ""), one["version"], one["kind"], one.get("namespace", ""), one["name"])
-        for one in status.get("resources") or ()
+        _reference(
+            resource.get("group", ""),
+            resource["version"],
+            resource["kind"],
+            resource.get("namespace", ""),
+            resource["name"],
+        )
+        for resource in status.get("resources") or ()
     ]
     for entry in (status.get("inventory") or {}).get("entries") or ():
         namespace, _, rest = entry["id"].partition("_")
@@ -83,12 +89,12 @@ def _reference(group: str, version: str, kind: str, namespace: str, name: str) -
 
 def named_objects(manifests: Iterable[Object], kinds: Iterable[Kind]) -> Named:
     """The objects by kind; a kind that the cluster no longer has gets no verbs."""
-    known: Mapping[tuple[str, str], Kind] = {(kind.group, kind.kind): kind for kind in kinds}
-    found: dict[Kind, set[tuple[str, str]]] = {}
+    served: Mapping[tuple[str, str], Kind] = {(kind.group, kind.kind): kind for kind in kinds}
+    names_by_kind: dict[Kind, set[tuple[str, str]]] = {}
     for manifest in manifests:
         version, name = str(manifest["apiVersion"]), str(manifest["kind"])
         group = version.rpartition("/")[0]
-        kind = known.get((group, name)) or Kind(name, f"{name.lower()}s", version, verbs=frozenset())
+        kind = served.get((group, name)) or Kind(name, f"{name.lower()}s", version, verbs=frozenset())
         metadata = manifest["metadata"]
-        found.setdefault(kind, set()).add((metadata["namespace"] if kind.namespaced else "", metadata["name"]))
-    return found
+        names_by_kind.setdefault(kind, set()).add((metadata["namespace"] if kind.namespaced else "", metadata["name"]))
+    return names_by_kind

@@ -29,9 +29,9 @@ _READERS = 4
 class ReleaseListing(Listing):
     """Reads only the metadata of all revisions, and the beginning of each latest one for its chart."""
 
-    def __init__(self, query: TableQuery, opened: Opened) -> None:
+    def __init__(self, query: TableQuery, open_cluster: Opened) -> None:
         labels = ",".join(filter(None, (OWNED, query.labels)))
-        super().__init__(replace(query, labels=labels), RELEASE, opened)
+        super().__init__(replace(query, labels=labels), RELEASE, open_cluster)
         self.shape = SHAPE
         self._revisions: dict[str, dict[str, LiveRow]] = {}
         self._releases: dict[str, str] = {}
@@ -58,25 +58,25 @@ class ReleaseListing(Listing):
         """The columns are Helm's, not those of Secrets."""
 
     def _keep(self, source: Source, key: str, row: Any) -> None:
-        found = _release_row(source.kind, row.metadata)
-        if found is None:
+        release_row = _release_row(source.kind, row.metadata)
+        if release_row is None:
             return
-        release = f"{source.state.cluster}/{found.metadata.namespace}/{found.metadata.name}"
-        live = LiveRow(release, source.state.cluster, RELEASE, found, origin=source.origin)
+        release = f"{source.state.cluster}/{release_row.metadata.namespace}/{release_row.metadata.name}"
+        live = LiveRow(release, source.state.cluster, RELEASE, release_row, origin=source.origin)
         self._releases[key] = release
         self._revisions.setdefault(release, {})[key] = live
         shown = self.rows.get(release)
-        if shown is None or found.revision >= shown.row.revision:
+        if shown is None or release_row.revision >= shown.row.revision:
             self._show(live)
 
     def _remove(self, key: str) -> None:
         release = self._releases.pop(key, "")
-        others = self._revisions.get(release, {})
-        removed = others.pop(key, None)
+        revisions = self._revisions.get(release, {})
+        removed = revisions.pop(key, None)
         if removed is None or self.rows[release].row.revision != removed.row.revision:
             return
-        if others:
-            self._show(max(others.values(), key=lambda live: int(live.row.revision)))
+        if revisions:
+            self._show(max(revisions.values(), key=lambda live: int(live.row.revision)))
         else:
             del self._revisions[release]
             super()._remove(release)
@@ -120,8 +120,8 @@ def _release_row(stored: Kind, metadata: Metadata) -> ReleaseRow | None:
         return None
     seconds = labels.get("modifiedAt") or labels.get("createdAt") or ""
     updated = datetime.fromtimestamp(int(seconds), UTC) if seconds.isdecimal() else metadata.creation_timestamp
-    named = msgspec.structs.replace(metadata, name=name)
-    return ReleaseRow(named, int(version), labels.get("status", "unknown"), updated, stored)
+    renamed = msgspec.structs.replace(metadata, name=name)
+    return ReleaseRow(renamed, int(version), labels.get("status", "unknown"), updated, stored)
 
 
 def _with_head(row: ReleaseRow, head: Head) -> ReleaseRow:

@@ -28,12 +28,12 @@ _Loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 def read_manifests(text: str, namespace: str) -> list[Object]:
     """The objects in a text with several documents; those without a namespace get this one."""
-    found = (found for found in _documents(text) if isinstance(found, dict) and found.get("kind"))
-    return [_placed(one, namespace) for item in found for one in _items(item)]
+    documents = (parsed for parsed in _documents(text) if isinstance(parsed, dict) and parsed.get("kind"))
+    return [_with_namespace(manifest, namespace) for document in documents for manifest in _items(document)]
 
 
 def identity(manifest: Mapping[str, Any]) -> Identity:
-    """What tells an object from all others."""
+    """The unique key of an object."""
     metadata = manifest.get("metadata") or {}
     return (
         str(manifest.get("apiVersion")),
@@ -64,20 +64,20 @@ def notes_text(release: Release, *, reveal: bool) -> str:
 
 
 def manifest_text(text: str, *, reveal: bool, known: KnownSecrets = NO_SECRETS) -> str:
-    """The text as Helm keeps it; documents with secrets are written anew without them."""
+    """The text as Helm keeps it; documents with secrets are rewritten without them."""
     if reveal:
         return text
     return "\n---".join(_hidden_document(part, known) for part in _split(text))
 
 
 def hooks_text(hooks: Sequence[Hook], *, reveal: bool, known: KnownSecrets = NO_SECRETS) -> str:
-    """All hooks, each with its moments."""
+    """All hooks, each with its events."""
     texts = (manifest_text(hook.manifest, reveal=reveal, known=known).strip() for hook in hooks)
     return "---\n".join(f"# {', '.join(hook.events or ())}\n{text}\n" for hook, text in zip(hooks, texts, strict=True))
 
 
 def release_text(release: Release, other: Release, *, reveal: bool) -> str:
-    """The given values and the manifests; secrets that differ from those of the other revision are marked."""
+    """The user's values and the manifests; secrets that differ from those of the other revision are marked."""
     values = release.config or {}
     shown = values if reveal else hide_secrets(values, other.config or {})
     objects, before = (read_manifests(side.manifest, release.namespace) for side in (release, other))
@@ -90,45 +90,50 @@ def objects_text(
 ) -> str:
     """These objects as YAML; secrets that differ from those in the same one of the others are marked."""
     before = {identity(other): other for other in others}
-    shown = (one if reveal else hide_secrets(one, before.get(identity(one), one), known=known) for one in objects)
-    return "---\n".join(f"# {one['kind']} {one['metadata'].get('name')}\n{to_yaml(one)}" for one in shown)
+    shown = (
+        manifest if reveal else hide_secrets(manifest, before.get(identity(manifest), manifest), known=known)
+        for manifest in objects
+    )
+    return "---\n".join(
+        f"# {manifest['kind']} {manifest['metadata'].get('name')}\n{to_yaml(manifest)}" for manifest in shown
+    )
 
 
 def _all_values(release: Release) -> Any:
     return computed(release.chart.values or {}, release.config or {})
 
 
-def live_part(wanted: Any, live: Any, field: str = "") -> Any:
+def live_part(desired: Any, live: Any, field: str = "") -> Any:
     """The live values of the fields that a manifest sets.
 
     The server omits what is empty and writes quantities in its own way: both count as equal.
     """
-    if isinstance(wanted, dict) and isinstance(live, dict):
-        return {key: live_part(value, live.get(key), key) for key, value in wanted.items() if key in live or not value}
-    if isinstance(wanted, list) and isinstance(live, list):
-        return _live_items(wanted, live, field)
-    if live is None and not wanted:
-        return wanted
-    return wanted if wanted == live or _same_quantity(wanted, live) else live
+    if isinstance(desired, dict) and isinstance(live, dict):
+        return {key: live_part(value, live.get(key), key) for key, value in desired.items() if key in live or not value}
+    if isinstance(desired, list) and isinstance(live, list):
+        return _live_items(desired, live, field)
+    if live is None and not desired:
+        return desired
+    return desired if desired == live or _same_quantity(desired, live) else live
 
 
-def _live_items(wanted: list[Any], live: list[Any], field: str) -> list[Any]:
+def _live_items(desired: list[Any], live: list[Any], field: str) -> list[Any]:
     """The items of a list, paired by name where they have one; what only the cluster has is a difference."""
-    if not (are_named(wanted) and are_named(live)):
-        paired = [live_part(one, other) for one, other in zip(wanted, live, strict=False)]
-        return paired + live[len(wanted) :]
-    declared = {item["name"]: item for item in wanted}
+    if not (are_named(desired) and are_named(live)):
+        paired = [live_part(desired_item, live_item) for desired_item, live_item in zip(desired, live, strict=False)]
+        return paired + live[len(desired) :]
+    declared = {item["name"]: item for item in desired}
     items = [live_part(declared.get(item["name"], item), item) for item in live]
-    if is_reordered(field, wanted, live):
+    if is_reordered(field, desired, live):
         return items
     positions = {name: position for position, name in enumerate(declared)}
     return sorted(items, key=lambda item: positions.get(item["name"], len(positions)))
 
 
-def _same_quantity(wanted: Any, live: Any) -> bool:
+def _same_quantity(desired: Any, live: Any) -> bool:
     """Whether both are the same amount, such as 0.5 and "500m"."""
     try:
-        return parse_quantity(str(wanted)) == parse_quantity(str(live))
+        return parse_quantity(str(desired)) == parse_quantity(str(live))
     except ValueError:
         return False
 
@@ -172,6 +177,6 @@ def _items(manifest: Object) -> Sequence[Object]:
     return manifest.get("items") or () if manifest["kind"].endswith("List") and "items" in manifest else (manifest,)
 
 
-def _placed(manifest: Object, namespace: str) -> Object:
+def _with_namespace(manifest: Object, namespace: str) -> Object:
     metadata = manifest.get("metadata") or {}
     return manifest | {"metadata": {**metadata, "namespace": metadata.get("namespace") or namespace}}

@@ -32,24 +32,24 @@ async def find_revisions(cluster: Cluster, namespace: str, name: str) -> Sequenc
     Raises:
         Trouble: there are none.
     """
-    answers = await asyncio.gather(
+    results = await asyncio.gather(
         *(_stored(cluster, kind, namespace, name) for kind in STORES), return_exceptions=True
     )
-    found = [one for answer in answers if not isinstance(answer, BaseException) for one in answer]
-    if found:
-        return sorted(found, key=lambda one: -one.number)
+    revisions = [revision for result in results if not isinstance(result, BaseException) for revision in result]
+    if revisions:
+        return sorted(revisions, key=lambda revision: -revision.number)
     # Helm itself needs only one of the two kinds.
-    for answer in answers:
-        if isinstance(answer, BaseException) and (answer is answers[0] or not isinstance(answer, Forbidden)):
-            raise answer
+    for result in results:
+        if isinstance(result, BaseException) and (result is results[0] or not isinstance(result, Forbidden)):
+            raise result
     raise Trouble(f"release {namespace}/{name} no longer exists", where=cluster.name)
 
 
 async def read_history(cluster: Cluster, namespace: str, name: str) -> list[Revision]:
     """The history, newest first; of each revision only the beginning is read."""
-    found = await find_revisions(cluster, namespace, name)
-    heads = await asyncio.gather(*(read_head(cluster, one.store, one.path) for one in found))
-    return [revision_of(one.number, head) for one, head in zip(found, heads, strict=True)]
+    revisions = await find_revisions(cluster, namespace, name)
+    heads = await asyncio.gather(*(read_head(cluster, revision.store, revision.path) for revision in revisions))
+    return [revision_of(revision.number, head) for revision, head in zip(revisions, heads, strict=True)]
 
 
 async def read_revision(cluster: Cluster, namespace: str, name: str, number: int = 0) -> Release:
@@ -58,21 +58,23 @@ async def read_revision(cluster: Cluster, namespace: str, name: str, number: int
     Raises:
         Trouble: it does not exist.
     """
-    found = await find_revisions(cluster, namespace, name)
-    wanted = next((one for one in found if number in (0, one.number)), None)
-    release = await read_release(cluster, wanted.store, wanted.path) if wanted is not None else None
+    revisions = await find_revisions(cluster, namespace, name)
+    chosen = next((revision for revision in revisions if number in (0, revision.number)), None)
+    release = await read_release(cluster, chosen.store, chosen.path) if chosen is not None else None
     if release is None:
-        kept = ", ".join(str(one.number) for one in found)
-        raise Trouble(f"release {namespace}/{name} has no revision {number}; Helm has kept {kept}", where=cluster.name)
+        available = ", ".join(str(revision.number) for revision in revisions)
+        raise Trouble(
+            f"release {namespace}/{name} has no revision {number}; Helm has kept {available}", where=cluster.name
+        )
     return release
 
 
 async def _stored(cluster: Cluster, kind: Kind, namespace: str, name: str) -> list[StoredRevision]:
     collection = paths.collection(kind.version, kind.resource, namespace)
-    found = []
+    revisions = []
     async for rows, _ in cluster.pages(collection, TableRows(), f"{OWNED},name={name}"):
         for row in rows:
             labels, path = row.metadata.labels, f"{collection}/{row.metadata.name}"
             if (version := labels.get("version", "")).isdecimal():
-                found.append(StoredRevision(int(version), labels.get("status", "unknown"), kind, path))
-    return found
+                revisions.append(StoredRevision(int(version), labels.get("status", "unknown"), kind, path))
+    return revisions

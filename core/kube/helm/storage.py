@@ -67,7 +67,7 @@ class Chart(msgspec.Struct, frozen=True):
 
 
 class Hook(msgspec.Struct, frozen=True):
-    """An object that Helm creates at certain moments."""
+    """An object that Helm creates at certain points of a release's life cycle."""
 
     name: str = ""
     manifest: str = ""
@@ -122,12 +122,12 @@ async def read_release(cluster: Cluster, store: Kind, path: str) -> Release | No
 
 async def read_head(cluster: Cluster, store: Kind, path: str) -> Head:
     """Read only the beginning of a revision, because the rest may have a megabyte."""
-    body, wanted = bytearray(), _FIRST
+    body, next_attempt = bytearray(), _FIRST
     async with cluster.stream(path, (), silence=30.0) as response:
         async for chunk in response.content.iter_any():
             body += chunk
-            if len(body) >= wanted:
-                wanted = len(body) * 2
+            if len(body) >= next_attempt:
+                next_attempt = len(body) * 2
                 if (head := decode_head(bytes(body), store)) is not None:
                     return head
     release = decode_release(bytes(body), store)
@@ -140,10 +140,10 @@ def decode_release(body: bytes, store: Kind) -> Release:
     Raises:
         Trouble: it does not contain a release.
     """
-    data = _packed(body, store)
+    packed = _packed(body, store)
     try:
         # Helm did not compress the releases of its first versions (`decodeRelease`).
-        return decode(zlib.decompress(data, _GZIP) if data.startswith(b"\x1f\x8b\x08") else data, Release)
+        return decode(zlib.decompress(packed, _GZIP) if packed.startswith(b"\x1f\x8b\x08") else packed, Release)
     except zlib.error as error:
         raise Trouble(f"the release cannot be read: {error}") from None
 
@@ -164,11 +164,11 @@ def decode_head(body: bytes, store: Kind) -> Head | None:
 
 def _packed(body: bytes, store: Kind) -> bytes:
     """The compressed release, as far as it is there."""
-    found = _ENTRY.search(body)
-    data = found[1] if found is not None else b""
+    match = _ENTRY.search(body)
+    encoded = match[1] if match is not None else b""
     for _ in range(2 if store == SECRET else 1):
-        data = base64.b64decode(data[: len(data) // 4 * 4])
-    return data
+        encoded = base64.b64decode(encoded[: len(encoded) // 4 * 4])
+    return encoded
 
 
 def _value_after(text: str, key: str, start: int) -> tuple[Any, int]:

@@ -1,1 +1,4 @@
-"""The parts of incident reports, and the secrets that they must not contain."""
+"""Reads the sections of an incident report, and the secrets that it must not contain.
+
+The report is assembled and written above, in `core.operations`.
+"""

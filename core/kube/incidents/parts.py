@@ -1,4 +1,4 @@
-"""Reads the parts of an incident report; each is a list of lines."""
+"""Reads the sections of an incident report; each is a list of lines."""
 
 from __future__ import annotations
 
@@ -28,41 +28,43 @@ _LONGEST_LOG = 200_000
 async def read_pods(cluster: Cluster, namespace: str, labels: str = "", name: str = "") -> Sequence[PodRow]:
     """The pods that match, those that are not ready first."""
     fields = f"metadata.name={name}" if name else ""
-    found = await cluster.list(paths.pods(namespace), PodRow, labels=labels, fields=fields)
-    return sorted(found, key=lambda pod: (is_healthy(pod), pod.metadata.name))
+    pods = await cluster.list(paths.pods(namespace), PodRow, labels=labels, fields=fields)
+    return sorted(pods, key=lambda pod: (is_healthy(pod), pod.metadata.name))
 
 
 def is_healthy(pod: PodRow) -> bool:
     """Whether all containers of a pod are ready, or it has finished successfully, without restarts."""
-    words = pod_summary(pod)
-    return pod.status.phase == "Succeeded" or (words.ready == words.total > 0 and not _restarts(pod))
+    summary = pod_summary(pod)
+    return pod.status.phase == "Succeeded" or (summary.ready == summary.total > 0 and not _restarts(pod))
 
 
 def pod_lines(pods: Sequence[PodRow]) -> list[str]:
-    """The pods as a table, with the way in which their containers ended last."""
+    """The pods as a table, with the last termination of their containers."""
     rows = []
     for pod in pods:
-        words = pod_summary(pod)
-        ready = f"{words.ready}/{words.total}"
-        rows.append([pod.metadata.name, ready, words.status, str(_restarts(pod)), pod.spec.node_name, _endings(pod)])
+        summary = pod_summary(pod)
+        ready = f"{summary.ready}/{summary.total}"
+        rows.append(
+            [pod.metadata.name, ready, summary.status, str(_restarts(pod)), pod.spec.node_name, _terminations(pod)]
+        )
     return table(["Pod", "Ready", "Status", "Restarts", "Node", "Ended last"], rows) if rows else ["none"]
 
 
-async def events(cluster: Cluster, namespace: str, about: Sequence[Target]) -> list[str]:
+async def events(cluster: Cluster, namespace: str, targets: Sequence[Target]) -> list[str]:
     """The latest events about these objects, or about all."""
     path = paths.events(namespace) if namespace else paths.collection("v1", "events")
-    found = await cluster.list(path, EventRow)
+    rows = await cluster.list(path, EventRow)
     return event_lines(
-        [event for event in found if not about or any(map(event.involved_object.names, about))], datetime.now(UTC)
+        [event for event in rows if not targets or any(map(event.involved_object.names, targets))], datetime.now(UTC)
     )
 
 
 async def has_events(cluster: Cluster, target: Target) -> bool:
     """Whether the cluster still has events about an object; False if they may not be read."""
     path = paths.events(target.namespace) if target.namespace else paths.collection("v1", "events")
-    about = f"involvedObject.name={target.name},involvedObject.kind={target.kind.kind}"
+    fields = f"involvedObject.name={target.name},involvedObject.kind={target.kind.kind}"
     try:
-        return bool(await cluster.list(path, EventRow, fields=about))
+        return bool(await cluster.list(path, EventRow, fields=fields))
     except Forbidden:
         return False
 
@@ -71,12 +73,12 @@ async def log(cluster: Cluster, pod: PodRow, container: str, *, previous: bool) 
     """The last lines of a container's log, in full."""
     lines: list[str] = []
     size = 0
-    async for item in history(cluster, sources(pod, container, tail=LINES), previous=previous):
-        if isinstance(item, LogLost):
-            lines.append(f"the log cannot be read: {item.reason}")
-        elif isinstance(item, LogLine):
-            size += len(item.text)
-            lines.append(item.text)
+    async for entry in history(cluster, sources(pod, container, tail=LINES), previous=previous):
+        if isinstance(entry, LogLost):
+            lines.append(f"the log cannot be read: {entry.reason}")
+        elif isinstance(entry, LogLine):
+            size += len(entry.text)
+            lines.append(entry.text)
         if size > _LONGEST_LOG:
             lines.append("the log is cut here")
             break
@@ -87,7 +89,7 @@ def _restarts(pod: PodRow) -> int:
     return sum(status.restart_count for status in pod.status.container_statuses)
 
 
-def _endings(pod: PodRow) -> str:
+def _terminations(pod: PodRow) -> str:
     ended = [
         (status.name, end)
         for status in pod.status.container_statuses

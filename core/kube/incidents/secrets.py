@@ -21,7 +21,7 @@ class _Secret(msgspec.Struct, frozen=True):
 
 
 def public_words(namespace: str, pods: Sequence[PodRow]) -> set[str]:
-    """The words in the names and images of pods; a user or a database is often called like its application."""
+    """The words in the names and images of pods; a user or a database is often named after its application."""
     names = [namespace, *(pod.metadata.name for pod in pods)]
     names += [container.image for pod in pods for container in pod.spec.containers]
     return {namespace, *(word for name in names for word in _SEPARATORS.split(name))}

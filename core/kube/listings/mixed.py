@@ -1,4 +1,4 @@
-"""A live table of named objects of several kinds; those that the cluster lacks are rows, too."""
+"""A live table of named objects of several kinds, with rows for those that the cluster lacks."""
 
 from __future__ import annotations
 
@@ -25,21 +25,24 @@ _STATES = ("STATUS", "READY", "PHASE")
 class MixedListing(Listing):
     """Reads each kind with one watch for each namespace."""
 
-    def __init__(self, query: TableQuery, kind: Kind, wanted: Named, opened: Opened) -> None:
-        self._wanted = wanted
-        self._shapes = {one.id: typed.shape if (typed := typed_kind(one)) else server_shape(one, ()) for one in wanted}
-        super().__init__(query, kind, opened)
+    def __init__(self, query: TableQuery, kind: Kind, expected: Named, open_cluster: Opened) -> None:
+        self._expected = expected
+        self._shapes = {
+            member_kind.id: typed.shape if (typed := typed_kind(member_kind)) else server_shape(member_kind, ())
+            for member_kind in expected
+        }
+        super().__init__(query, kind, open_cluster)
         state = Column("STATUS", self._state, self._state_key)
         self.shape = TableShape(kind, (NAME, _KIND, NAMESPACE, state, AGE), self._health)
         for ref in query.clusters:
-            for one in wanted:
-                if not one.verbs:
-                    self._show_missing(ref, one, "")
+            for member_kind in expected:
+                if not member_kind.verbs:
+                    self._show_missing(ref, member_kind, "")
 
     def _open_sources(self) -> list[Source]:
         places = [
             (kind, name)
-            for kind, names in self._wanted.items()
+            for kind, names in self._expected.items()
             if kind.verbs
             for name in sorted({namespace for namespace, _ in names})
         ]
@@ -56,7 +59,7 @@ class MixedListing(Listing):
 
     def _keep(self, source: Source, key: str, row: Any) -> None:
         name = (row.metadata.namespace, row.metadata.name)
-        if name in self._wanted[source.kind]:
+        if name in self._expected[source.kind]:
             super()._remove(_missing_key(source.state.cluster, source.kind, name))
             super()._keep(source, key, row)
 
@@ -67,21 +70,23 @@ class MixedListing(Listing):
             self._show_missing(live.cluster, live.kind, live.namespace)
 
     def _show_missing(self, ref: ClusterRef, kind: Kind, namespace: str) -> None:
-        """Add rows for the wanted objects of a kind that the cluster does not have."""
-        there = {(live.namespace, live.name) for live in self.rows.values() if (live.cluster, live.kind) == (ref, kind)}
-        for name in self._wanted[kind]:
-            if name not in there and namespace in ("", name[0]):
+        """Add rows for the expected objects of a kind that the cluster does not have."""
+        present = {
+            (live.namespace, live.name) for live in self.rows.values() if (live.cluster, live.kind) == (ref, kind)
+        }
+        for name in self._expected[kind]:
+            if name not in present and namespace in ("", name[0]):
                 key = _missing_key(ref, kind, name)
                 row = AnyRow(Metadata(name=name[1], namespace=name[0]))
                 self.rows[key] = self._pending[key] = LiveRow(key, ref, kind, row)
 
     def _state(self, live: LiveRow, now: float) -> str:
-        """The text of the first column of its own table that says how it is."""
+        """The text of the first status column in the table of its kind."""
         if isinstance(live.row, AnyRow):
             return MISSING
         columns = {column.title: column for column in self._shapes[live.kind.id].columns}
-        found = next((columns[title] for title in _STATES if title in columns), None)
-        return found.text(live, now) if found is not None else ""
+        status_column = next((columns[title] for title in _STATES if title in columns), None)
+        return status_column.text(live, now) if status_column is not None else ""
 
     def _state_key(self, live: LiveRow) -> SortKey:
         return (self._state(live, 0),)

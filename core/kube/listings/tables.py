@@ -25,7 +25,7 @@ Opened = Callable[[ClusterRef], Awaitable[Cluster]]
 """Returns the API of a cluster; a different object than before if its connection settings have changed."""
 
 Witness = Callable[[ClusterRef, Kind, Any, Any], None]
-"""Gets each object that changes as it was and as it is, None if it was deleted; must be quick."""
+"""Receives the old and the new version of each changed object, None if it was deleted; must be quick."""
 
 KindOf = Callable[[ClusterRef], Awaitable[Kind]]
 """Returns the kind as a cluster serves it, perhaps in another version than others; `Refusal` if it does not."""
@@ -59,7 +59,7 @@ class Listing:
         self,
         query: TableQuery,
         kind: Kind,
-        opened: Opened,
+        open_cluster: Opened,
         witness: Witness | None = None,
         *,
         kind_of: KindOf | None = None,
@@ -67,8 +67,8 @@ class Listing:
         self.query = query
         self.kind = kind
         self.rows: dict[str, LiveRow] = {}
-        self._opened = opened
-        self._witness = witness
+        self._opened = open_cluster
+        self._observer = witness
         self._kind_of = kind_of
         typed = typed_kind(kind)
         self.shape: TableShape = typed.shape if typed else server_shape(kind, ())
@@ -112,7 +112,7 @@ class Listing:
         return self.query.namespaces if self.kind.namespaced and self.query.namespaces else ("",)
 
     def _open_sources(self) -> list[Source]:
-        """What is read for the rows."""
+        """The sources of the rows."""
         return [self._source(self.kind, ref, name) for ref in self.query.clusters for name in self._namespaces()]
 
     def _source(self, kind: Kind, ref: ClusterRef, namespace: str) -> Source:
@@ -123,8 +123,8 @@ class Listing:
     def _batch(self) -> TableChanged:
         pending, self._pending = self._pending, {}
         rows = tuple(row for row in pending.values() if row is not None)
-        gone = tuple(key for key, row in pending.items() if row is None)
-        batch = TableChanged(rows, gone, self._reshaped, self._sources_changed)
+        removed_keys = tuple(key for key, row in pending.items() if row is None)
+        batch = TableChanged(rows, removed_keys, self._reshaped, self._sources_changed)
         self._reshaped = self._sources_changed = False
         self._changed.clear()
         return batch
@@ -136,7 +136,7 @@ class Listing:
                 self._adopt_origin(source, cluster)
                 served = await self._adopt_kind(source)
             except Trouble as error:
-                self._lose(source, str(error), _RETRY_SECONDS)
+                self._mark_lost(source, str(error), _RETRY_SECONDS)
                 await self._pause(_RETRY_SECONDS)
                 continue
             if not served:
@@ -145,14 +145,18 @@ class Listing:
             source.unseen = set(source.keys)
             async with aclosing(self._deltas(cluster, source)) as deltas:
                 async for delta in deltas:
-                    if isinstance(delta, Lost) and delta.forbidden and await self._narrow(source, cluster):
+                    if (
+                        isinstance(delta, Lost)
+                        and delta.forbidden
+                        and await self._restrict_to_namespace(source, cluster)
+                    ):
                         break
                     self._apply(source, delta)
                     if isinstance(delta, Lost) and await self._has_new_connection(source, cluster):
                         break
 
     def _adopt_origin(self, source: Source, cluster: Cluster) -> None:
-        """Start anew if a context leads to another cluster now; the rows of the former one were not deleted there."""
+        """Start over if the context now points to another cluster; the previous one's rows were not deleted there."""
         if source.origin not in ("", cluster.origin):
             for key in source.keys:
                 self._remove(key)
@@ -178,11 +182,11 @@ class Listing:
         return True
 
     def _deltas(self, cluster: Cluster, source: Source) -> AsyncGenerator[Delta[Any], None]:
-        tell = watch_rows if "watch" in source.kind.verbs else poll_rows
+        follow = watch_rows if "watch" in source.kind.verbs else poll_rows
         labels, fields = self.query.labels, self.query.fields
-        return tell(cluster, source.path, source.form, labels=labels, fields=fields, retry_now=self._retry_now)
+        return follow(cluster, source.path, source.form, labels=labels, fields=fields, retry_now=self._retry_now)
 
-    async def _narrow(self, source: Source, cluster: Cluster) -> bool:
+    async def _restrict_to_namespace(self, source: Source, cluster: Cluster) -> bool:
         """Read only the user's own namespace from now on, if the user may not read all of them."""
         if source.state.namespace or source.state.synced:
             return False
@@ -208,7 +212,7 @@ class Listing:
         elif isinstance(delta, Deleted):
             self._drop(source, self._key(source, delta.row))
         elif isinstance(delta, Lost):
-            self._lose(source, delta.reason, delta.retry)
+            self._mark_lost(source, delta.reason, delta.retry)
         else:
             self._synced(source)
         self._changed.set()
@@ -217,22 +221,22 @@ class Listing:
         key = self._key(source, row)
         source.keys.add(key)
         source.unseen.discard(key)
-        if self._witness is not None and (known := self.rows.get(key)) is not None:
-            self._witness(source.state.cluster, source.kind, known.row, row)
+        if self._observer is not None and (previous := self.rows.get(key)) is not None:
+            self._observer(source.state.cluster, source.kind, previous.row, row)
         self._keep(source, key, row)
 
     def _drop(self, source: Source, key: str) -> None:
         source.keys.discard(key)
         # With a selector, the object may only have ceased to match.
-        whole = not (self.query.labels or self.query.fields)
-        if self._witness is not None and whole and (known := self.rows.get(key)) is not None:
-            self._witness(source.state.cluster, source.kind, known.row, None)
+        unfiltered = not (self.query.labels or self.query.fields)
+        if self._observer is not None and unfiltered and (previous := self.rows.get(key)) is not None:
+            self._observer(source.state.cluster, source.kind, previous.row, None)
         self._remove(key)
 
     def _keep(self, source: Source, key: str, row: Any) -> None:
         """Show a new or changed object."""
-        known = self.rows.get(key)
-        if known is None or known.row.metadata.resource_version != row.metadata.resource_version:
+        previous = self.rows.get(key)
+        if previous is None or previous.row.metadata.resource_version != row.metadata.resource_version:
             self.rows[key] = self._pending[key] = LiveRow(
                 key, source.state.cluster, source.kind, row, origin=source.origin
             )
@@ -255,11 +259,11 @@ class Listing:
     def _reshape(self, form: TableRows) -> None:
         """Show the columns of all clusters, which may serve different versions."""
         forms = [form, *(source.form for source in self._sources if isinstance(source.form, TableRows))]
-        shape = server_shape(self.kind, merged_columns([one.columns for one in forms]))
+        shape = server_shape(self.kind, merged_columns([table.columns for table in forms]))
         if [column.title for column in shape.columns] != [column.title for column in self.shape.columns]:
             self.shape, self._reshaped = shape, True
 
-    def _lose(self, source: Source, reason: str, pause: float) -> None:
+    def _mark_lost(self, source: Source, reason: str, pause: float) -> None:
         now = time.time()
         since = source.state.since or now
         source.state = replace(source.state, since=since, trouble=reason, retry=now + pause)

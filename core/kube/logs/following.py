@@ -54,15 +54,15 @@ async def follow(
     """
     if labels and pod:
         raise ValueError("follow either a pod or a selector")
-    following = _Following(cluster, namespace, pod, _Options(container, since, tail, name), outages or Outages())
-    task = asyncio.create_task(following.guarded(partial(following.watch, labels)))
+    follower = _Follower(cluster, namespace, pod, _Options(container, since, tail, name), outages or Outages())
+    task = asyncio.create_task(follower.guarded(partial(follower.watch, labels)))
     try:
-        while (batch := await following.queue.get()) is not None:
+        while (batch := await follower.queue.get()) is not None:
             if isinstance(batch, Exception):
                 raise batch
             yield batch
     finally:
-        tasks = [task, *following.tasks]
+        tasks = [task, *follower.tasks]
         for task in tasks:
             task.cancel()
         await asyncio.gather(*tasks, return_exceptions=True)
@@ -81,7 +81,7 @@ class _Options:
         return sources(pod, self.container, since=self.since, tail=self.tail)
 
 
-class _Following:
+class _Follower:
     """The followed pods, with a task for each container."""
 
     def __init__(self, cluster: Cluster, namespace: str, pod: str, options: _Options, outages: Outages) -> None:
@@ -107,15 +107,15 @@ class _Following:
     async def watch(self, labels: str) -> None:
         """Watch the pods, and start to read the containers of new ones."""
         fields = f"metadata.name={self._pod}" if self._pod else ""
-        first, began = True, now()
+        first, attempted_at = True, now()
         path = paths.pods(self._namespace or None)
         async for delta in watch(self._cluster, path, PodRow, labels=labels, fields=fields):
             if isinstance(delta, Lost):
                 reason = delta.reason.removeprefix(f"{self._cluster.name}: ")
-                await self._send(self._outages.api_lost(reason, began))
-                began = now() + delta.retry
+                await self._send(self._outages.api_lost(reason, attempted_at))
+                attempted_at = now() + delta.retry
                 continue
-            began = now()
+            attempted_at = now()
             if isinstance(delta, Synced):
                 await self._send(self._outages.back())
                 await self._synced(first)
@@ -123,7 +123,7 @@ class _Following:
                 continue
             if self._options.name not in delta.row.metadata.name:
                 continue
-            await self._update_pod(delta.row, gone=isinstance(delta, Deleted))
+            await self._update_pod(delta.row, deleted=isinstance(delta, Deleted))
             if not first and (pod := self._pods.get(delta.row.metadata.uid)) is not None:
                 await self._start_new(pod)
 
@@ -140,31 +140,31 @@ class _Following:
     async def _check_namespace(self) -> None:
         """Report a wrong namespace, in which the API server finds no pods instead of an error."""
         try:
-            found = await self._cluster.get(paths.item("v1", "namespaces", None, self._namespace))
+            namespace = await self._cluster.get(paths.item("v1", "namespaces", None, self._namespace))
         except Trouble:
             # Some users may not read the object itself, and the watch reports a lost connection.
             return
-        if found is None:
+        if namespace is None:
             raise Trouble(f"namespace {self._namespace} does not exist", where=self._cluster.name)
 
     async def _send_history(self) -> None:
         pods = list(self._pods.values())
-        found = [source for pod in pods for source in self._options.sources(pod)]
-        if self._pod and not found:
+        log_sources = [source for pod in pods for source in self._options.sources(pod)]
+        if self._pod and not log_sources:
             raise Trouble(f"pod {self._pod} has no container {self._options.container}", where=self._cluster.name)
-        for source in found:
+        for source in log_sources:
             run = run_of(source.pod, source.container)
             source.run = run.id if run else ""
         batch: list[LogItem] = []
-        async for item in history(self._cluster, found, outages=self._outages):
-            batch.append(item)
+        async for entry in history(self._cluster, log_sources, outages=self._outages):
+            batch.append(entry)
             if len(batch) == _BATCH:
                 await self.queue.put(batch)
                 batch = []
         if batch:
             await self.queue.put(batch)
         await self.queue.put(())
-        await self._start(found)
+        await self._start(log_sources)
 
     async def _start_new(self, pod: PodRow) -> None:
         """Read a new pod, or a debug container that was added to a known one, from its first line."""
@@ -173,19 +173,21 @@ class _Following:
             [source for source in sources(pod, self._options.container) if source.container not in started]
         )
 
-    async def _start(self, found: Sequence[Source]) -> None:
-        for source in found:
+    async def _start(self, log_sources: Sequence[Source]) -> None:
+        for source in log_sources:
             self._started.setdefault(source.pod.metadata.uid, set()).add(source.container)
         if not self._pod:
-            # The streams are limited, and a finished init container has nothing more to say.
-            found = [source for source in found if not (source.run and has_finished(source.pod, source.container))]
-        room = max(0, MOST_STREAMS - len(self.tasks))
-        if rest := found[room:]:
-            others = f"this and {len(rest) - 1} other containers are" if rest[1:] else "this container is"
-            reason = f"{others} not read: the limit is {MOST_STREAMS} containers"
+            # The streams are limited, and a finished init container has no further output.
+            log_sources = [
+                source for source in log_sources if not (source.run and has_finished(source.pod, source.container))
+            ]
+        free = max(0, MOST_STREAMS - len(self.tasks))
+        if rest := log_sources[free:]:
+            affected = f"this and {len(rest) - 1} other containers are" if rest[1:] else "this container is"
+            reason = f"{affected} not read: the limit is {MOST_STREAMS} containers"
             await self._send([LogLost(rest[0].name, rest[0].container, reason, rest[0].namespace)])
-        self._streams.update(source.pod.metadata.uid for source in found[:room])
-        for source in found[:room]:
+        self._streams.update(source.pod.metadata.uid for source in log_sources[:free])
+        for source in log_sources[:free]:
             task = asyncio.create_task(self.guarded(partial(self._follow, source)))
             self.tasks.add(task)
             task.add_done_callback(self._ended)
@@ -195,12 +197,12 @@ class _Following:
         if self._pod and not self.tasks and not task.cancelled():
             self.tasks.add(asyncio.create_task(self.queue.put(None)))
 
-    async def _update_pod(self, row: PodRow, *, gone: bool) -> None:
+    async def _update_pod(self, row: PodRow, *, deleted: bool) -> None:
         async with self._changed:
-            if gone:
+            if deleted:
                 self._pods.pop(row.metadata.uid, None)
                 self._started.pop(row.metadata.uid, None)
-            elif not _older(row, self._pods.get(row.metadata.uid)):
+            elif not _is_older(row, self._pods.get(row.metadata.uid)):
                 self._pods[row.metadata.uid] = row
             self._changed.notify_all()
 
@@ -213,25 +215,25 @@ class _Following:
             # The next read fails with the same error, and reports it.
             return
         if row is None or row.metadata.uid != source.pod.metadata.uid:
-            await self._update_pod(source.pod, gone=True)
+            await self._update_pod(source.pod, deleted=True)
         else:
-            await self._update_pod(row, gone=False)
+            await self._update_pod(row, deleted=False)
 
     async def _follow(self, source: Source) -> None:
         """Read every run of a container, until its pod is deleted or finished."""
         pauses = Backoff(_FIRST_PAUSE, _LONGEST_PAUSE, 2)
-        while (run := await self._readable(source)) is not None:
-            place = source.cursor.since
-            whole = await self._switch_run(source, run) and await self._read(source, follow=run.running)
-            source.ended = whole and not run.running
-            if source.cursor.since != place:
+        while (run := await self._next_run(source)) is not None:
+            position = source.cursor.since
+            complete = await self._switch_run(source, run) and await self._read(source, follow=run.running)
+            source.ended = complete and not run.running
+            if source.cursor.since != position:
                 pauses.restart()
             if not source.ended:
                 await self._wait_for_change(source, run, pauses.take())
                 await self._refresh_pod(source)
-        await self._leave(source.pod)
+        await self._finish_stream(source.pod)
 
-    async def _leave(self, pod: PodRow) -> None:
+    async def _finish_stream(self, pod: PodRow) -> None:
         """Report a deleted pod when the last of its logs has ended."""
         uid = pod.metadata.uid
         self._streams[uid] -= 1
@@ -240,7 +242,7 @@ class _Following:
             if uid not in self._pods:
                 await self._send([LogDeleted(pod.metadata.name, namespace=pod.metadata.namespace)])
 
-    async def _readable(self, source: Source) -> Run | None:
+    async def _next_run(self, source: Source) -> Run | None:
         """Wait for the run to read next; None if there will be no further run."""
         async with self._changed:
             while (pod := self._pods.get(source.pod.metadata.uid)) is not None:
@@ -308,9 +310,9 @@ class _Following:
                 return
 
 
-def _older(row: PodRow, known: PodRow | None) -> bool:
+def _is_older(row: PodRow, current: PodRow | None) -> bool:
     """Whether the watch reports an older state than the last read of the pod."""
-    versions = [state.metadata.resource_version for state in (row, known) if state is not None]
+    versions = [state.metadata.resource_version for state in (row, current) if state is not None]
     return (
         len(versions) == 2 and all(version.isdecimal() for version in versions) and int(versions[0]) < int(versions[1])
     )

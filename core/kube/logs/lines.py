@@ -92,11 +92,11 @@ def parse_stamp(text: str) -> int:
         fraction = text[20:-1]
         if len(fraction) <= 9 and fraction.isdecimal():
             return _seconds(text[:19], "Z") * _BILLION + int(fraction) * _SCALE[len(fraction)]
-    found = _STAMP.match(text)
-    if found is None:
+    match = _STAMP.match(text)
+    if match is None:
         raise ValueError(f"{text!r} is not a valid time")
-    fraction = (found[2] or "")[:9]
-    return _seconds(found[1], found[3]) * _BILLION + int(fraction or "0") * _SCALE[len(fraction)]
+    fraction = (match[2] or "")[:9]
+    return _seconds(match[1], match[3]) * _BILLION + int(fraction or "0") * _SCALE[len(fraction)]
 
 
 @lru_cache(maxsize=64)
@@ -118,7 +118,7 @@ class Cursor:
         self._first: int | None = None
         self._newest: int | None = None
         self._recent: dict[int, Counter[int]] = {}
-        self._again: Counter[int] = Counter()
+        self._expected_again: Counter[int] = Counter()
         self._resumed = False
 
     @property
@@ -135,9 +135,9 @@ class Cursor:
     def resume(self) -> None:
         """Expect the lines from `since` on again."""
         self._resumed = True
-        self._again = Counter()
+        self._expected_again = Counter()
         for counts in self._recent.values():
-            self._again.update(counts)
+            self._expected_again.update(counts)
 
     def take(self, raw: str) -> tuple[int, str] | None:
         """Split a line from the API into time and text; None if it was already read."""
@@ -155,15 +155,15 @@ class Cursor:
     def _is_known(self, time: int, key: int) -> bool:
         if self._first is None:
             self._first = time
-        if self._again[key]:
-            self._again[key] -= 1
+        if self._expected_again[key]:
+            self._expected_again[key] -= 1
             return True
         return self._tail and self._resumed and time < self._first
 
     def _remember(self, second: int, key: int) -> None:
         if self._newest is None or second > self._newest:
             self._newest = second
-            for old in [known for known in self._recent if known < second - _WINDOW_SECONDS]:
+            for old in [recent for recent in self._recent if recent < second - _WINDOW_SECONDS]:
                 del self._recent[old]
         if second >= self._newest - _WINDOW_SECONDS:
             self._recent.setdefault(second, Counter())[key] += 1
@@ -183,12 +183,12 @@ class Splitter:
 
     def feed(self, chunk: bytes) -> list[str]:
         """Add data, and return the complete lines."""
-        first, *others = chunk.split(b"\n")
+        first, *rest = chunk.split(b"\n")
         self._add(first)
         lines: list[str] = []
-        if others:
-            lines = [*self.end(empty=True), *(line.decode(errors="replace") for line in others[:-1])]
-            self._add(others[-1])
+        if rest:
+            lines = [*self.end(empty=True), *(line.decode(errors="replace") for line in rest[:-1])]
+            self._add(rest[-1])
         return [*lines, *self.end()] if self._size > _LONGEST_LINE else lines
 
     def end(self, *, empty: bool = False) -> list[str]:

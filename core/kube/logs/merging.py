@@ -24,11 +24,11 @@ FLUSH_SECONDS = 0.05
 """How long new lines are collected before they are sorted by time and returned."""
 
 _BATCH = 1000
-_PATIENCE = 3.0
+_SLOW_CLUSTER_SECONDS = 3.0
 """How long the merge of existing lines waits for a slow cluster; its lines follow later."""
 
 # The number of network reads buffered for each group before a slow reader pauses the server.
-_WAITING = 8
+_BUFFERED_READS = 8
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,7 +61,7 @@ class LogOptions:
     tail: int | None = None
 
 
-async def follow_groups(groups: Sequence[Group], wanted: LogOptions) -> AsyncGenerator[Sequence[LogRecord], None]:
+async def follow_groups(groups: Sequence[Group], options: LogOptions) -> AsyncGenerator[Sequence[LogRecord], None]:
     """Follow the logs of the groups: existing lines in order of time, then new lines in batches sorted by time.
 
     Ends when all groups have ended. Memory usage is limited: a slow reader pauses the servers.
@@ -70,7 +70,7 @@ async def follow_groups(groups: Sequence[Group], wanted: LogOptions) -> AsyncGen
         Trouble: a single group cannot be read; with several groups, this is reported as a record instead.
     """
     outages = {group.ref: Outages() for group in groups}
-    streams = [_Stream(group, wanted, outages[group.ref]) for group in groups]
+    streams = [_Stream(group, options, outages[group.ref]) for group in groups]
     for stream in streams:
         stream.begin()
     try:
@@ -83,20 +83,20 @@ async def follow_groups(groups: Sequence[Group], wanted: LogOptions) -> AsyncGen
 
 
 async def read_groups(
-    groups: Sequence[Group], wanted: LogOptions, *, previous: bool = False
+    groups: Sequence[Group], options: LogOptions, *, previous: bool = False
 ) -> AsyncGenerator[Sequence[LogRecord], None]:
     """The existing lines, sorted by time; `previous` selects the run before the last restart."""
-    streams = [_read(group, wanted, previous) for group in groups]
-    found = [[record async for record in stream] for stream in streams]
-    ordered = list(heapq.merge(*found, key=_sort_key))
+    streams = [_read(group, options, previous) for group in groups]
+    record_lists = [[record async for record in stream] for stream in streams]
+    ordered = list(heapq.merge(*record_lists, key=_sort_key))
     for start in range(0, len(ordered), _BATCH):
         yield ordered[start : start + _BATCH]
 
 
 async def container_names(groups: Sequence[Group]) -> list[str]:
     """The names of all containers with logs, in the order in which they start, each once."""
-    found = await asyncio.gather(*(group.pods() for group in groups))
-    return list(dict.fromkeys(name for rows in found for row in rows for name in log_containers(row)))
+    pod_lists = await asyncio.gather(*(group.pods() for group in groups))
+    return list(dict.fromkeys(name for rows in pod_lists for row in rows for name in log_containers(row)))
 
 
 def _sort_key(record: LogRecord) -> int:
@@ -107,12 +107,12 @@ def _sort_key(record: LogRecord) -> int:
 class _Stream:
     """Reads the log of one group, and buffers the batches that were not returned yet."""
 
-    def __init__(self, group: Group, wanted: LogOptions, outages: Outages) -> None:
+    def __init__(self, group: Group, options: LogOptions, outages: Outages) -> None:
         self.group = group
-        self.waiting: asyncio.Queue[Sequence[LogRecord] | Trouble | None] = asyncio.Queue(_WAITING)
-        self.news: asyncio.Event = asyncio.Event()
+        self.waiting: asyncio.Queue[Sequence[LogRecord] | Trouble | None] = asyncio.Queue(_BUFFERED_READS)
+        self.has_data: asyncio.Event = asyncio.Event()
         self.ended = False
-        self._wanted = wanted
+        self._options = options
         self._outages = outages
         self._records = Records(group.ref)
         self._task: asyncio.Task[None] | None = None
@@ -131,24 +131,24 @@ class _Stream:
         Raises:
             Trouble: the group cannot be read.
         """
-        found = await self.waiting.get()
-        if isinstance(found, Trouble):
+        batch = await self.waiting.get()
+        if isinstance(batch, Trouble):
             self.ended = True
-            raise found
-        self.ended = found is None
-        return found
+            raise batch
+        self.ended = batch is None
+        return batch
 
     async def _pump(self) -> None:
-        group, wanted = self.group, self._wanted
+        group, options = self.group, self._options
         lines = follow(
             group.cluster,
             group.namespace,
             labels=group.labels,
             pod=group.pod,
             name=group.name,
-            container=wanted.container,
-            since=wanted.since,
-            tail=wanted.tail,
+            container=options.container,
+            since=options.since,
+            tail=options.tail,
             outages=self._outages,
         )
         last: Trouble | None = None
@@ -156,11 +156,11 @@ class _Stream:
             async with aclosing(lines) as batches:
                 async for batch in batches:
                     await self.waiting.put([self._records.of(item) for item in batch])
-                    self.news.set()
+                    self.has_data.set()
         except Trouble as trouble:
             last = trouble
         await self.waiting.put(last)
-        self.news.set()
+        self.has_data.set()
 
 
 @dataclass(slots=True)
@@ -197,8 +197,8 @@ async def _history(streams: Sequence[_Stream]) -> AsyncGenerator[Sequence[LogRec
         record = next(rest[number], None)
         if record is None:
             try:
-                async with asyncio.timeout(_PATIENCE):
-                    batch = await _next_batch(streams[number], alone=len(streams) == 1)
+                async with asyncio.timeout(_SLOW_CLUSTER_SECONDS):
+                    batch = await _next_batch(streams[number], is_only_stream=len(streams) == 1)
             except TimeoutError:
                 return
             rest[number] = iter(batch or ())
@@ -221,28 +221,28 @@ async def _history(streams: Sequence[_Stream]) -> AsyncGenerator[Sequence[LogRec
 
 async def _new_lines(streams: Sequence[_Stream]) -> AsyncGenerator[Sequence[LogRecord], None]:
     """Return new lines in batches, until every stream has ended."""
-    news = asyncio.Event()
+    has_data = asyncio.Event()
     for stream in streams:
-        stream.news = news
-    news.set()
+        stream.has_data = has_data
+    has_data.set()
     while not all(stream.ended for stream in streams):
-        await news.wait()
+        await has_data.wait()
         await asyncio.sleep(FLUSH_SECONDS)
-        news.clear()
-        ready = [await _buffered_records(stream, alone=len(streams) == 1) for stream in streams]
+        has_data.clear()
+        ready = [await _buffered_records(stream, is_only_stream=len(streams) == 1) for stream in streams]
         if any(ready):
             yield sort_records(ready)
-    news.set()
+    has_data.set()
 
 
-async def _buffered_records(stream: _Stream, *, alone: bool) -> Sequence[LogRecord]:
+async def _buffered_records(stream: _Stream, *, is_only_stream: bool) -> Sequence[LogRecord]:
     """The buffered records of a stream."""
-    found: list[LogRecord] = []
-    for _ in range(_WAITING):
+    records: list[LogRecord] = []
+    for _ in range(_BUFFERED_READS):
         if stream.ended or stream.waiting.empty():
             break
-        found += await _next_batch(stream, alone=alone) or ()
-    return found
+        records += await _next_batch(stream, is_only_stream=is_only_stream) or ()
+    return records
 
 
 def sort_records(streams: Sequence[Sequence[LogRecord]]) -> list[LogRecord]:
@@ -261,23 +261,25 @@ def _with_sort_keys(records: Sequence[LogRecord]) -> Iterator[tuple[int, LogReco
         yield max(record.time, floor), record
 
 
-async def _next_batch(stream: _Stream, *, alone: bool) -> Sequence[LogRecord] | None:
+async def _next_batch(stream: _Stream, *, is_only_stream: bool) -> Sequence[LogRecord] | None:
     if stream.ended:
         return None
     try:
         return await stream.take()
     except Trouble as trouble:
-        if alone:
+        if is_only_stream:
             raise
         group = stream.group
         source = LogSource(group.ref, group.namespace, group.pod or group.labels, "")
         return [lost_record(source, str(trouble))]
 
 
-async def _read(group: Group, wanted: LogOptions, previous: bool) -> AsyncGenerator[LogRecord, None]:
+async def _read(group: Group, options: LogOptions, previous: bool) -> AsyncGenerator[LogRecord, None]:
     rows = await group.pods()
-    found = [source for row in rows for source in sources(row, wanted.container, since=wanted.since, tail=wanted.tail)]
+    log_sources = [
+        source for row in rows for source in sources(row, options.container, since=options.since, tail=options.tail)
+    ]
     records = Records(group.ref)
-    async with aclosing(history(group.cluster, found, previous=previous)) as items:
+    async with aclosing(history(group.cluster, log_sources, previous=previous)) as items:
         async for item in items:
             yield records.of(item)

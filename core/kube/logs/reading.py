@@ -70,9 +70,9 @@ def run_of(pod: PodRow, container: str) -> Run | None:
     last, count = status.last_state.terminated, status.restart_count
     before = last.container_id if last else ""
     now = status.state.running or status.state.terminated
-    if now is not None and (current := _current(status)):
+    if now is not None and (current := _current_container_id(status)):
         started = int(now.started_at.timestamp()) * _BILLION if now.started_at else 0
-        return Run(current, status.state.running is not None, before, count, _ending(last), started)
+        return Run(current, status.state.running is not None, before, count, _termination_text(last), started)
     return Run(before, False, "", count) if before else None
 
 
@@ -83,13 +83,13 @@ def log_containers(pod: PodRow) -> list[str]:
     (kubernetes/kubectl/pkg/polymorphichelpers/logsforobject.go).
     """
     spec = pod.spec
-    return [found.name for found in (*spec.init_containers, *spec.containers, *spec.ephemeral_containers)]
+    return [container.name for container in (*spec.init_containers, *spec.containers, *spec.ephemeral_containers)]
 
 
 def sources(pod: PodRow, container: str = "", *, since: int | None = None, tail: int | None = None) -> list[Source]:
     """The logs of all containers of a pod, or of the one with this name."""
-    wanted = [name for name in log_containers(pod) if container in ("", name)]
-    return [Source(pod, name, Cursor(since, tail=tail is not None), tail) for name in wanted]
+    names = [name for name in log_containers(pod) if container in ("", name)]
+    return [Source(pod, name, Cursor(since, tail=tail is not None), tail) for name in names]
 
 
 def has_finished(pod: PodRow, container: str) -> bool:
@@ -98,14 +98,14 @@ def has_finished(pod: PodRow, container: str) -> bool:
     ended = status.state.terminated if status is not None else None
     if ended is None:
         return False
-    if any(found.name == container for found in pod.spec.ephemeral_containers):
+    if any(spec.name == container for spec in pod.spec.ephemeral_containers):
         return True
-    initial = any(found.name == container and found.restart_policy != "Always" for found in pod.spec.init_containers)
+    initial = any(spec.name == container and spec.restart_policy != "Always" for spec in pod.spec.init_containers)
     return initial and ended.exit_code == 0
 
 
 async def history(
-    cluster: Cluster, read: Sequence[Source], *, previous: bool = False, outages: Outages | None = None
+    cluster: Cluster, log_sources: Sequence[Source], *, previous: bool = False, outages: Outages | None = None
 ) -> AsyncGenerator[LogItem, None]:
     """The existing lines of all sources in order of time, limited to the last `tail` lines of each source.
 
@@ -113,9 +113,9 @@ async def history(
 
     A log that cannot be read is reported as `LogLost`, without affecting the others.
     """
-    wanted = [source for source in read if _readable(source, previous)]
-    lost = outages or Outages()
-    streams = [_existing_lines(cluster, source, previous, lost) for source in wanted]
+    readable = [source for source in log_sources if _is_readable(source, previous)]
+    tracker = outages or Outages()
+    streams = [_existing_lines(cluster, source, previous, tracker) for source in readable]
     heads: list[tuple[int, int, LogItem]] = []
     # The requests are concurrent: in sequence, fifty logs would take as long as fifty answers.
     await asyncio.gather(*(_push(heads, number, stream) for number, stream in enumerate(streams)))
@@ -152,11 +152,11 @@ async def read_chunks(
 
 def _status(pod: PodRow, container: str) -> ContainerStatus | None:
     status = pod.status
-    every = (*status.container_statuses, *status.init_container_statuses, *status.ephemeral_container_statuses)
-    return next((found for found in every if found.name == container), None)
+    statuses = (*status.container_statuses, *status.init_container_statuses, *status.ephemeral_container_statuses)
+    return next((entry for entry in statuses if entry.name == container), None)
 
 
-def _readable(source: Source, previous: bool) -> bool:
+def _is_readable(source: Source, previous: bool) -> bool:
     run = run_of(source.pod, source.container)
     return run is not None and (bool(run.restarts) or not previous)
 
@@ -182,9 +182,9 @@ async def _push(heads: list[tuple[int, int, LogItem]], number: int, stream: Asyn
 
 
 def _take_lines(source: Source, raws: Sequence[str]) -> list[LogLine]:
-    taken = [source.cursor.take(raw) for raw in raws]
+    parsed = [source.cursor.take(raw) for raw in raws]
     pod, container, namespace = source.name, source.container, source.namespace
-    return [LogLine(pod, container, *found, namespace) for found in taken if found is not None]
+    return [LogLine(pod, container, *stamped, namespace) for stamped in parsed if stamped is not None]
 
 
 def _query(source: Source, follow: bool, previous: bool) -> list[tuple[str, str]]:
@@ -200,7 +200,7 @@ def _query(source: Source, follow: bool, previous: bool) -> list[tuple[str, str]
     return query
 
 
-def _ending(last: Terminated | None) -> str:
+def _termination_text(last: Terminated | None) -> str:
     """How a run ended, such as "exit 137, OOMKilled"; the reasons "Error" and "Completed" are omitted."""
     if last is None:
         return ""
@@ -208,7 +208,7 @@ def _ending(last: Terminated | None) -> str:
     return ", ".join(part for part in (f"exit {last.exit_code}", reason) if part)
 
 
-def _current(status: ContainerStatus) -> str:
+def _current_container_id(status: ContainerStatus) -> str:
     if status.state.running is not None:
         return status.container_id
     return status.state.terminated.container_id if status.state.terminated else ""
@@ -216,10 +216,10 @@ def _current(status: ContainerStatus) -> str:
 
 async def last_lines(cluster: Cluster, pod: PodRow, count: int) -> list[str]:
     """The last log lines of a pod for an error message, with a line for each log that cannot be read."""
-    found: list[str] = []
+    lines: list[str] = []
     async for item in history(cluster, sources(pod, tail=count)):
         if isinstance(item, LogLine):
-            found.append(f"{source_name(item)}: {item.text}")
+            lines.append(f"{source_name(item)}: {item.text}")
         elif isinstance(item, LogLost):
-            found.append(f"{source_name(item)}: log cannot be read: {item.reason}")
-    return found[-count:]
+            lines.append(f"{source_name(item)}: log cannot be read: {item.reason}")
+    return lines[-count:]

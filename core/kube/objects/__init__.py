@@ -1,4 +1,4 @@
-"""Reads and edits objects of any kind: discovery, YAML, relations, events and resource usage.
+"""Reads and edits objects of any kind: discovery, YAML, relations and events.
 
 Changes that follow the rules of one kind are in `core.kube.operations`.
 """

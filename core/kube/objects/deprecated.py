@@ -16,8 +16,8 @@ _METRIC = "apiserver_requested_deprecated_apis{"
 """A stable metric of every API server, set from its start on (kubernetes, apiserver/pkg/endpoints/metrics)."""
 
 _LABEL = re.compile(r'(\w+)="([^"]*)"')
-_MOST_OBJECTS = 500
-_MOST_NAMES = 3
+_MAX_OBJECTS = 500
+_MAX_NAMES = 3
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -34,15 +34,18 @@ class DeprecatedApi:
         return f"{self.group}/{self.version}" if self.group else self.version
 
     def ends_with(self, version: str) -> bool:
-        """Whether a Kubernetes version does not serve it any more."""
+        """Whether a Kubernetes version no longer serves it."""
         return bool(self.removed) and version_order(self.removed) <= version_order(version)[:2]
 
 
 def requested_apis(metrics: str) -> list[DeprecatedApi]:
     """The deprecated APIs in an API server's metrics."""
     lines = (dict(_LABEL.findall(line)) for line in metrics.splitlines() if line.startswith(_METRIC))
-    found = {DeprecatedApi(one["group"], one["version"], one["resource"], one["removed_release"]) for one in lines}
-    return sorted(found)
+    apis = {
+        DeprecatedApi(labels["group"], labels["version"], labels["resource"], labels["removed_release"])
+        for labels in lines
+    }
+    return sorted(apis)
 
 
 async def describe_users(cluster: Cluster, api: DeprecatedApi) -> str:
@@ -53,14 +56,14 @@ async def describe_users(cluster: Cluster, api: DeprecatedApi) -> str:
     try:
         group = await cluster.get(f"/apis/{api.group}") if api.group else None
         preferred = group["preferredVersion"]["groupVersion"] if group else "v1"
-        listed = await cluster.get(paths.collection(preferred, api.resource), [("limit", str(_MOST_OBJECTS))])
+        listed = await cluster.get(paths.collection(preferred, api.resource), [("limit", str(_MAX_OBJECTS))])
     except Trouble:
         # A group may serve the resource in this version only, and the names are an addition.
         return ""
-    return _shorten([name for item in (listed or {}).get("items") or () for name in _written(item["metadata"], api)])
+    return _shorten([name for item in (listed or {}).get("items") or () for name in _writers(item["metadata"], api)])
 
 
-def _written(metadata: dict[str, Any], api: DeprecatedApi) -> Iterator[str]:
+def _writers(metadata: dict[str, Any], api: DeprecatedApi) -> Iterator[str]:
     name = "/".join(part for part in (metadata.get("namespace"), metadata["name"]) if part)
     for entry in metadata.get("managedFields", ()):
         if entry.get("apiVersion") == api.api_version:
@@ -68,5 +71,5 @@ def _written(metadata: dict[str, Any], api: DeprecatedApi) -> Iterator[str]:
 
 
 def _shorten(names: Sequence[str]) -> str:
-    more = len(names) - _MOST_NAMES
-    return ", ".join(names[:_MOST_NAMES]) + (f" and {more} more" if more > 0 else "")
+    more = len(names) - _MAX_NAMES
+    return ", ".join(names[:_MAX_NAMES]) + (f" and {more} more" if more > 0 else "")

@@ -51,8 +51,8 @@ class Kinds:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._known: tuple[Kind, ...] | None = None
-        self._asking = asyncio.Lock()
+        self._cached: tuple[Kind, ...] | None = None
+        self._discovering = asyncio.Lock()
 
     async def all(self) -> Sequence[Kind]:
         """Every kind that can be listed, sorted by resource and group.
@@ -60,10 +60,10 @@ class Kinds:
         Raises:
             Trouble: the server does not answer.
         """
-        async with self._asking:
-            if self._known is None:
-                self._known = await discover(self._cluster)
-            return self._known
+        async with self._discovering:
+            if self._cached is None:
+                self._cached = await discover(self._cluster)
+            return self._cached
 
     async def find(self, name: str) -> Kind:
         """Find a kind by its resource, kind or short name, optionally followed by a dot and the group.
@@ -71,27 +71,27 @@ class Kinds:
         Raises:
             Refusal: the cluster does not serve this kind.
         """
-        if (known := known_kind(name)) is not None:
-            return known
-        for again in (False, True):
-            if again:
-                self._known = None
-            if (found := match(name, await self.all())) is not None:
-                return found
+        if (built_in := known_kind(name)) is not None:
+            return built_in
+        for refresh in (False, True):
+            if refresh:
+                self._cached = None
+            if (kind := match(name, await self.all())) is not None:
+                return kind
         raise Refusal(f"the cluster has no kind {name}", where=self._cluster.name, fix=_hint(name, await self.all()))
 
 
 def match(name: str, kinds: Iterable[Kind]) -> Kind | None:
     """The first kind with this name; built-in groups take precedence over custom ones."""
-    wanted = name.lower()
-    found = [kind for kind in kinds if wanted in kind.names]
-    return min(found, key=lambda kind: ("." in kind.group, kind.id), default=None)
+    lowered = name.lower()
+    candidates = [kind for kind in kinds if lowered in kind.names]
+    return min(candidates, key=lambda kind: ("." in kind.group, kind.id), default=None)
 
 
 def _hint(name: str, kinds: Iterable[Kind]) -> str:
     """A suggestion for an unknown kind."""
-    found = get_close_matches(name.lower(), [word for kind in kinds for word in kind.names], n=1)
-    return f"did you mean `{found[0]}`?" if found else "`kubectl api-resources` lists the available kinds"
+    similar = get_close_matches(name.lower(), [alias for kind in kinds for alias in kind.names], n=1)
+    return f"did you mean `{similar[0]}`?" if similar else "`kubectl api-resources` lists the available kinds"
 
 
 async def discover(cluster: Cluster, *, complete: bool = False) -> tuple[Kind, ...]:
@@ -103,29 +103,29 @@ async def discover(cluster: Cluster, *, complete: bool = False) -> tuple[Kind, .
     groups = await cluster.read("/apis", _Groups)
     listed = (groups.groups if groups else None) or ()
     versions = ["v1", *(version for group in listed for version in group.by_preference)]
-    answers = await asyncio.gather(*(_resources(cluster, version) for version in versions), return_exceptions=True)
-    found: dict[str, Kind] = {}
-    for answer in answers:
-        if isinstance(answer, BaseException):
-            if complete or not isinstance(answer, Trouble) or answer is answers[0]:
-                raise answer
+    results = await asyncio.gather(*(_resources(cluster, version) for version in versions), return_exceptions=True)
+    kinds: dict[str, Kind] = {}
+    for result in results:
+        if isinstance(result, BaseException):
+            if complete or not isinstance(result, Trouble) or result is results[0]:
+                raise result
         else:
-            found = {kind.id: kind for kind in answer} | found
-    return tuple(sorted(found.values(), key=lambda kind: (kind.resource, kind.group)))
+            kinds = {kind.id: kind for kind in result} | kinds
+    return tuple(sorted(kinds.values(), key=lambda kind: (kind.resource, kind.group)))
 
 
 async def serves(cluster: Cluster, resource: str, version: str) -> bool:
     """Whether the cluster serves a resource in this version."""
     answer = await cluster.read(paths.root(version), _Resources)
-    return any(found.name == resource for found in (answer.resources if answer else None) or ())
+    return any(entry.name == resource for entry in (answer.resources if answer else None) or ())
 
 
 async def _resources(cluster: Cluster, version: str) -> list[Kind]:
     answer = await cluster.read(paths.root(version), _Resources)
     listed = (answer.resources if answer else None) or ()
-    return [_kind(found, version) for found in listed if "/" not in found.name and "list" in found.verbs]
+    return [_kind(resource, version) for resource in listed if "/" not in resource.name and "list" in resource.verbs]
 
 
-def _kind(found: _Resource, version: str) -> Kind:
-    short = tuple(word for word in (*(found.short_names or ()), found.singular_name) if word)
-    return Kind(found.kind, found.name, version, found.namespaced, short, frozenset(found.verbs))
+def _kind(resource: _Resource, version: str) -> Kind:
+    short = tuple(alias for alias in (*(resource.short_names or ()), resource.singular_name) if alias)
+    return Kind(resource.kind, resource.name, version, resource.namespaced, short, frozenset(resource.verbs))

@@ -37,11 +37,11 @@ async def read(cluster: Cluster, target: Target) -> Object:
     Raises:
         NotFound: it no longer exists. Conflict: another object has its name.
     """
-    found = await cluster.get(path_of(target))
-    if found is None:
+    manifest = await cluster.get(path_of(target))
+    if manifest is None:
         raise NotFound(f"{target} no longer exists", where=cluster.name)
-    check_uid(cluster, target, found["metadata"].get("uid", ""))
-    return found
+    check_uid(cluster, target, manifest["metadata"].get("uid", ""))
+    return manifest
 
 
 def check_uid(cluster: Cluster, target: Target, uid: str) -> None:
@@ -63,10 +63,10 @@ async def require_namespace(cluster: Cluster, ref: ClusterRef, name: str) -> Non
 
 async def read_yaml(cluster: Cluster, target: Target, *, managed_fields: bool = False, reveal: bool = False) -> str:
     """The object as YAML; without `reveal`, a Secret's values and copies in annotations are hidden."""
-    found = await read(cluster, target)
+    manifest = await read(cluster, target)
     if not managed_fields:
-        found["metadata"].pop("managedFields", None)
-    return to_yaml(found if reveal else hide_secret_data(found))
+        manifest["metadata"].pop("managedFields", None)
+    return to_yaml(manifest if reveal else hide_secret_data(manifest))
 
 
 async def replace_yaml(cluster: Cluster, target: Target, base: str, edited: str) -> Replaced | EditConflict:
@@ -76,25 +76,25 @@ async def replace_yaml(cluster: Cluster, target: Target, base: str, edited: str)
         Refusal: nothing was changed, the text describes another object, or the server rejects it.
         Trouble: the object no longer exists.
     """
-    mine, before = _manifest(edited), _manifest(base)
-    if mine == before:
+    ours, before = _manifest(edited), _manifest(base)
+    if ours == before:
         raise Refusal("nothing was changed", where=str(target))
-    _check_identity(before, mine)
+    _check_identity(before, ours)
     # The original resourceVersion lets the server detect changes since the object was read.
-    mine["metadata"]["resourceVersion"] = before["metadata"].get("resourceVersion")
-    whole = await _with_hidden_parts(cluster, target, mine)
+    ours["metadata"]["resourceVersion"] = before["metadata"].get("resourceVersion")
+    complete = await _with_hidden_parts(cluster, target, ours)
     try:
-        return Replaced(to_yaml(_shown(await cluster.replace(path_of(target), whole))))
+        return Replaced(to_yaml(_shown(await cluster.replace(path_of(target), complete))))
     except Conflict as conflict:
         theirs = _shown(await read(cluster, target))
-        return _conflict(before, mine, theirs, conflict.what)
+        return _conflict(before, ours, theirs, conflict.what)
 
 
-async def _with_hidden_parts(cluster: Cluster, target: Target, mine: Object) -> Object:
-    """An edited object with the real values where it still has the marks that stand for them."""
-    if not has_placeholders(mine):
-        return mine
-    return restore_hidden(mine, await read(cluster, target))
+async def _with_hidden_parts(cluster: Cluster, target: Target, ours: Object) -> Object:
+    """An edited object with the real values in place of the remaining placeholders."""
+    if not has_placeholders(ours):
+        return ours
+    return restore_hidden(ours, await read(cluster, target))
 
 
 def _shown(manifest: Object) -> Object:
@@ -105,7 +105,7 @@ def _shown(manifest: Object) -> Object:
 def declared_replicas(text: str) -> object:
     """The field `spec.replicas` of an object's YAML; None if there is none, or the text cannot be read."""
     try:
-        return _at(_manifest(text), ("spec", "replicas"))
+        return _value_at(_manifest(text), ("spec", "replicas"))
     except Refusal:
         return None
 
@@ -134,41 +134,41 @@ def _manifest(text: str) -> Object:
     try:
         tree = read_tree(text, object_scalar)
     except UnreadableYaml as error:
-        raise Refusal(_sentence(error.mistake)) from None
+        raise Refusal(_describe_problem(error.mistake)) from None
     if tree.mistakes:
-        raise Refusal("; ".join(map(_sentence, tree.mistakes)))
-    found = tree.data
-    if not isinstance(found, dict) or not isinstance(found.get("metadata"), dict):
+        raise Refusal("; ".join(map(_describe_problem, tree.mistakes)))
+    manifest = tree.data
+    if not isinstance(manifest, dict) or not isinstance(manifest.get("metadata"), dict):
         raise Refusal("this is not a valid Kubernetes object: it needs `apiVersion`, `kind` and `metadata`")
-    return found
+    return manifest
 
 
-def _sentence(mistake: SyntaxProblem) -> str:
+def _describe_problem(mistake: SyntaxProblem) -> str:
     return f"line {mistake.line}: found {mistake.found}; allowed: {mistake.allowed}"
 
 
-def _check_identity(before: Object, mine: Object) -> None:
+def _check_identity(before: Object, ours: Object) -> None:
     for path in (("apiVersion",), ("kind",), ("metadata", "name"), ("metadata", "namespace"), ("metadata", "uid")):
-        old, new = _at(before, path), _at(mine, path)
+        old, new = _value_at(before, path), _value_at(ours, path)
         if old != new:
             raise Refusal(f"{'.'.join(path)} was {old} and is {new}: this field cannot be changed")
 
 
-def _at(manifest: Any, path: tuple[str, ...]) -> Any:
+def _value_at(manifest: Any, path: tuple[str, ...]) -> Any:
     for key in path:
         manifest = manifest.get(key) if isinstance(manifest, dict) else None
     return manifest
 
 
-def _conflict(base: Object, mine: Object, theirs: Object, message: str) -> EditConflict:
-    both = merge_edits(base, mine, theirs)
-    if both is not None:
-        both["metadata"]["resourceVersion"] = theirs["metadata"]["resourceVersion"]
-    combined = None if both is None else to_yaml(both)
-    before, after = align_server_fields(base, mine, theirs)
+def _conflict(base: Object, ours: Object, theirs: Object, message: str) -> EditConflict:
+    merged = merge_edits(base, ours, theirs)
+    if merged is not None:
+        merged["metadata"]["resourceVersion"] = theirs["metadata"]["resourceVersion"]
+    combined = None if merged is None else to_yaml(merged)
+    before, after = align_server_fields(base, ours, theirs)
     return EditConflict(to_yaml(before), to_yaml(after), to_yaml(theirs), combined, message)
 
 
-def secret_values(found: Object) -> dict[str, bytes]:
+def secret_values(secret: Object) -> dict[str, bytes]:
     """The values of a Secret, which the API holds as base64."""
-    return {key: base64.b64decode(value) for key, value in sorted((found.get("data") or {}).items())}
+    return {key: base64.b64decode(value) for key, value in sorted((secret.get("data") or {}).items())}

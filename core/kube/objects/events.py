@@ -16,8 +16,8 @@ _LONG_AGO = datetime.min.replace(tzinfo=UTC)
 async def recent_warnings(cluster: Cluster, namespace: str, names: Collection[str], count: int) -> Sequence[EventRow]:
     """The latest warnings about objects with these names, oldest first."""
     events = await cluster.list(paths.events(namespace), EventRow, fields="type=Warning")
-    found = [event for event in events if event.involved_object.name in names]
-    return sorted(found, key=lambda event: event_time(event) or _LONG_AGO)[-count:]
+    matching = [event for event in events if event.involved_object.name in names]
+    return sorted(matching, key=lambda event: event_time(event) or _LONG_AGO)[-count:]
 
 
 def event_text(event: EventRow) -> str:

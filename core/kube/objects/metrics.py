@@ -18,7 +18,7 @@ _GROUP = "/apis/metrics.k8s.io"
 POINTS = 8
 """The number of bars in a sparkline; with ten thousand pods, each additional point needs a megabyte."""
 _SLICE = 500
-"""The number of items processed before the event loop gets its turn."""
+"""The number of items processed before yielding to the event loop."""
 PAUSE_SECONDS = 15.0
 """The metrics server does not collect metrics more often."""
 
@@ -68,14 +68,14 @@ class _History:
 
     async def add(self, now: float, items: Sequence[_Item]) -> Mapping[str, tuple[UsagePoint, ...]]:
         """Add the items of one reading in slices; returns the points for each name, oldest first."""
-        found: dict[str, tuple[UsagePoint, ...]] = {}
+        points: dict[str, tuple[UsagePoint, ...]] = {}
         for start in range(0, len(items), _SLICE):
             for item in items[start : start + _SLICE]:
                 name = item.name
-                found[name] = (*self._points.get(name, ())[1 - POINTS :], _point(now, item))
+                points[name] = (*self._points.get(name, ())[1 - POINTS :], _point(now, item))
             await asyncio.sleep(0)
-        self._points = found
-        return found
+        self._points = points
+        return points
 
 
 async def watch_usage(

@@ -41,10 +41,10 @@ async def read_objects(cluster: Cluster, kind: Kind, namespace: str, names: Set[
     path = paths.collection(kind.version, kind.resource, namespace)
     # The items of a list have neither version nor kind.
     identity = {"apiVersion": kind.version, "kind": kind.kind}
-    found: dict[str, Object] = {}
+    manifests: dict[str, Object] = {}
     async for rows, _ in cluster.pages(path, TypedRows(msgspec.Raw)):
         for raw in rows:
             name = msgspec.json.decode(raw, type=AnyRow).metadata.name
             if name in names:
-                found[name] = identity | msgspec.json.decode(raw, type=dict[str, Any])
-    return found
+                manifests[name] = identity | msgspec.json.decode(raw, type=dict[str, Any])
+    return manifests

@@ -17,7 +17,7 @@ from core.kube.rows import IngressRow
 from core.kube.tables.kinds import CLAIM, CONFIG_MAP, ENDPOINT_SLICE, INGRESS, NODE, POD, SECRET, SERVICE
 
 VOLUME = Kind("PersistentVolume", "persistentvolumes", "v1", namespaced=False, short=("pv",))
-_LONGEST_LINE = 10
+_MAX_OWNER_DEPTH = 10
 _SERVICE_NAME = "kubernetes.io/service-name"
 
 
@@ -34,14 +34,14 @@ class Reference:
 def references(pod: Object) -> set[Reference]:
     """The references of a pod or a pod template: config maps, secrets, claims, node and service account."""
     spec = pod.get("spec", {})
-    found = {reference for volume in spec.get("volumes", ()) for reference in _of_volume(volume)}
+    collected = {reference for volume in spec.get("volumes", ()) for reference in _of_volume(volume)}
     for container in (*spec.get("containers", ()), *spec.get("initContainers", ())):
-        found |= set(_of_environment(container))
-    found |= {Reference("Secret", secret["name"], "image pull") for secret in spec.get("imagePullSecrets", ())}
+        collected |= set(_of_environment(container))
+    collected |= {Reference("Secret", secret["name"], "image pull") for secret in spec.get("imagePullSecrets", ())}
     for kind, field in (("Node", "nodeName"), ("ServiceAccount", "serviceAccountName")):
         if name := spec.get(field):
-            found.add(Reference(kind, name, field))
-    return found
+            collected.add(Reference(kind, name, field))
+    return collected
 
 
 def uses(pod: Object, kind: str, name: str) -> bool:
@@ -63,9 +63,9 @@ def ingress_uses(ingress: IngressRow, kind: str, name: str) -> bool:
 
 async def owners(cluster: Cluster, target: Target, kinds: Kinds) -> list[Target]:
     """The chain of owners, the direct owner first; controllers take precedence over other owners."""
-    found: list[Target] = []
+    chain: list[Target] = []
     current = target
-    while len(found) < _LONGEST_LINE:
+    while len(chain) < _MAX_OWNER_DEPTH:
         metadata = (await read(cluster, current))["metadata"]
         owner = _owner(metadata.get("ownerReferences") or ())
         if owner is None:
@@ -73,84 +73,84 @@ async def owners(cluster: Cluster, target: Target, kinds: Kinds) -> list[Target]
         kind = await _kind(kinds, owner)
         namespace = target.namespace if kind.namespaced else ""
         current = Target(target.cluster, kind, owner["name"], namespace, owner.get("uid", ""))
-        found.append(current)
-    return found
+        chain.append(current)
+    return chain
 
 
 async def used_by(cluster: Cluster, target: Target) -> list[Target]:
     """The users of an object: pods by volumes, variables and node, services by selector, and ingresses."""
     name, kind = target.name, target.kind.built_in
-    found: list[Target] = []
+    users: list[Target] = []
     if kind in ("ConfigMap", "Secret", "PersistentVolumeClaim", "Node", "ServiceAccount"):
         fields = f"spec.nodeName={name}" if kind == "Node" else ""
         for pod in await _items(cluster, paths.pods(target.namespace or None), fields):
             if uses(pod, kind, name):
-                found.append(_target(target.cluster, POD, pod))
+                users.append(_target(target.cluster, POD, pod))
     if kind in ("PersistentVolumeClaim", "PersistentVolume"):
-        found += await _bound_to(cluster, target)
+        users += await _bound_to(cluster, target)
     if kind == "Service":
-        found += await _pods_and_slices(cluster, target)
+        users += await _pods_and_slices(cluster, target)
     if kind == "Pod":
-        found += await _services_and_references(cluster, target)
+        users += await _services_and_references(cluster, target)
     if kind in ("Service", "Secret"):
         path = paths.collection(INGRESS.version, INGRESS.resource, target.namespace)
         for ingress in await cluster.list(path, IngressRow):
             if ingress_uses(ingress, kind, name):
-                found.append(Target(target.cluster, INGRESS, ingress.metadata.name, target.namespace))
-    return found or await _owned_objects(cluster, target)
+                users.append(Target(target.cluster, INGRESS, ingress.metadata.name, target.namespace))
+    return users or await _owned_objects(cluster, target)
 
 
 def referenced_objects(ref: ClusterRef, pod: Object) -> list[Target]:
     """The config maps, secrets, claims and node that a pod refers to, as targets."""
-    known = {"ConfigMap": CONFIG_MAP, "Secret": SECRET, "PersistentVolumeClaim": CLAIM, "Node": NODE}
+    kinds = {"ConfigMap": CONFIG_MAP, "Secret": SECRET, "PersistentVolumeClaim": CLAIM, "Node": NODE}
     namespace = pod["metadata"].get("namespace", "")
-    ordered = sorted(references(pod), key=lambda one: (one.kind, one.name))
-    found = [
-        Target(ref, known[reference.kind], reference.name, namespace if known[reference.kind].namespaced else "")
+    ordered = sorted(references(pod), key=lambda entry: (entry.kind, entry.name))
+    targets = [
+        Target(ref, kinds[reference.kind], reference.name, namespace if kinds[reference.kind].namespaced else "")
         for reference in ordered
-        if reference.kind in known
+        if reference.kind in kinds
     ]
-    return list(dict.fromkeys(found))
+    return list(dict.fromkeys(targets))
 
 
 def _of_volume(volume: Object) -> Iterator[Reference]:
-    how = f"volume {volume.get('name', '')}"
+    usage = f"volume {volume.get('name', '')}"
     sources = [volume, *(volume.get("projected", {}).get("sources") or ())]
     for source in sources:
         values = source.get("configMap", {})
         if name := values.get("name"):
-            yield Reference("ConfigMap", name, how, bool(values.get("optional")))
+            yield Reference("ConfigMap", name, usage, bool(values.get("optional")))
         secret = source.get("secret", {})
         # The field is `secretName` in a secret volume, but `name` in a projected one.
         if name := secret.get("secretName") or secret.get("name"):
-            yield Reference("Secret", name, how, bool(secret.get("optional")))
+            yield Reference("Secret", name, usage, bool(secret.get("optional")))
     if name := volume.get("persistentVolumeClaim", {}).get("claimName"):
-        yield Reference("PersistentVolumeClaim", name, how)
+        yield Reference("PersistentVolumeClaim", name, usage)
 
 
 def _of_environment(container: Object) -> Iterator[Reference]:
-    how = f"variables of {container.get('name', '')}"
+    usage = f"variables of {container.get('name', '')}"
     for entry in container.get("envFrom", ()):
         for kind, field in (("ConfigMap", "configMapRef"), ("Secret", "secretRef")):
             if name := entry.get(field, {}).get("name"):
-                yield Reference(kind, name, how, bool(entry[field].get("optional")))
+                yield Reference(kind, name, usage, bool(entry[field].get("optional")))
     for entry in container.get("env", ()):
         source = entry.get("valueFrom") or {}
         for kind, field in (("ConfigMap", "configMapKeyRef"), ("Secret", "secretKeyRef")):
             if name := source.get(field, {}).get("name"):
-                yield Reference(kind, name, how, bool(source[field].get("optional")))
+                yield Reference(kind, name, usage, bool(source[field].get("optional")))
 
 
-def _owner(found: Sequence[Object]) -> Object | None:
-    controller = next((owner for owner in found if owner.get("controller")), None)
-    return controller or next(iter(found), None)
+def _owner(owner_references: Sequence[Object]) -> Object | None:
+    controller = next((owner for owner in owner_references if owner.get("controller")), None)
+    return controller or next(iter(owner_references), None)
 
 
 async def _kind(kinds: Kinds, owner: Object) -> Kind:
     group = str(owner.get("apiVersion", "")).rpartition("/")[0]
-    word = str(owner["kind"]).lower()
-    found = [kind for kind in await kinds.all() if kind.kind.lower() == word and kind.group == group]
-    return found[0] if found else await kinds.find(f"{word}.{group}" if group else word)
+    name = str(owner["kind"]).lower()
+    matching = [kind for kind in await kinds.all() if kind.kind.lower() == name and kind.group == group]
+    return matching[0] if matching else await kinds.find(f"{name}.{group}" if group else name)
 
 
 async def _bound_to(cluster: Cluster, target: Target) -> list[Target]:
@@ -169,8 +169,8 @@ async def _pods_and_slices(cluster: Cluster, target: Target) -> list[Target]:
     pods = await _items(cluster, paths.pods(target.namespace), labels=paths.selector(selector)) if selector else []
     path = paths.collection(ENDPOINT_SLICE.version, ENDPOINT_SLICE.resource, target.namespace)
     slices = await _items(cluster, path, labels=f"{_SERVICE_NAME}={target.name}")
-    found = [_target(target.cluster, POD, pod) for pod in pods]
-    return found + [_target(target.cluster, ENDPOINT_SLICE, item) for item in slices]
+    pod_targets = [_target(target.cluster, POD, pod) for pod in pods]
+    return pod_targets + [_target(target.cluster, ENDPOINT_SLICE, item) for item in slices]
 
 
 async def _services_and_references(cluster: Cluster, target: Target) -> list[Target]:
@@ -178,12 +178,12 @@ async def _services_and_references(cluster: Cluster, target: Target) -> list[Tar
     pod = await read(cluster, target)
     labels = pod["metadata"].get("labels", {})
     services = await _items(cluster, paths.services(target.namespace))
-    found = [
+    selecting = [
         _target(target.cluster, SERVICE, service)
         for service in services
         if selects_pod(service["spec"].get("selector") or {}, labels)
     ]
-    return found + referenced_objects(target.cluster, pod)
+    return selecting + referenced_objects(target.cluster, pod)
 
 
 async def _owned_objects(cluster: Cluster, target: Target) -> list[Target]:
@@ -191,12 +191,12 @@ async def _owned_objects(cluster: Cluster, target: Target) -> list[Target]:
     if not target.namespace:
         return []
     uid = target.uid or (await read(cluster, target))["metadata"]["uid"]
-    found: list[Target] = []
+    owned: list[Target] = []
     for kind in _OWNED:
         for item in await _items(cluster, paths.collection(kind.version, kind.resource, target.namespace)):
             if any(owner.get("uid") == uid for owner in item["metadata"].get("ownerReferences") or ()):
-                found.append(_target(target.cluster, kind, item))
-    return found
+                owned.append(_target(target.cluster, kind, item))
+    return owned
 
 
 _OWNED = (
@@ -208,8 +208,8 @@ _OWNED = (
 
 
 async def _items(cluster: Cluster, path: str, fields: str = "", labels: str = "") -> list[Object]:
-    found = await cluster.list(path, msgspec.Raw, fields=fields, labels=labels)
-    return [msgspec.json.decode(raw, type=dict[str, Any]) for raw in found]
+    raw_items = await cluster.list(path, msgspec.Raw, fields=fields, labels=labels)
+    return [msgspec.json.decode(raw, type=dict[str, Any]) for raw in raw_items]
 
 
 def _target(ref: ClusterRef, kind: Kind, item: Object) -> Target:

@@ -1,5 +1,4 @@
-"""What kubectl's verbs do to a live cluster: drain, scale, rollouts, GitOps controllers, and what a deletion takes
-along.
+"""What kubectl's verbs do to a live cluster: drain, scale, rollouts, and the dependents of a deletion.
 
 Guardrails and the journal are applied above, in `core.operations`.
 """

@@ -1,4 +1,4 @@
-"""Whether workloads have all their pods, and the wait for it."""
+"""Checks whether workloads have all their replicas available, and waits for that."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from core.kube.rows.status_text import is_true
 from core.support.backoff import Backoff
 
 UNPLACED_SECONDS = 20.0
-"""How long the scheduler may take to find a node; it looks again at least every 10 s (kubernetes, pkg/scheduler,
+"""How long the scheduler may take to find a node; it retries at least every 10 s (kubernetes, pkg/scheduler,
 `DefaultPodMaxBackoffDuration`)."""
 
 _KINDS = {"ReplicaSet": "replicasets", "StatefulSet": "statefulsets"}
@@ -22,7 +22,7 @@ _KINDS = {"ReplicaSet": "replicasets", "StatefulSet": "statefulsets"}
 
 @dataclass(frozen=True, slots=True)
 class Lacking:
-    """Workloads that are not complete; no node takes the pods of `unplaced`."""
+    """Workloads that lack replicas; the pods of those in `unplaced` cannot be scheduled."""
 
     waiting: frozenset[str] = frozenset()
     unplaced: frozenset[str] = frozenset()
@@ -37,19 +37,19 @@ def controllers(pod: PodRow) -> Iterator[str]:
 
 async def complete_workloads(api: Cluster, pods: Sequence[PodRow]) -> tuple[str, ...]:
     """The API paths of the complete workloads that these pods belong to."""
-    found = tuple(dict.fromkeys(path for pod in pods for path in controllers(pod)))
-    lacking = await _incomplete(api, found)
-    return tuple(path for path in found if path not in lacking)
+    workloads = tuple(dict.fromkeys(path for pod in pods for path in controllers(pod)))
+    lacking = await _incomplete(api, workloads)
+    return tuple(path for path in workloads if path not in lacking)
 
 
 async def wait_until_complete(api: Cluster, workloads: Collection[str], seconds: float) -> Lacking:
-    """Wait until all replicas of the workloads are available, at most so long; returns what is lacking then.
+    """Wait until all replicas of the workloads are available, at most `seconds`; returns those still lacking.
 
-    It ends earlier if only pods are missing that no node takes.
+    It ends earlier if all missing pods are unschedulable.
     """
-    began, pauses = time.monotonic(), Backoff(maximum=2)
+    started, pauses = time.monotonic(), Backoff(maximum=2)
     while lacking := await _incomplete(api, workloads):
-        waited = time.monotonic() - began
+        waited = time.monotonic() - started
         unplaced = lacking & await _unplaced(api) if waited > UNPLACED_SECONDS else frozenset()
         if lacking == unplaced or waited > seconds:
             return Lacking(lacking - unplaced, unplaced)
@@ -58,13 +58,13 @@ async def wait_until_complete(api: Cluster, workloads: Collection[str], seconds:
 
 
 async def wait_for_spare(api: Cluster, workload: str, seconds: float) -> bool:
-    """Wait until a workload can lose another pod, at most so long; returns whether it can.
+    """Wait until a workload can lose another pod, at most `seconds`; returns whether it can.
 
     It may miss a quarter of its replicas, as during the rollout of a Deployment, and always one.
     """
-    began, pauses = time.monotonic(), Backoff(maximum=1)
+    started, pauses = time.monotonic(), Backoff(maximum=1)
     while not await _has_spare(api, workload):
-        waited = time.monotonic() - began
+        waited = time.monotonic() - started
         if waited > seconds or (waited > UNPLACED_SECONDS and workload in await _unplaced(api)):
             return False
         await pauses.wait()
@@ -78,18 +78,18 @@ async def _has_spare(api: Cluster, workload: str) -> bool:
         return True
     labels, namespace = live["spec"]["selector"].get("matchLabels", {}), live["metadata"]["namespace"]
     pods = await api.list(paths.pods(namespace), PodRow, labels=paths.selector(labels))
-    serving = sum(_serves(pod) and workload in controllers(pod) for pod in pods)
-    wanted: int = live["spec"].get("replicas", 1)
-    return wanted - serving < max(1, wanted // 4)
+    serving = sum(_is_serving(pod) and workload in controllers(pod) for pod in pods)
+    desired: int = live["spec"].get("replicas", 1)
+    return desired - serving < max(1, desired // 4)
 
 
-def _serves(pod: PodRow) -> bool:
+def _is_serving(pod: PodRow) -> bool:
     return is_true(pod.status.conditions, "Ready") and pod.metadata.deletion_timestamp is None
 
 
 async def _incomplete(api: Cluster, workloads: Collection[str]) -> frozenset[str]:
-    found = await asyncio.gather(*(api.get(path) for path in workloads))
-    return frozenset(path for path, live in zip(workloads, found, strict=True) if live and _is_incomplete(live))
+    manifests = await asyncio.gather(*(api.get(path) for path in workloads))
+    return frozenset(path for path, live in zip(workloads, manifests, strict=True) if live and _is_incomplete(live))
 
 
 def _is_incomplete(live: Object) -> bool:

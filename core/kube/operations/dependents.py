@@ -22,13 +22,13 @@ from core.kube.rows import AnyRow, Owner
 from core.kube.tables.kinds import POD
 
 UNKNOWN = "(may not be listed)"
-"""The name that stands for the objects of a kind that the user may not list."""
+"""The placeholder name for the objects of a kind that the user may not list."""
 
 _FEW_NAMESPACES = 3
 """With more of them, one list of each kind for the whole cluster is cheaper than one for each namespace."""
 
 _ARGO_FINALIZER = "resources-finalizer.argocd.argoproj.io"
-"""With it, an Application takes its objects along (argoproj/argo-cd, docs/user-guide/app_deletion.md)."""
+"""With it, deleting an Application deletes its objects (argoproj/argo-cd, docs/user-guide/app_deletion.md)."""
 
 
 class Inventory:
@@ -75,8 +75,8 @@ class Inventory:
         for kind, names in named_objects(manifests, await self.kinds()).items():
             for namespace, name in sorted(names):
                 existing = await self.of_kind(kind, namespace) if kind.verbs else ()
-                same = (target for target in existing if target.name == name)
-                targets.append(next(same, self.target(kind, name, namespace)))
+                matching = (target for target in existing if target.name == name)
+                targets.append(next(matching, self.target(kind, name, namespace)))
         return targets
 
     async def manifest(self, target: Target) -> Object:
@@ -99,9 +99,9 @@ async def with_dependents(inventory: Inventory, deleted: Sequence[Target]) -> Se
     removed = dict.fromkeys(deleted)
     latest = deleted
     while latest:
-        following = [inside for target in latest for inside in await contents(inventory, target)]
-        following += await _collected(inventory, latest, {target.uid for target in removed})
-        latest = [target for target in dict.fromkeys(following) if target not in removed]
+        next_level = [contained for target in latest for contained in await contents(inventory, target)]
+        next_level += await _garbage_collected(inventory, latest, {target.uid for target in removed})
+        latest = [target for target in dict.fromkeys(next_level) if target not in removed]
         removed |= dict.fromkeys(latest)
     return list(removed)
 
@@ -113,7 +113,7 @@ async def contents(inventory: Inventory, target: Target) -> Sequence[Target]:
 
 
 async def release_objects(inventory: Inventory, release: Target, revision: int = 0) -> Sequence[Target]:
-    """The objects of a revision, 0 for the latest, without those that Helm is told to keep.
+    """The objects of a revision, 0 for the latest, without those that are annotated for Helm to keep.
 
     helm/helm, pkg/action/resource_policy.go.
     """
@@ -127,13 +127,19 @@ def _is_kept(manifest: Object) -> bool:
     return str(policy).strip().lower() == "keep"
 
 
-async def _collected(inventory: Inventory, latest: Sequence[Target], gone: set[str]) -> Sequence[Target]:
+async def _garbage_collected(
+    inventory: Inventory, latest: Sequence[Target], deleted_uids: set[str]
+) -> Sequence[Target]:
     """What the garbage collector deletes next: the objects whose owners are all gone."""
     namespaces = {target.namespace for target in latest if target.uid}
     if "" in namespaces or len(namespaces) > _FEW_NAMESPACES:
         namespaces = {""}
     candidates = [target for namespace in sorted(namespaces) for target in await inventory.everything(namespace)]
-    return [target for target in candidates if owners_of(target) and all(one.uid in gone for one in owners_of(target))]
+    return [
+        target
+        for target in candidates
+        if owners_of(target) and all(owner.uid in deleted_uids for owner in owners_of(target))
+    ]
 
 
 def owners_of(target: Target) -> Sequence[Owner]:

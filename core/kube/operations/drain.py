@@ -25,9 +25,9 @@ _LONGEST_PAUSE = 5.0
 _DELETE_SECONDS = 60.0
 
 STEADY_SECONDS = 120.0
-"""How long a steady drain waits for a workload, so that one that never gets complete does not hold it up for ever."""
+"""How long a steady drain waits for a workload, so that one that never recovers does not block it forever."""
 
-_TURNS: WeakValueDictionary[tuple[int, str], asyncio.Lock] = WeakValueDictionary()
+_WORKLOAD_LOCKS: WeakValueDictionary[tuple[int, str], asyncio.Lock] = WeakValueDictionary()
 """A lock for each workload that steady drains take pods from, by its cluster."""
 
 
@@ -52,22 +52,22 @@ class NodePods:
 
 def sort_pods(pods: Sequence[PodRow]) -> NodePods:
     """Sort the pods of a node by how draining treats them."""
-    kept = tuple(pod for pod in pods if _stays_with_node(pod))
+    staying = tuple(pod for pod in pods if _stays_with_node(pod))
     leaving = [pod for pod in pods if not _stays_with_node(pod)]
     orphans = tuple(pod for pod in leaving if not _has_controller(pod) and not pod_finished(pod))
     moved = tuple(pod for pod in leaving if pod not in orphans)
     losing = tuple(pod for pod in leaving if not pod_finished(pod) and _has_temporary_volume(pod))
-    return NodePods(moved, orphans, kept, losing)
+    return NodePods(moved, orphans, staying, losing)
 
 
 async def cordon(cluster: Cluster, node: str, *, uid: str = "") -> bool:
     """Mark the node as unschedulable; returns False if it does not exist. `uid` is an optional precondition."""
-    return await _unschedulable(cluster, node, True, uid)
+    return await _set_unschedulable(cluster, node, True, uid)
 
 
 async def uncordon(cluster: Cluster, node: str, *, uid: str = "") -> bool:
     """Mark the node as schedulable; returns False if it does not exist."""
-    return await _unschedulable(cluster, node, None, uid)
+    return await _set_unschedulable(cluster, node, None, uid)
 
 
 async def drain(
@@ -89,7 +89,7 @@ async def drain(
     emptyDir volumes. `force` also allows the loss of pods without a controller, and deletes the remaining pods after
     the deadline regardless of their budgets. Each loss is reported as a warning. A missing node counts as drained.
     With `steady`, a workload without a budget does not lose all of its pods at once either, see `wait_for_spare`.
-    `forcing` tells in error messages how the user gets `force`.
+    `forcing` is the hint in error messages on how to get `force`.
     With `uid`, another node of the same name is left alone.
 
     Raises:
@@ -99,10 +99,10 @@ async def drain(
     fields = f"spec.nodeName={node}"
 
     async def read_pods() -> NodePods:
-        found = sort_pods(await cluster.list(paths.pods(), PodRow, fields=fields))
+        by_treatment = sort_pods(await cluster.list(paths.pods(), PodRow, fields=fields))
         if not force:
-            check_losses(found, node, cluster.name, empty=empty, forcing=forcing)
-        return found
+            check_losses(by_treatment, node, cluster.name, empty=empty, forcing=forcing)
+        return by_treatment
 
     if await cluster.fetch(paths.node(node)) is None:
         return
@@ -116,14 +116,14 @@ async def drain(
         return
     # Evictions need it, and its import must not count against the deadline.
     await ensure_kubernetes_asyncio()
-    async with _departures(cluster, fields, leaving) as gone:
-        eviction = _Eviction(cluster, gone, report, grace)
-        left = await eviction.all(leaving, deadline, steady=steady)
-        if left and not force:
-            raise _deadline_error(left, node, cluster.name, deadline, forcing)
-        for pod, reason in left:
+    async with _deletion_events(cluster, fields, leaving) as deletions:
+        eviction = _Eviction(cluster, deletions, report, grace)
+        remaining = await eviction.all(leaving, deadline, steady=steady)
+        if remaining and not force:
+            raise _deadline_error(remaining, node, cluster.name, deadline, forcing)
+        for pod, reason in remaining:
             report(f"pod {pod_name(pod)} is deleted regardless of its budget and grace period: {reason}", "warning")
-            await _delete(cluster, pod, gone[pod.metadata.uid])
+            await _delete(cluster, pod, deletions[pod.metadata.uid])
 
 
 def check_losses(
@@ -156,61 +156,65 @@ def _report_pods(node_pods: NodePods, node: str, report: Report) -> None:
 
 
 @asynccontextmanager
-async def _departures(cluster: Cluster, fields: str, pods: Sequence[PodRow]) -> AsyncIterator[dict[str, asyncio.Event]]:
+async def _deletion_events(
+    cluster: Cluster, fields: str, pods: Sequence[PodRow]
+) -> AsyncIterator[dict[str, asyncio.Event]]:
     """An event for each pod, set when the pod is deleted."""
-    gone = {pod.metadata.uid: asyncio.Event() for pod in pods}
-    task = asyncio.create_task(_watch_departures(cluster, fields, gone))
+    deletions = {pod.metadata.uid: asyncio.Event() for pod in pods}
+    task = asyncio.create_task(_watch_deletions(cluster, fields, deletions))
     try:
-        yield gone
+        yield deletions
     finally:
         task.cancel()
         await asyncio.gather(task, return_exceptions=True)
 
 
-async def _watch_departures(cluster: Cluster, fields: str, gone: dict[str, asyncio.Event]) -> None:
-    here: set[str] = set()
+async def _watch_deletions(cluster: Cluster, fields: str, deletions: dict[str, asyncio.Event]) -> None:
+    present: set[str] = set()
     async for delta in watch(cluster, paths.pods(), PodRow, fields=fields):
         if isinstance(delta, Added | Modified):
-            here.add(delta.row.metadata.uid)
+            present.add(delta.row.metadata.uid)
         elif isinstance(delta, Deleted):
-            here.discard(delta.row.metadata.uid)
+            present.discard(delta.row.metadata.uid)
         if isinstance(delta, Deleted | Synced):
-            for uid in gone.keys() - here:
-                gone[uid].set()
+            for uid in deletions.keys() - present:
+                deletions[uid].set()
 
 
 class _Eviction:
     """Evicts pods concurrently, as far as their budgets allow, and records why the others remain."""
 
-    def __init__(self, cluster: Cluster, gone: dict[str, asyncio.Event], report: Report, grace: int | None) -> None:
+    def __init__(
+        self, cluster: Cluster, deletions: dict[str, asyncio.Event], report: Report, grace: int | None
+    ) -> None:
         self._cluster = cluster
-        self._gone = gone
+        self._deletions = deletions
         self._report = report
         self._grace = grace
-        self._reasons = dict.fromkeys(gone, "not deleted yet")
+        self._reasons = dict.fromkeys(deletions, "not deleted yet")
 
     async def all(self, pods: Sequence[PodRow], deadline: float, *, steady: bool) -> list[tuple[PodRow, str]]:
         """Evict the pods; returns those that remain at the deadline, each with the reason."""
         groups = _by_workload(pods) if steady else [[pod] for pod in pods]
         tasks = [asyncio.create_task(self._evict_group(group, steady=steady)) for group in groups]
-        tasks += [asyncio.create_task(self._until_gone(pod)) for pod in pods]
+        tasks += [asyncio.create_task(self._report_deletion(pod)) for pod in pods]
         try:
-            done, _ = await asyncio.wait(tasks, timeout=deadline, return_when=asyncio.FIRST_EXCEPTION)
-            for task in done:
+            finished, _ = await asyncio.wait(tasks, timeout=deadline, return_when=asyncio.FIRST_EXCEPTION)
+            for task in finished:
                 task.result()
         finally:
             for task in tasks:
                 task.cancel()
             await asyncio.gather(*tasks, return_exceptions=True)
-        left = [pod for pod in pods if not self._gone[pod.metadata.uid].is_set()]
-        return [(pod, self._reasons[pod.metadata.uid]) for pod in left]
+        remaining = [pod for pod in pods if not self._deletions[pod.metadata.uid].is_set()]
+        return [(pod, self._reasons[pod.metadata.uid]) for pod in remaining]
 
     async def _evict_group(self, pods: Sequence[PodRow], *, steady: bool) -> None:
         for pod in sorted(pods, key=_is_ready):
             workload = next(controllers(pod), "")
             if steady and workload and _is_ready(pod):
                 # Several nodes may be drained at once.
-                async with _TURNS.setdefault((id(self._cluster), workload), asyncio.Lock()):
+                async with _WORKLOAD_LOCKS.setdefault((id(self._cluster), workload), asyncio.Lock()):
                     steady = await self._can_leave(pod, workload)
                     await self._evict(pod)
             else:
@@ -223,14 +227,14 @@ class _Eviction:
         self._report(f"{workload_names([workload])} does not get complete: its pods leave all the same", "warning")
         return False
 
-    async def _until_gone(self, pod: PodRow) -> None:
-        await self._gone[pod.metadata.uid].wait()
+    async def _report_deletion(self, pod: PodRow) -> None:
+        await self._deletions[pod.metadata.uid].wait()
         self._report(f"pod {pod_name(pod)} evicted")
 
     async def _evict(self, pod: PodRow) -> None:
-        """Ask for the eviction until it is accepted."""
+        """Request the eviction until it is accepted."""
         uid, pauses = pod.metadata.uid, Backoff(_FIRST_PAUSE, _LONGEST_PAUSE, 2)
-        while not self._gone[uid].is_set():
+        while not self._deletions[uid].is_set():
             try:
                 await self._cluster.evict(pod.metadata.namespace, pod.metadata.name, uid=uid, grace=self._grace)
             except Conflict:
@@ -238,7 +242,7 @@ class _Eviction:
                 return
             except Transient as error:
                 self._record_reason(pod, error)
-                await _wait(self._gone[uid], error.after or pauses.take())
+                await _wait(self._deletions[uid], error.after or pauses.take())
             else:
                 self._reasons[uid] = "evicted, but its node has not reported that it ended"
                 return
@@ -260,20 +264,20 @@ def _by_workload(pods: Sequence[PodRow]) -> Collection[Sequence[PodRow]]:
     return groups.values()
 
 
-async def _wait(gone: asyncio.Event, seconds: float) -> None:
+async def _wait(deleted: asyncio.Event, seconds: float) -> None:
     try:
         async with asyncio.timeout(seconds):
-            await gone.wait()
+            await deleted.wait()
     except TimeoutError:
         return
 
 
-async def _delete(cluster: Cluster, pod: PodRow, gone: asyncio.Event) -> None:
+async def _delete(cluster: Cluster, pod: PodRow, deleted: asyncio.Event) -> None:
     path = paths.pod(pod.metadata.namespace, pod.metadata.name)
     try:
         await cluster.delete(path, uid=pod.metadata.uid, grace=0)
         async with asyncio.timeout(_DELETE_SECONDS):
-            await gone.wait()
+            await deleted.wait()
     except Conflict:
         return
     except TimeoutError:
@@ -281,7 +285,7 @@ async def _delete(cluster: Cluster, pod: PodRow, gone: asyncio.Event) -> None:
         raise Trouble(f"pod {pod_name(pod)} was deleted but still exists", where=cluster.name, fix=fix) from None
 
 
-async def _unschedulable(cluster: Cluster, node: str, value: bool | None, uid: str) -> bool:
+async def _set_unschedulable(cluster: Cluster, node: str, value: bool | None, uid: str) -> bool:
     if await cluster.fetch(paths.node(node)) is None:
         return False
     await cluster.patch(paths.node(node), {"spec": {"unschedulable": value}}, uid=uid)
@@ -289,11 +293,11 @@ async def _unschedulable(cluster: Cluster, node: str, value: bool | None, uid: s
 
 
 def _deadline_error(
-    left: Sequence[tuple[PodRow, str]], node: str, where: str, deadline: float, forcing: str
+    remaining: Sequence[tuple[PodRow, str]], node: str, where: str, deadline: float, forcing: str
 ) -> Trouble:
-    held = "; ".join(f"{pod_name(pod)} – {reason}" for pod, reason in left)
+    reasons = "; ".join(f"{pod_name(pod)} – {reason}" for pod, reason in remaining)
     return Trouble(
-        f"node {node} is not empty after {deadline:.0f} s: {held}",
+        f"node {node} is not empty after {deadline:.0f} s: {reasons}",
         where=where,
         fix=f"give the workloads more replicas or loosen their budgets, then try again, or {forcing}",
     )

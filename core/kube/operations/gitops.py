@@ -20,16 +20,16 @@ _REFRESH_SET = "argocd.argoproj.io/application-set-refresh"
 """The same for an ApplicationSet (common/common.go)."""
 
 
-async def set_suspension(cluster: Cluster, target: Target, wanted: bool | None = None) -> bool:
+async def set_suspension(cluster: Cluster, target: Target, suspend: bool | None = None) -> bool:
     """Suspend an object or resume it, by default the opposite of now; returns whether it is suspended now.
 
     Raises:
         Refusal: an Application is not synced automatically, or Argo CD is too old.
     """
-    found = await read(cluster, target)
+    manifest = await read(cluster, target)
     if target.kind.kind == "Application":
-        return await _set_automation(cluster, target, found, wanted)
-    suspended = not (found.get("spec") or {}).get("suspend", False) if wanted is None else wanted
+        return await _set_automation(cluster, target, manifest, suspend)
+    suspended = not (manifest.get("spec") or {}).get("suspend", False) if suspend is None else suspend
     await cluster.patch(path_of(target), {"spec": {"suspend": suspended}}, uid=target.uid)
     return suspended
 
@@ -51,19 +51,19 @@ async def sync_application(cluster: Cluster, target: Target, *, prune: bool) -> 
     """Have Argo CD apply the source of an Application (docs/user-guide/sync-kubectl.md), with its own sync options.
 
     Like Argo CD's server, it copies the policy's `retry` (server/application/application.go, `Sync`) and clears the
-    state of the former operation in the same write (util/argo/argo.go, `SetAppOperation`). Otherwise the new sync could
+    state of the last operation in the same write (util/argo/argo.go, `SetAppOperation`). Otherwise the new sync could
     inherit that one's revision, selection and `prune`.
 
     Raises:
         Refusal: another sync has not ended yet.
     """
-    found = await read(cluster, target)
-    if found.get("operation"):
+    manifest = await read(cluster, target)
+    if manifest.get("operation"):
         raise Refusal(f"another sync of {target} is in progress")
-    policy = found["spec"].get("syncPolicy") or {}
+    policy = manifest["spec"].get("syncPolicy") or {}
     sync: Object = {"syncStrategy": {"hook": {}}, "prune": prune, "syncOptions": policy.get("syncOptions") or []}
     # The version lets the server refuse the request if somebody else has asked for a sync in the meantime.
-    metadata = {"resourceVersion": found["metadata"]["resourceVersion"], "annotations": {_REFRESH: "normal"}}
+    metadata = {"resourceVersion": manifest["metadata"]["resourceVersion"], "annotations": {_REFRESH: "normal"}}
     operation = {"initiatedBy": {"username": "gondolier"}, "sync": sync}
     operation |= {"retry": policy["retry"]} if policy.get("retry") else {}
     cleared = {"operationState": None}
@@ -77,12 +77,12 @@ async def refresh_application(cluster: Cluster, target: Target) -> None:
     await cluster.patch(path_of(target), {"metadata": {"annotations": {_REFRESH: "normal"}}}, uid=target.uid)
 
 
-async def _set_automation(cluster: Cluster, target: Target, found: Object, wanted: bool | None) -> bool:
+async def _set_automation(cluster: Cluster, target: Target, manifest: Object, suspend: bool | None) -> bool:
     """Switch the automated sync off or on, and keep its other settings (docs/user-guide/auto_sync.md)."""
-    automated = (found["spec"].get("syncPolicy") or {}).get("automated")
+    automated = (manifest["spec"].get("syncPolicy") or {}).get("automated")
     if automated is None:
         raise Refusal(f"{target} is not synced automatically, so there is nothing to suspend")
-    enabled = automated.get("enabled") is False if wanted is None else not wanted
+    enabled = automated.get("enabled") is False if suspend is None else not suspend
     answer = await cluster.patch(
         path_of(target), {"spec": {"syncPolicy": {"automated": {"enabled": enabled}}}}, uid=target.uid
     )

@@ -55,10 +55,10 @@ async def revisions(cluster: Cluster, target: Target) -> list[Revision]:
     """The available revisions, oldest first."""
     owner = await read(cluster, target)
     uid = owner["metadata"]["uid"]
-    resource, reading = ("replicasets", _of_set) if target.kind.built_in == "Deployment" else _CONTROLLER
-    found = await cluster.get(paths.collection("apps/v1", resource, target.namespace)) or {}
-    mine = [item for item in found.get("items") or () if _owned(item, uid)]
-    return sorted((reading(item) for item in mine), key=lambda one: one.number)
+    resource, parse = ("replicasets", _from_replica_set) if target.kind.built_in == "Deployment" else _CONTROLLER
+    listing = await cluster.get(paths.collection("apps/v1", resource, target.namespace)) or {}
+    owned = [manifest for manifest in listing.get("items") or () if _is_controlled_by(manifest, uid)]
+    return sorted((parse(manifest) for manifest in owned), key=lambda revision: revision.number)
 
 
 async def undo(cluster: Cluster, target: Target, number: int = 0) -> Revision:
@@ -67,17 +67,17 @@ async def undo(cluster: Cluster, target: Target, number: int = 0) -> Revision:
     Raises:
         Refusal: the revision does not exist, or is the current one.
     """
-    kept = await revisions(cluster, target)
-    wanted = _find_revision(kept, number)
-    if wanted is None:
-        have = ", ".join(str(revision.number) for revision in kept) or "none"
-        what = f"{target} has no revision {number}" if number else f"{target} has no previous revision"
-        raise Refusal(f"{what}; available: {have}", where=cluster.name)
-    if wanted.number == kept[-1].number:
-        raise Refusal(f"revision {wanted.number} of {target} is already the current one", where=cluster.name)
-    change = {"op": "replace", "path": "/spec/template", "value": dict(wanted.template)}
+    history = await revisions(cluster, target)
+    chosen = _find_revision(history, number)
+    if chosen is None:
+        available = ", ".join(str(revision.number) for revision in history) or "none"
+        problem = f"{target} has no revision {number}" if number else f"{target} has no previous revision"
+        raise Refusal(f"{problem}; available: {available}", where=cluster.name)
+    if chosen.number == history[-1].number:
+        raise Refusal(f"revision {chosen.number} of {target} is already the current one", where=cluster.name)
+    change = {"op": "replace", "path": "/spec/template", "value": dict(chosen.template)}
     await cluster.patch_json(path_of(target), [change], uid=target.uid)
-    return wanted
+    return chosen
 
 
 async def status_lines(cluster: Cluster, target: Target) -> list[str]:
@@ -104,28 +104,28 @@ def status_text(kind: str, owner: Object) -> str:
 
 def _deployment_text(name: str, spec: Object, status: Object) -> str:
     """A replica is available once it has been ready for `minReadySeconds`."""
-    wanted, updated, available = spec.get("replicas", 1), *_counts(status, "updatedReplicas", "availableReplicas")
+    desired, updated, available = spec.get("replicas", 1), *_counts(status, "updatedReplicas", "availableReplicas")
     if spec.get("paused"):
-        return f"{name}: paused, {updated} of {wanted} replicas have the latest revision"
-    if updated < wanted:
-        return f"{name}: {updated} of {wanted} replicas have the latest revision"
+        return f"{name}: paused, {updated} of {desired} replicas have the latest revision"
+    if updated < desired:
+        return f"{name}: {updated} of {desired} replicas have the latest revision"
     if (old := status.get("replicas", 0) - updated) > 0:
         return f"{name}: {old} old replicas are still terminating"
-    if available < wanted:
-        return f"{name}: {available} of {wanted} replicas are available"
-    return f"{name}: complete, {available} of {wanted} replicas are available"
+    if available < desired:
+        return f"{name}: {available} of {desired} replicas are available"
+    return f"{name}: complete, {available} of {desired} replicas are available"
 
 
 def _stateful_text(name: str, spec: Object, status: Object) -> str:
     """Replicas with an ordinal below the partition keep the previous revision."""
-    wanted, updated, ready = spec.get("replicas", 1), *_counts(status, "updatedReplicas", "readyReplicas")
+    desired, updated, ready = spec.get("replicas", 1), *_counts(status, "updatedReplicas", "readyReplicas")
     partition = (spec.get("updateStrategy", {}).get("rollingUpdate") or {}).get("partition", 0)
-    if updated < (due := max(0, wanted - partition)):
+    if updated < (due := max(0, desired - partition)):
         return f"{name}: {updated} of {due} replicas have the latest revision"
-    if ready < wanted:
-        return f"{name}: {ready} of {wanted} replicas are ready"
-    held = f"; the partition keeps {wanted - due} at the previous revision" if due < wanted else ""
-    return f"{name}: complete, {ready} of {wanted} replicas are ready{held}"
+    if ready < desired:
+        return f"{name}: {ready} of {desired} replicas are ready"
+    suffix = f"; the partition keeps {desired - due} at the previous revision" if due < desired else ""
+    return f"{name}: complete, {ready} of {desired} replicas are ready{suffix}"
 
 
 def _counts(status: Object, *names: str) -> list[int]:
@@ -133,43 +133,43 @@ def _counts(status: Object, *names: str) -> list[int]:
 
 
 def _daemon_text(name: str, status: Object) -> str:
-    wanted = status.get("desiredNumberScheduled", 0)
+    desired = status.get("desiredNumberScheduled", 0)
     updated, available = status.get("updatedNumberScheduled", 0), status.get("numberAvailable", 0)
-    if updated < wanted:
-        return f"{name}: {updated} of {wanted} nodes have the latest revision"
-    if available < wanted:
-        return f"{name}: the pod is available on {available} of {wanted} nodes"
-    return f"{name}: complete on {wanted} nodes"
+    if updated < desired:
+        return f"{name}: {updated} of {desired} nodes have the latest revision"
+    if available < desired:
+        return f"{name}: the pod is available on {available} of {desired} nodes"
+    return f"{name}: complete on {desired} nodes"
 
 
 def _stuck(status: Object) -> str:
     conditions = status.get("conditions", ())
-    found: Object = next((condition for condition in conditions if condition.get("type") == "Progressing"), {})
-    return str(found.get("message")) if found.get("reason") == "ProgressDeadlineExceeded" else ""
+    progressing: Object = next((condition for condition in conditions if condition.get("type") == "Progressing"), {})
+    return str(progressing.get("message")) if progressing.get("reason") == "ProgressDeadlineExceeded" else ""
 
 
-def _find_revision(kept: Sequence[Revision], number: int) -> Revision | None:
+def _find_revision(history: Sequence[Revision], number: int) -> Revision | None:
     if number:
-        return next((revision for revision in kept if revision.number == number), None)
-    return kept[-2] if len(kept) > 1 else None
+        return next((revision for revision in history if revision.number == number), None)
+    return history[-2] if len(history) > 1 else None
 
 
-def _owned(item: Object, uid: str) -> bool:
-    owners = item["metadata"].get("ownerReferences", ())
+def _is_controlled_by(stored: Object, uid: str) -> bool:
+    owners = stored["metadata"].get("ownerReferences", ())
     return any(owner.get("uid") == uid and owner.get("controller") for owner in owners)
 
 
-def _of_set(item: Object) -> Revision:
-    annotations = item["metadata"].get("annotations", {})
-    template = dict(item["spec"]["template"])
+def _from_replica_set(stored: Object) -> Revision:
+    annotations = stored["metadata"].get("annotations", {})
+    template = dict(stored["spec"]["template"])
     metadata = dict(template.get("metadata", {}))
     metadata["labels"] = {key: value for key, value in metadata.get("labels", {}).items() if key != _HASH}
     return Revision(int(annotations.get(_REVISION, 0)), annotations.get(_CAUSE, ""), template | {"metadata": metadata})
 
 
-def _of_revision(item: Object) -> Revision:
-    template = {key: value for key, value in item["data"]["spec"]["template"].items() if key != "$patch"}
-    return Revision(int(item["revision"]), item["metadata"].get("annotations", {}).get(_CAUSE, ""), template)
+def _from_controller_revision(stored: Object) -> Revision:
+    template = {key: value for key, value in stored["data"]["spec"]["template"].items() if key != "$patch"}
+    return Revision(int(stored["revision"]), stored["metadata"].get("annotations", {}).get(_CAUSE, ""), template)
 
 
-_CONTROLLER = ("controllerrevisions", _of_revision)
+_CONTROLLER = ("controllerrevisions", _from_controller_revision)

@@ -8,7 +8,7 @@ from core.kube.client.errors import Conflict
 from core.support.backoff import Backoff
 from core.support.errors import Transient, Trouble
 
-_TRIES = 20
+_ATTEMPTS = 20
 
 _SCALABLE = {
     "Deployment": ("apps/v1", "deployments"),
@@ -25,12 +25,14 @@ async def scale(cluster: Cluster, kind: str, namespace: str, name: str, replicas
         Conflict: the workload was replaced by another one with the same name.
         Trouble: the workload does not exist, or its kind cannot be scaled.
     """
-    path, what, pauses = _path(cluster, kind, namespace, name), f"{kind} {namespace}/{name}", Backoff()
-    for _ in range(_TRIES):
-        found = await _read(cluster, path, what)
-        metadata, before = found["metadata"], _replicas(found)
+    path, workload, pauses = _path(cluster, kind, namespace, name), f"{kind} {namespace}/{name}", Backoff()
+    for _ in range(_ATTEMPTS):
+        subresource = await _read(cluster, path, workload)
+        metadata, before = subresource["metadata"], _replicas(subresource)
         if uid and metadata["uid"] != uid:
-            raise Conflict(f"{what} was replaced by a new object", where=cluster.name, fix="check it, then try again")
+            raise Conflict(
+                f"{workload} was replaced by a new object", where=cluster.name, fix="check it, then try again"
+            )
         if before == replicas:
             return before
         try:
@@ -39,7 +41,7 @@ async def scale(cluster: Cluster, kind: str, namespace: str, name: str, replicas
             return before
         except Conflict:
             await pauses.wait()
-    raise Transient(f"{what} changes too often to be scaled", where=cluster.name)
+    raise Transient(f"{workload} changes too often to be scaled", where=cluster.name)
 
 
 async def desired_replicas(cluster: Cluster, kind: str, namespace: str, name: str) -> int:
@@ -58,14 +60,14 @@ def _path(cluster: Cluster, kind: str, namespace: str, name: str) -> str:
     return paths.item(version, resource, namespace, name, "scale")
 
 
-async def _read(cluster: Cluster, path: str, what: str) -> Object:
-    found = await cluster.get(path)
-    if found is None:
-        raise Trouble(f"{what} does not exist", where=cluster.name)
-    return found
+async def _read(cluster: Cluster, path: str, workload: str) -> Object:
+    subresource = await cluster.get(path)
+    if subresource is None:
+        raise Trouble(f"{workload} does not exist", where=cluster.name)
+    return subresource
 
 
-def _replicas(found: Object) -> int:
+def _replicas(subresource: Object) -> int:
     # The API omits the field if it is zero.
-    replicas: int = found.get("spec", {}).get("replicas", 0)
+    replicas: int = subresource.get("spec", {}).get("replicas", 0)
     return replicas

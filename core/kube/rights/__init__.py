@@ -1,4 +1,4 @@
-"""What the user of a kubeconfig may do, as access reviews tell.
+"""Asks the API server what the user of a kubeconfig is authorized to do.
 
-The API server decides; these answers only shape what is offered.
+Nothing is enforced here: the results only decide which actions are offered.
 """

@@ -1,4 +1,4 @@
-"""What a user may read who has rights in one namespace only."""
+"""Detects users whose rights are limited to one namespace."""
 
 from __future__ import annotations
 

@@ -31,16 +31,16 @@ class Reviews:
     def __init__(self, cluster: Cluster, clock: Callable[[], float] = time.monotonic) -> None:
         self._cluster = cluster
         self._clock = clock
-        self._known: dict[Right, tuple[float, str | None]] = {}
+        self._cache: dict[Right, tuple[float, str | None]] = {}
 
-    async def answers(self, wanted: Sequence[Right]) -> dict[Right, str | None]:
+    async def answers(self, rights: Sequence[Right]) -> dict[Right, str | None]:
         """None for each granted right, otherwise the reason; rights whose review fails are left out."""
         now = self._clock()
-        old = {right for right in wanted if right not in self._known or now - self._known[right][0] > KEPT_SECONDS}
-        await asyncio.gather(*(self._ask(right, now) for right in old))
-        return {right: self._known[right][1] for right in wanted if right in self._known}
+        stale = {right for right in rights if right not in self._cache or now - self._cache[right][0] > KEPT_SECONDS}
+        await asyncio.gather(*(self._review(right, now) for right in stale))
+        return {right: self._cache[right][1] for right in rights if right in self._cache}
 
-    async def _ask(self, right: Right, now: float) -> None:
+    async def _review(self, right: Right, now: float) -> None:
         attributes = {
             "verb": right.verb,
             "group": right.group,
@@ -58,12 +58,12 @@ class Reviews:
             answer = msgspec.convert(await self._cluster.create(_PATH, review), _Review)
         except (Trouble, msgspec.MsgspecError):
             # The result is unknown: the action itself will fail if it is not allowed.
-            self._known.pop(right, None)
+            self._cache.pop(right, None)
             return
-        self._known[right] = (now, None if answer.status.allowed else _refusal(right, answer.status.reason))
+        self._cache[right] = (now, None if answer.status.allowed else _refusal(right, answer.status.reason))
 
 
 def _refusal(right: Right, reason: str) -> str:
-    what = f"{right.resource}/{right.subresource}" if right.subresource else right.resource
-    where = f" in namespace {right.namespace}" if right.namespace else ""
-    return f"you may not {right.verb} {what}{where}" + (f": {reason}" if reason else "")
+    resource = f"{right.resource}/{right.subresource}" if right.subresource else right.resource
+    scope = f" in namespace {right.namespace}" if right.namespace else ""
+    return f"you may not {right.verb} {resource}{scope}" + (f": {reason}" if reason else "")

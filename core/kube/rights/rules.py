@@ -44,12 +44,12 @@ async def read_access_rules(cluster: Cluster, namespace: str) -> AccessRules:
         "spec": {"namespace": namespace},
     }
     status = msgspec.convert(await cluster.create(_PATH, review), _Review).status
-    found: dict[tuple[str, tuple[str, ...]], set[str]] = defaultdict(set)
+    verbs_by_resource: dict[tuple[str, tuple[str, ...]], set[str]] = defaultdict(set)
     for rule in status.resource_rules:
         for resource in rule.resources:
             for group in rule.api_groups or ("",):
-                found[_name(resource, group), tuple(sorted(rule.resource_names))] |= set(rule.verbs)
-    rules = tuple(AccessRule(name, _sorted(verbs), names) for (name, names), verbs in sorted(found.items()))
+                verbs_by_resource[_name(resource, group), tuple(sorted(rule.resource_names))] |= set(rule.verbs)
+    rules = tuple(AccessRule(name, _sorted(verbs), names) for (name, names), verbs in sorted(verbs_by_resource.items()))
     incomplete = status.evaluation_error or "the server cannot list all rules" if status.incomplete else ""
     return AccessRules(rules, incomplete)
 

@@ -1,7 +1,6 @@
 """Kubernetes objects as small typed rows with only the fields that are used.
 
-They are decoded directly from JSON, without the dictionaries that the generated client models need. Fields have the
-same names as in the API, and the zero value if the API omits them.
+Nothing here does I/O: rows are decoded directly from JSON, with the API's field names and zero values for omissions.
 """
 
 from __future__ import annotations

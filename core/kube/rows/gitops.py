@@ -132,7 +132,7 @@ class ApplicationSpec(Part, frozen=True):
 
 
 class SyncStatus(Part, frozen=True):
-    """Whether the cluster is as declared."""
+    """Whether the live state matches the desired state."""
 
     status: str = ""
     revision: str = ""
@@ -178,7 +178,7 @@ class ApplicationSetStatus(Part, frozen=True):
 
 
 class ApplicationSetRow(Part, frozen=True):
-    """An ApplicationSet of Argo CD, which makes Applications."""
+    """An ApplicationSet of Argo CD, which generates Applications."""
 
     metadata: Metadata
     status: ApplicationSetStatus = ApplicationSetStatus()

@@ -15,8 +15,8 @@ _ABBREVIATIONS = {"ip": "IP", "cidr": "CIDR", "id": "ID", "ips": "IPs"}
 
 def _api_name(field: str) -> str:
     """The name of a field in the API: camel case with upper-case abbreviations (pod_ip → podIP)."""
-    first, *others = field.split("_")
-    return first + "".join(_ABBREVIATIONS.get(word, word.capitalize()) for word in others)
+    first, *rest = field.split("_")
+    return first + "".join(_ABBREVIATIONS.get(word, word.capitalize()) for word in rest)
 
 
 class Part(msgspec.Struct, frozen=True, rename=_api_name, gc=False):
@@ -124,7 +124,7 @@ class ObjectReference(Part, frozen=True):
         return built_in(self.api_version, self.kind)
 
     def names(self, target: Target) -> bool:
-        """Whether it means this object of its namespace; the kubelet gives a node no version, and its name as uid."""
+        """Whether it refers to this object; the kubelet omits a node's version, and uses its name as uid."""
         kind, group = target.kind, self.api_version.rpartition("/")[0]
         same_group = group == kind.group if self.api_version else self.built_in == kind.built_in
         same_uid = not target.uid or self.uid in ("", target.uid, target.name)

@@ -23,7 +23,7 @@ _FINISHED = ("Succeeded", "Failed")
 class PodSummary(NamedTuple):
     """The status of a pod as in kubectl: `ready` of `total` containers, the restarts, and when the last one was.
 
-    Sorting a table makes one for each row: a named tuple takes half the time of a frozen dataclass.
+    Sorting a table creates one for each row: a named tuple takes half the time of a frozen dataclass.
     """
 
     status: str
@@ -51,28 +51,30 @@ def _healthy_summary(pod: PodRow) -> PodSummary | None:
     count = len(status.container_statuses)
     if count != len(pod.spec.containers):
         return None
-    return PodSummary("Running", count, count, restarts, _last_end(status.container_statuses) if restarts else None)
+    return PodSummary(
+        "Running", count, count, restarts, _last_termination(status.container_statuses) if restarts else None
+    )
 
 
 def _full_summary(pod: PodRow) -> PodSummary:
     sidecars = {container.name for container in pod.spec.init_containers if container.restart_policy == "Always"}
     total = len(pod.spec.containers) + len(sidecars)
-    reason = _scheduling(pod) or pod.status.reason or pod.status.phase
-    failed, ready, counted = _initialising(pod, sidecars)
-    if failed is None or is_true(pod.status.conditions, "Initialized"):
-        began = [status for status in pod.status.init_container_statuses if status.name in sidecars]
-        counted = [*began, *pod.status.container_statuses]
-        reason, running = _running(pod, failed or reason)
+    reason = _gated_status(pod) or pod.status.reason or pod.status.phase
+    init_status, ready, counted = _init_summary(pod, sidecars)
+    if init_status is None or is_true(pod.status.conditions, "Initialized"):
+        sidecar_statuses = [status for status in pod.status.init_container_statuses if status.name in sidecars]
+        counted = [*sidecar_statuses, *pod.status.container_statuses]
+        reason, running = _container_summary(pod, init_status or reason)
         ready += running
     else:
-        reason = failed
+        reason = init_status
     restarts = sum(status.restart_count for status in counted)
     return PodSummary(
-        _terminating_status(pod) or reason, ready, total, restarts, _last_end(counted) if restarts else None
+        _terminating_status(pod) or reason, ready, total, restarts, _last_termination(counted) if restarts else None
     )
 
 
-def _last_end(containers: Iterable[ContainerStatus]) -> datetime | None:
+def _last_termination(containers: Iterable[ContainerStatus]) -> datetime | None:
     """When a container last ended before it was restarted, None if unknown."""
     last: datetime | None = None
     for status in containers:
@@ -104,14 +106,14 @@ def node_ready(node: NodeRow) -> bool:
 
 def node_status(node: NodeRow) -> str:
     """STATUS as `kubectl get nodes` shows it ("Ready,SchedulingDisabled")."""
-    found = {condition.type: condition.status for condition in node.status.conditions}
-    word = "Unknown" if "Ready" not in found else "Ready" if found["Ready"] == "True" else "NotReady"
-    return f"{word},SchedulingDisabled" if node.spec.unschedulable else word
+    conditions = {condition.type: condition.status for condition in node.status.conditions}
+    readiness = "Unknown" if "Ready" not in conditions else "Ready" if conditions["Ready"] == "True" else "NotReady"
+    return f"{readiness},SchedulingDisabled" if node.spec.unschedulable else readiness
 
 
 def node_address(node: NodeRow) -> str:
     """The internal address of the node, "" if it has none yet."""
-    return next((known.address for known in node.status.addresses if known.type == "InternalIP"), "")
+    return next((address.address for address in node.status.addresses if address.type == "InternalIP"), "")
 
 
 def event_time(event: EventRow) -> datetime | None:
@@ -137,44 +139,47 @@ def seconds_since(moment: datetime, now: datetime | None = None) -> int:
     return max(0, int(((now or datetime.now(UTC)) - moment).total_seconds()))
 
 
-def _scheduling(pod: PodRow) -> str:
-    gated = any(found.type == "PodScheduled" and found.reason == "SchedulingGated" for found in pod.status.conditions)
+def _gated_status(pod: PodRow) -> str:
+    gated = any(
+        condition.type == "PodScheduled" and condition.reason == "SchedulingGated"
+        for condition in pod.status.conditions
+    )
     return "SchedulingGated" if gated else ""
 
 
-def _initialising(pod: PodRow, sidecars: set[str]) -> tuple[str | None, int, list[ContainerStatus]]:
-    """The status of the init container that blocks the pod (None if none does), ready sidecars, and what has begun."""
+def _init_summary(pod: PodRow, sidecars: set[str]) -> tuple[str | None, int, list[ContainerStatus]]:
+    """The status of the init container that blocks the pod (None if none does), ready sidecars, and those started."""
     ready = 0
-    begun: list[ContainerStatus] = []
+    started: list[ContainerStatus] = []
     for index, status in enumerate(pod.status.init_container_statuses):
-        begun.append(status)
+        started.append(status)
         ended = status.state.terminated
         if ended is not None and ended.exit_code == 0:
             continue
         if status.name in sidecars and status.started:
             ready += status.ready
             continue
-        return _init_word(status, index, len(pod.spec.init_containers)), ready, begun
-    return None, ready, begun
+        return _init_status(status, index, len(pod.spec.init_containers)), ready, started
+    return None, ready, started
 
 
-def _init_word(status: ContainerStatus, index: int, count: int) -> str:
+def _init_status(status: ContainerStatus, index: int, count: int) -> str:
     if status.state.terminated is not None:
-        return f"Init:{_ended(status.state.terminated)}"
+        return f"Init:{_termination_reason(status.state.terminated)}"
     waiting = status.state.waiting
     if waiting is not None and waiting.reason not in ("", "PodInitializing"):
         return f"Init:{waiting.reason}"
     return f"Init:{index}/{count}"
 
 
-def _running(pod: PodRow, reason: str) -> tuple[str, int]:
+def _container_summary(pod: PodRow, reason: str) -> tuple[str, int]:
     """The status from the first failing container, and the number of ready containers."""
     ready = 0
     for status in reversed(pod.status.container_statuses):
         if status.state.waiting is not None and status.state.waiting.reason:
             reason = status.state.waiting.reason
         elif status.state.terminated is not None:
-            reason = _ended(status.state.terminated)
+            reason = _termination_reason(status.state.terminated)
         elif status.ready and status.state.running is not None:
             ready += 1
     if reason == "Completed" and ready:
@@ -182,7 +187,7 @@ def _running(pod: PodRow, reason: str) -> tuple[str, int]:
     return reason, ready
 
 
-def _ended(state: Terminated) -> str:
+def _termination_reason(state: Terminated) -> str:
     if state.reason:
         return state.reason
     return f"Signal:{state.signal}" if state.signal else f"ExitCode:{state.exit_code}"

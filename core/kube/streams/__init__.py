@@ -1,4 +1,4 @@
 """Two-way connections into pods: commands, terminals, file copies, port-forwards and debug containers.
 
-All of them run over the API server's WebSockets.
+All of them go through the API server; SSH to machines is in `core.machines`.
 """

@@ -40,8 +40,8 @@ async def copy_to(cluster: Cluster, target: Target, local: Path, remote: str) ->
         size = spool.tell()
         spool.seek(0)
         command = ["tar", "-xmf", "-", "-C", folder or "."]
-        async with aclosing(_run(cluster, target, command, _pieces(spool))) as said:
-            async for _ in said:
+        async with aclosing(_run(cluster, target, command, _pieces(spool))) as output:
+            async for _ in output:
                 # tar has no output when it unpacks.
                 pass
     return size
@@ -59,8 +59,8 @@ async def copy_from(cluster: Cluster, target: Target, remote: str, local: Path) 
     with tempfile.SpooledTemporaryFile(max_size=_SPOOL) as spool:
         command = ["tar", "-cf", "-", "-C", folder or ".", "--", name]
         async with aclosing(_run(cluster, target, command, None)) as output:
-            async for data in output:
-                await asyncio.to_thread(spool.write, data)
+            async for chunk in output:
+                await asyncio.to_thread(spool.write, chunk)
         size = spool.tell()
         spool.seek(0)
         await asyncio.to_thread(_unpack, spool, name, local)
@@ -80,15 +80,15 @@ def _unpack(spool: IO[bytes], name: str, local: Path) -> None:
                 archive.extractall(folder, filter="data")
         except (tarfile.TarError, OSError) as error:
             raise Trouble(f"the archive from the container cannot be unpacked: {error}") from None
-        found = folder / name
-        if not found.exists():
+        unpacked = folder / name
+        if not unpacked.exists():
             raise Trouble(f"the archive from the container does not contain {name}")
-        found.rename(local)
+        unpacked.rename(local)
 
 
 def _pieces(spool: IO[bytes]) -> Iterator[bytes]:
-    while data := spool.read(_CHUNK):
-        yield data
+    while chunk := spool.read(_CHUNK):
+        yield chunk
 
 
 async def _run(
@@ -103,30 +103,30 @@ async def _run(
     query = [("command", word) for word in command] + [("stdout", "true"), ("stderr", "true")]
     query += [("stdin", "true")] if pieces is not None else []
     query += [("container", await container_of(cluster, target))]
-    said, result = io.BytesIO(), b""
+    stderr, final_status = io.BytesIO(), b""
     path = paths.pod(target.namespace, target.name, "exec")
     async with cluster.socket(path, query, [V5]) as socket:
         sending = asyncio.create_task(send_input(socket, pieces)) if pieces is not None else None
         try:
             async for message in socket:
-                data = message.data
-                if not isinstance(data, bytes) or not data:
+                frame = message.data
+                if not isinstance(frame, bytes) or not frame:
                     continue
-                if data[0] == STDOUT and len(data) > 1:
-                    yield data[1:]
-                elif data[0] == STDERR:
-                    said.write(data[1:])
-                elif data[0] == ERROR:
-                    result = data[1:]
+                if frame[0] == STDOUT and len(frame) > 1:
+                    yield frame[1:]
+                elif frame[0] == STDERR:
+                    stderr.write(frame[1:])
+                elif frame[0] == ERROR:
+                    final_status = frame[1:]
         finally:
             if sending is not None:
                 sending.cancel()
                 await asyncio.gather(sending, return_exceptions=True)
-    if not result:
+    if not final_status:
         raise Trouble("the connection to the container was lost while copying", where=where)
-    if status := _status(result, where):
-        words = said.getvalue().decode(errors="replace").strip()
-        raise Trouble(f"tar in the container failed with exit code {status}: {words}", where=where)
+    if status := _status(final_status, where):
+        reason = stderr.getvalue().decode(errors="replace").strip()
+        raise Trouble(f"tar in the container failed with exit code {status}: {reason}", where=where)
 
 
 def _status(result: bytes, where: str) -> int:

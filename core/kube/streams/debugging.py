@@ -24,7 +24,7 @@ LABELS = {"app.kubernetes.io/managed-by": "gondolier-debug"}
 """The labels of debug pods on nodes, which prove that one may be removed."""
 
 LIFETIME = 4 * 3600
-"""Seconds after which Kubernetes ends a debug pod on a node, should nobody remove it."""
+"""Seconds after which Kubernetes ends a debug pod on a node, if nobody removes it."""
 
 _CONTAINER = "debugger"
 _HOST_VOLUME = "host-root"
@@ -48,7 +48,7 @@ _ON_NODE: Mapping[Profile, Object] = {**_IN_POD, "general": {}}
 _WITH_HOST_FILES = ("general", "sysadmin")
 _WITH_HOST_NAMESPACES = ("general", "netadmin", "sysadmin")
 
-_HOPELESS = frozenset(
+_PERMANENT_FAILURES = frozenset(
     {
         "ImagePullBackOff",
         "InvalidImageName",
@@ -107,7 +107,7 @@ async def waiting_reasons(cluster: Cluster, namespace: str, pod: str, container:
     Raises:
         Trouble: it cannot start, or its pod was deleted.
     """
-    said = ""
+    last_reason = ""
     async with aclosing(watch(cluster, paths.pods(namespace), PodRow, fields=f"metadata.name={pod}")) as deltas:
         async for delta in deltas:
             if isinstance(delta, Deleted):
@@ -118,8 +118,8 @@ async def waiting_reasons(cluster: Cluster, namespace: str, pod: str, container:
             if status is not None and status.state.running is not None:
                 return
             reason = _reason(status, container, cluster.name)
-            if reason != said:
-                said = reason
+            if reason != last_reason:
+                last_reason = reason
                 yield reason
 
 
@@ -136,8 +136,8 @@ def _container_fields(name: str, image: str, security: Object) -> dict[str, Any]
 
 
 def _status(pod: PodRow, container: str) -> ContainerStatus | None:
-    every = (*pod.status.ephemeral_container_statuses, *pod.status.container_statuses)
-    return next((status for status in every if status.name == container), None)
+    statuses = (*pod.status.ephemeral_container_statuses, *pod.status.container_statuses)
+    return next((status for status in statuses if status.name == container), None)
 
 
 def _reason(status: ContainerStatus | None, container: str, where: str) -> str:
@@ -149,6 +149,6 @@ def _reason(status: ContainerStatus | None, container: str, where: str) -> str:
         raise Trouble(f"{container} ended at once with exit code {ended.exit_code}: {why}", where=where, fix=fix)
     waiting = status.state.waiting
     text = ": ".join(part for part in (waiting.reason, waiting.message) if part) if waiting else "starting"
-    if waiting and waiting.reason in _HOPELESS:
+    if waiting and waiting.reason in _PERMANENT_FAILURES:
         raise Trouble(f"{container} cannot start: {text}", where=where, fix="use another image or profile")
     return text

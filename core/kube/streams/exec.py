@@ -62,26 +62,26 @@ async def execute(
 async def _exchange(
     cluster: Cluster, where: str, path: str, query: Sequence[tuple[str, str]], stdin: bytes | None
 ) -> Executed:
-    written: dict[int, bytearray] = {STDOUT: bytearray(), STDERR: bytearray(), ERROR: bytearray()}
+    channels: dict[int, bytearray] = {STDOUT: bytearray(), STDERR: bytearray(), ERROR: bytearray()}
     async with cluster.socket(path, query, [V5] if stdin is not None else [V5, V4]) as socket:
         # Concurrent with reading: a command may write a lot before it reads its input, or end without reading it.
         sending = asyncio.create_task(_send(socket, stdin))
         try:
-            await _receive(socket, written)
+            await _receive(socket, channels)
         finally:
             sending.cancel()
             await asyncio.gather(sending, return_exceptions=True)
-    if not written[ERROR]:
+    if not channels[ERROR]:
         raise Unreachable("the connection to the container was lost before the command ended", where=where)
-    status = exit_status(decode_status(bytes(written[ERROR])), where)
-    return Executed(status, bytes(written[STDOUT]), bytes(written[STDERR]))
+    status = exit_status(decode_status(bytes(channels[ERROR])), where)
+    return Executed(status, bytes(channels[STDOUT]), bytes(channels[STDERR]))
 
 
-async def _receive(socket: ClientWebSocketResponse, written: dict[int, bytearray]) -> None:
+async def _receive(socket: ClientWebSocketResponse, channels: dict[int, bytearray]) -> None:
     async for message in socket:
-        data = message.data.encode() if isinstance(message.data, str) else message.data
-        if isinstance(data, bytes) and data and data[0] in written:
-            written[data[0]] += data[1:]
+        frame = message.data.encode() if isinstance(message.data, str) else message.data
+        if isinstance(frame, bytes) and frame and frame[0] in channels:
+            channels[frame[0]] += frame[1:]
 
 
 async def send_input(socket: ClientWebSocketResponse, pieces: Iterable[bytes]) -> None:

@@ -31,7 +31,7 @@ _DATA, _ERROR = 0, 1
 _CHUNK = 32 * 1024
 _HEADER = 2
 
-Opened = Callable[[Target], Awaitable[Cluster]]
+TargetOpener = Callable[[Target], Awaitable[Cluster]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,14 +46,14 @@ class Destination:
 class Forwards:
     """All port-forwards of a console; every new connection selects a ready pod."""
 
-    def __init__(self, opened: Opened) -> None:
-        self._opened = opened
-        self._kept: dict[int, _Forward] = {}
-        self._last = 0
+    def __init__(self, open_cluster: TargetOpener) -> None:
+        self._open_cluster = open_cluster
+        self._active: dict[int, _Forward] = {}
+        self._last_id = 0
 
     def list(self) -> Sequence[Forward]:
         """The active port-forwards, oldest first."""
-        return [forward.state for forward in self._kept.values()]
+        return [forward.state for forward in self._active.values()]
 
     async def add(self, target: Target, remote: int, local: int = 0) -> Forward:
         """Listen on a port of the loopback (0: any free port) and forward each connection to the target.
@@ -61,12 +61,12 @@ class Forwards:
         Raises:
             Refusal: the local port is in use. Trouble: the target has no ready pod.
         """
-        destination = await find_destination(await self._opened(target), target, remote)
-        self._last += 1
-        forward = _Forward(self._last, target, remote, self._opened)
+        destination = await find_destination(await self._open_cluster(target), target, remote)
+        self._last_id += 1
+        forward = _Forward(self._last_id, target, remote, self._open_cluster)
         await forward.listen(local)
         forward.pod = destination.pod
-        self._kept[self._last] = forward
+        self._active[self._last_id] = forward
         return forward.state
 
     async def stop(self, id: int) -> None:
@@ -75,15 +75,15 @@ class Forwards:
         Raises:
             Refusal: it does not exist.
         """
-        found = self._kept.pop(id, None)
-        if found is None:
+        forward = self._active.pop(id, None)
+        if forward is None:
             raise Refusal(f"port-forward {id} does not exist")
-        await found.close()
+        await forward.close()
 
     async def close(self) -> None:
         """Stop all port-forwards."""
-        kept, self._kept = self._kept, {}
-        await asyncio.gather(*(forward.close() for forward in kept.values()))
+        forwards, self._active = self._active, {}
+        await asyncio.gather(*(forward.close() for forward in forwards.values()))
 
 
 async def declared_ports(cluster: Cluster, target: Target) -> Sequence[int]:
@@ -93,8 +93,8 @@ async def declared_ports(cluster: Cluster, target: Target) -> Sequence[int]:
         Trouble: it no longer exists.
     """
     spec = (await read(cluster, target)).get("spec", {})
-    inside = spec.get("template", {}).get("spec", spec)
-    ports = [port for container in inside.get("containers", ()) for port in container.get("ports", ())]
+    pod_spec = spec.get("template", {}).get("spec", spec)
+    ports = [port for container in pod_spec.get("containers", ()) for port in container.get("ports", ())]
     ports += spec.get("ports", ())
     tcp = [port for port in ports if port.get("protocol", "TCP") == "TCP"]
     return list(dict.fromkeys(int(port.get("containerPort") or port["port"]) for port in tcp))
@@ -123,8 +123,8 @@ async def find_destination(cluster: Cluster, target: Target, remote: int) -> Des
 
 def _selector(manifest: dict[str, Any]) -> dict[str, str]:
     selector = manifest["spec"].get("selector") or {}
-    found: dict[str, str] = selector.get("matchLabels", selector)
-    return found
+    labels: dict[str, str] = selector.get("matchLabels", selector)
+    return labels
 
 
 async def _target_port(cluster: Cluster, service: dict[str, Any], pod: PodRow, remote: int) -> int:
@@ -132,28 +132,28 @@ async def _target_port(cluster: Cluster, service: dict[str, Any], pod: PodRow, r
     ports = service["spec"].get("ports") or ()
     entry = next((entry for entry in ports if entry["port"] == remote), None)
     if entry is None:
-        have = ", ".join(str(entry["port"]) for entry in ports)
-        raise Trouble(f"{service['metadata']['name']} has no port {remote}; it has {have}", where=cluster.name)
-    wanted = entry.get("targetPort", remote)
-    if isinstance(wanted, int):
-        return wanted
-    found = await cluster.get(paths.pod(pod.metadata.namespace, pod.metadata.name)) or {}
-    for container in found.get("spec", {}).get("containers", ()):
+        available = ", ".join(str(entry["port"]) for entry in ports)
+        raise Trouble(f"{service['metadata']['name']} has no port {remote}; it has {available}", where=cluster.name)
+    target_port = entry.get("targetPort", remote)
+    if isinstance(target_port, int):
+        return target_port
+    manifest = await cluster.get(paths.pod(pod.metadata.namespace, pod.metadata.name)) or {}
+    for container in manifest.get("spec", {}).get("containers", ()):
         for port in container.get("ports", ()):
-            if port.get("name") == wanted:
+            if port.get("name") == target_port:
                 return int(port["containerPort"])
-    raise Trouble(f"pod {pod.metadata.name} has no port named {wanted}", where=cluster.name)
+    raise Trouble(f"pod {pod.metadata.name} has no port named {target_port}", where=cluster.name)
 
 
 class _Forward:
     """A port-forward: a listening port with its connections."""
 
-    def __init__(self, id: int, target: Target, remote: int, opened: Opened) -> None:
+    def __init__(self, id: int, target: Target, remote: int, open_cluster: TargetOpener) -> None:
         self.pod = ""
         self._id = id
         self._target = target
         self._remote = remote
-        self._opened = opened
+        self._open_cluster = open_cluster
         self._trouble = ""
         self._server: asyncio.Server | None = None
         self._tasks: set[asyncio.Task[None]] = set()
@@ -174,8 +174,8 @@ class _Forward:
         except OSError as error:
             # asyncio repeats the address in `strerror`.
             why = os.strerror(error.errno) if error.errno else str(error)
-            what = f"port {local} of {LOOPBACK} cannot be used: {why}"
-            raise Refusal(what, fix="choose another port, or 0 for any free port") from None
+            message = f"port {local} of {LOOPBACK} cannot be used: {why}"
+            raise Refusal(message, fix="choose another port, or 0 for any free port") from None
 
     async def close(self) -> None:
         if self._server is not None:
@@ -191,7 +191,7 @@ class _Forward:
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         try:
-            cluster = await self._opened(self._target)
+            cluster = await self._open_cluster(self._target)
             # A port-forward outlasts its object, but never changes to another cluster.
             destination = await find_destination(cluster, replace(self._target, uid=""), self._remote)
             self.pod = destination.pod
@@ -210,13 +210,13 @@ class _Forward:
 
 async def _relay(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, socket: ClientWebSocketResponse) -> None:
     """Forward data in both directions until the pod closes the connection, or the client does."""
-    strip_name = [asyncio.create_task(_to_pod(reader, socket)), asyncio.create_task(_send_pings(socket))]
+    senders = [asyncio.create_task(_to_pod(reader, socket)), asyncio.create_task(_send_pings(socket))]
     try:
         await _from_pod(socket, writer)
     finally:
-        for task in strip_name:
+        for task in senders:
             task.cancel()
-        await asyncio.gather(*strip_name, return_exceptions=True)
+        await asyncio.gather(*senders, return_exceptions=True)
 
 
 async def _send_pings(socket: ClientWebSocketResponse) -> None:
@@ -227,21 +227,21 @@ async def _send_pings(socket: ClientWebSocketResponse) -> None:
 
 
 async def _to_pod(reader: asyncio.StreamReader, socket: ClientWebSocketResponse) -> None:
-    while data := await reader.read(_CHUNK):
-        await socket.send_bytes(bytes([_DATA]) + data)
+    while chunk := await reader.read(_CHUNK):
+        await socket.send_bytes(bytes([_DATA]) + chunk)
     # The protocol cannot close only one direction.
     await socket.close()
 
 
 async def _from_pod(socket: ClientWebSocketResponse, writer: asyncio.StreamWriter) -> None:
-    begun: set[int] = set()
+    open_channels: set[int] = set()
     async for message in socket:
-        data = message.data
-        if not isinstance(data, bytes) or not data:
+        frame = message.data
+        if not isinstance(frame, bytes) or not frame:
             continue
-        channel, content = data[0], data[1:]
-        if channel not in begun:
-            begun.add(channel)
+        channel, content = frame[0], frame[1:]
+        if channel not in open_channels:
+            open_channels.add(channel)
             content = content[_HEADER:]
         if channel == _ERROR and content:
             raise Trouble(f"the pod refused the connection: {content.decode(errors='replace').strip()}")

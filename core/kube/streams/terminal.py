@@ -37,11 +37,11 @@ class PodTerminal:
     A process without a TTY ends its lines with a line feed only, so a carriage return is added.
     """
 
-    def __init__(self, socket: ClientWebSocketResponse, where: str, *, own: bool = True) -> None:
+    def __init__(self, socket: ClientWebSocketResponse, where: str, *, has_tty: bool = True) -> None:
         self.status: int | None = None
         self.is_shell = False
-        self._written = False
-        self._own = own
+        self._has_input = False
+        self._has_tty = has_tty
         self._socket = socket
         self._where = where
 
@@ -53,27 +53,27 @@ class PodTerminal:
             Trouble: the command could not be started.
         """
         async for message in self._socket:
-            data = message.data.encode() if isinstance(message.data, str) else message.data
-            if not isinstance(data, bytes) or not data:
+            frame = message.data.encode() if isinstance(message.data, str) else message.data
+            if not isinstance(frame, bytes) or not frame:
                 continue
-            if data[0] == ERROR:
-                self.status = self._ended(decode_status(data[1:]))
+            if frame[0] == ERROR:
+                self.status = self._exit_status(decode_status(frame[1:]))
                 return
-            if data[0] in (STDOUT, STDERR) and len(data) > 1:
-                yield data[1:] if self._own else data[1:].replace(b"\n", b"\r\n")
+            if frame[0] in (STDOUT, STDERR) and len(frame) > 1:
+                yield frame[1:] if self._has_tty else frame[1:].replace(b"\n", b"\r\n")
         raise Unreachable("the connection to the container was lost", where=self._where)
 
-    def _ended(self, result: Status) -> int:
+    def _exit_status(self, result: Status) -> int:
         """The exit status; raises NoShell if the shell was never started."""
         missing = self.is_shell and NO_PROGRAM in result.message
         status = _NOT_STARTED[0] if missing else exit_status(result, self._where)
-        if missing or (self.is_shell and status in _NOT_STARTED and not self._written):
+        if missing or (self.is_shell and status in _NOT_STARTED and not self._has_input):
             raise NoShell("the image of this container has no shell", where=self._where)
         return status
 
     async def write(self, data: bytes) -> None:
         """Send input to the command; ignored after its end."""
-        self._written = True
+        self._has_input = True
         await self._send(STDIN, data)
 
     async def resize(self, columns: int, rows: int) -> None:
@@ -100,7 +100,7 @@ async def open_shell(
         Trouble: the command cannot be started.
     """
     query = [("container", await container_of(cluster, target)), *(("command", word) for word in command or SHELL)]
-    async with _opened(cluster, target, "exec", query, (columns, rows)) as terminal:
+    async with _open_terminal(cluster, target, "exec", query, (columns, rows)) as terminal:
         terminal.is_shell = not command
         yield terminal
 
@@ -116,18 +116,18 @@ async def open_attached(
     """
     pod = await read_pod(cluster, target)
     name = target.container or container_names(pod)[0]
-    every = [*pod["spec"]["containers"], *(pod["spec"].get("ephemeralContainers") or ())]
-    chosen: dict[str, Any] = next((container for container in every if container["name"] == name), {})
-    inside = [("stdin", "true")] if chosen.get("stdin") else []
+    containers = [*pod["spec"]["containers"], *(pod["spec"].get("ephemeralContainers") or ())]
+    chosen: dict[str, Any] = next((container for container in containers if container["name"] == name), {})
+    options = [("stdin", "true")] if chosen.get("stdin") else []
     # A TTY is only available if the container was created with one.
-    inside += [("tty", "true")] if chosen.get("tty") else [("stderr", "true")]
-    wanted = [("container", name), *inside]
-    async with _opened(cluster, target, "attach", wanted, (columns, rows), terminal=False) as attached:
+    options += [("tty", "true")] if chosen.get("tty") else [("stderr", "true")]
+    query = [("container", name), *options]
+    async with _open_terminal(cluster, target, "attach", query, (columns, rows), terminal=False) as attached:
         yield attached
 
 
 @asynccontextmanager
-async def _opened(
+async def _open_terminal(
     cluster: Cluster,
     target: Target,
     part: str,
@@ -136,10 +136,10 @@ async def _opened(
     *,
     terminal: bool = True,
 ) -> AsyncIterator[PodTerminal]:
-    wanted = [*query, ("stdout", "true")]
-    wanted += [("stdin", "true"), ("tty", "true")] if terminal else []
+    parameters = [*query, ("stdout", "true")]
+    parameters += [("stdin", "true"), ("tty", "true")] if terminal else []
     where = f"{cluster.name}/{target.namespace}/{target.name}"
-    async with cluster.socket(paths.pod(target.namespace, target.name, part), wanted, [V5, V4]) as socket:
-        opened = PodTerminal(socket, where, own=("tty", "true") in wanted)
-        await opened.resize(*size)
-        yield opened
+    async with cluster.socket(paths.pod(target.namespace, target.name, part), parameters, [V5, V4]) as socket:
+        pod_terminal = PodTerminal(socket, where, has_tty=("tty", "true") in parameters)
+        await pod_terminal.resize(*size)
+        yield pod_terminal

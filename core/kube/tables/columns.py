@@ -19,8 +19,8 @@ def text(title: str, value: Callable[[Any], str], *, wide: bool = False) -> Colu
     """A text column; empty values are sorted last."""
 
     def sort(live: LiveRow) -> SortKey:
-        found = value(live.row)
-        return (0, found) if found else _LAST
+        cell = value(live.row)
+        return (0, cell) if cell else _LAST
 
     return Column(title, lambda live, now: value(live.row) or NONE, sort, wide)
 
@@ -52,28 +52,28 @@ def since(title: str, moment: Callable[[Any], datetime | None], *, wide: bool = 
     """A column with the age of a moment, the newest first; missing values are sorted last."""
 
     def shown(live: LiveRow, now: float) -> str:
-        found = moment(live.row)
-        return NONE if found is None else age_text(max(0, int(now - found.timestamp())))
+        timestamp = moment(live.row)
+        return NONE if timestamp is None else age_text(max(0, int(now - timestamp.timestamp())))
 
     def sort(live: LiveRow) -> SortKey:
-        found = moment(live.row)
-        return _LAST if found is None else (0, -found.timestamp())
+        timestamp = moment(live.row)
+        return _LAST if timestamp is None else (0, -timestamp.timestamp())
 
     def amount(live: LiveRow, now: float) -> float | None:
-        found = moment(live.row)
-        return None if found is None else now - found.timestamp()
+        timestamp = moment(live.row)
+        return None if timestamp is None else now - timestamp.timestamp()
 
     return Column(title, shown, sort, wide, right=True, ages=True, amount=amount, seconds=True)
 
 
-def joined(words: Iterable[str]) -> str:
+def joined(entries: Iterable[str]) -> str:
     """Values in the list format of kubectl."""
-    return ",".join(words)
+    return ",".join(entries)
 
 
-def pairs(found: dict[str, str]) -> str:
+def pairs(labels: dict[str, str]) -> str:
     """Labels in the list format of kubectl."""
-    return ",".join(f"{key}={value}" for key, value in sorted(found.items()))
+    return ",".join(f"{key}={value}" for key, value in sorted(labels.items()))
 
 
 NAMESPACE = text("NAMESPACE", lambda row: str(row.metadata.namespace))

@@ -22,8 +22,8 @@ def about(event: EventRow) -> str:
 
 def order(live: LiveRow) -> SortKey:
     """Newest first; events of the same second are sorted by resource version."""
-    seen, version = event_time(live.row), live.row.metadata.resource_version
-    return (-seen.timestamp() if seen else 0, -int(version) if version.isdecimal() else 0)
+    last_seen, version = event_time(live.row), live.row.metadata.resource_version
+    return (-last_seen.timestamp() if last_seen else 0, -int(version) if version.isdecimal() else 0)
 
 
 def count(event: EventRow) -> int:

@@ -31,7 +31,7 @@ def shorten(revision: str) -> str:
 
 def condition(conditions: Iterable[FluxCondition], kind: str) -> FluxCondition:
     """The condition of this type, an empty one if there is none."""
-    return next((one for one in conditions if one.type == kind), FluxCondition(kind))
+    return next((entry for entry in conditions if entry.type == kind), FluxCondition(kind))
 
 
 def flux_state(row: FluxRow) -> str:
@@ -53,11 +53,13 @@ def flux_health(row: FluxRow) -> Health:
 def flux_revision(row: FluxRow) -> str:
     """The revision that was applied, released, chosen or fetched."""
     status = row.status
-    chart = next((f"{one.chart_name}-{one.chart_version}" for one in status.history if one.chart_version), "")
+    chart = next(
+        (f"{snapshot.chart_name}-{snapshot.chart_version}" for snapshot in status.history if snapshot.chart_version), ""
+    )
     image = f"{status.latest_ref.name}:{status.latest_ref.tag}" if status.latest_ref else ""
     fetched = status.artifact.revision if status.artifact else ""
-    found = status.last_applied_revision or chart or image or fetched
-    return shorten(found or status.last_push_commit or status.last_attempted_revision)
+    revision = status.last_applied_revision or chart or image or fetched
+    return shorten(revision or status.last_push_commit or status.last_attempted_revision)
 
 
 def flux_source(row: FluxRow) -> str:
@@ -87,14 +89,14 @@ def source_text(source: ApplicationSource) -> str:
 
 def application_health(row: ApplicationRow) -> Health:
     """An application that differs from its source needs attention."""
-    found = _HEALTHS.get(row.status.health.status, "unknown")
-    return "warn" if found == "good" and row.status.sync.status != "Synced" else found
+    health = _HEALTHS.get(row.status.health.status, "unknown")
+    return "warn" if health == "good" and row.status.sync.status != "Synced" else health
 
 
 def _application_message(row: ApplicationRow) -> str:
     """The first error, otherwise what the last sync says."""
     status = row.status
-    errors = [one.message for one in status.conditions if one.message]
+    errors = [entry.message for entry in status.conditions if entry.message]
     operation = status.operation_state.message if status.operation_state else ""
     return next(iter(errors), "") or status.health.message or operation
 
@@ -105,7 +107,7 @@ def _application_revision(row: ApplicationRow) -> str:
 
 
 def set_state(row: ApplicationSetRow) -> str:
-    """Whether an ApplicationSet could make its Applications."""
+    """Whether an ApplicationSet could generate its Applications."""
     conditions = row.status.conditions
     if condition(conditions, "ErrorOccurred").status == "True":
         return condition(conditions, "ErrorOccurred").reason or "Failed"

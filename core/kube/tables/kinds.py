@@ -122,7 +122,7 @@ def typed_kind(kind: Kind) -> TypedKind | None:
 
 
 def known_kind(name: str) -> Kind | None:
-    """The built-in kind with this name, None if only the cluster can tell."""
-    wanted = name.lower()
+    """The built-in kind with this name, None if it needs discovery."""
+    lowered = name.lower()
     kinds = (*(typed.kind for typed in TYPED), *UNTYPED)
-    return next((kind for kind in kinds if wanted in kind.names), None)
+    return next((kind for kind in kinds if lowered in kind.names), None)

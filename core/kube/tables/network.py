@@ -21,10 +21,10 @@ def service_health(row: ServiceRow) -> Health:
 
 def slice_health(row: EndpointSliceRow) -> Health:
     """Whether all, some or none of the endpoints are ready."""
-    found = row.endpoints or ()
-    ready = sum(endpoint.conditions.ready is not False for endpoint in found)
-    if ready == len(found):
-        return "good" if found else "warn"
+    endpoints = row.endpoints or ()
+    ready = sum(endpoint.conditions.ready is not False for endpoint in endpoints)
+    if ready == len(endpoints):
+        return "good" if endpoints else "warn"
     return "warn" if ready else "bad"
 
 
@@ -37,8 +37,8 @@ def external_address(row: ServiceRow) -> str:
     """The EXTERNAL-IP column of kubectl."""
     if row.spec.type == "ExternalName":
         return row.spec.external_name
-    found = [*row.spec.external_ips, *_addresses(row.status)]
-    return joined(found) or ("<pending>" if row.spec.type == "LoadBalancer" else "")
+    addresses = [*row.spec.external_ips, *_addresses(row.status)]
+    return joined(addresses) or ("<pending>" if row.spec.type == "LoadBalancer" else "")
 
 
 def port_text(port: ServicePort) -> str:
@@ -53,7 +53,7 @@ def hosts(row: IngressRow) -> str:
 
 
 def _addresses(status: Outside) -> list[str]:
-    return [found.ip or found.hostname for found in status.load_balancer.ingress]
+    return [ingress.ip or ingress.hostname for ingress in status.load_balancer.ingress]
 
 
 def _slice_port(port: EndpointPort) -> str:
@@ -61,9 +61,9 @@ def _slice_port(port: EndpointPort) -> str:
 
 
 def _endpoints(row: EndpointSliceRow) -> str:
-    found = [address for endpoint in row.endpoints or () for address in endpoint.addresses]
-    more = f" + {len(found) - _SHOWN} more..." if len(found) > _SHOWN else ""
-    return joined(found[:_SHOWN]) + more
+    addresses = [address for endpoint in row.endpoints or () for address in endpoint.addresses]
+    suffix = f" + {len(addresses) - _SHOWN} more..." if len(addresses) > _SHOWN else ""
+    return joined(addresses[:_SHOWN]) + suffix
 
 
 SERVICE = (

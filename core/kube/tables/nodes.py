@@ -13,9 +13,9 @@ _OLD_ROLE = "kubernetes.io/role"
 
 def roles(node: NodeRow) -> tuple[str, ...]:
     """The roles of the node, from its labels."""
-    found = {key.removeprefix(_ROLE) for key in node.metadata.labels if key.startswith(_ROLE)}
-    named = node.metadata.labels.get(_OLD_ROLE)
-    return tuple(sorted((found | {named} if named else found) - {""}))
+    role_names = {key.removeprefix(_ROLE) for key in node.metadata.labels if key.startswith(_ROLE)}
+    legacy_role = node.metadata.labels.get(_OLD_ROLE)
+    return tuple(sorted((role_names | {legacy_role} if legacy_role else role_names) - {""}))
 
 
 def health(node: NodeRow) -> Health:
@@ -26,7 +26,7 @@ def health(node: NodeRow) -> Health:
 
 
 def _external(node: NodeRow) -> str:
-    return next((known.address for known in node.status.addresses if known.type == "ExternalIP"), "")
+    return next((address.address for address in node.status.addresses if address.type == "ExternalIP"), "")
 
 
 COLUMNS = (

@@ -7,25 +7,25 @@ from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_summary, restarts_text
 from core.kube.tables.columns import AGE, LABELS, NAME, NAMESPACE, joined, share, text
 
-_ON_ITS_WAY = frozenset({"Pending", "ContainerCreating", "PodInitializing", "Terminating", "SchedulingGated"})
+_TRANSITIONAL = frozenset({"Pending", "ContainerCreating", "PodInitializing", "Terminating", "SchedulingGated"})
 _FINISHED = frozenset({"Succeeded", "Completed"})
 
 
 def health(pod: PodRow) -> Health:
     """The health according to the status in kubectl; a running pod needs all containers ready to be healthy."""
-    words = pod_summary(pod)
-    if words.status == "Running":
-        return "good" if words.ready == words.total else "warn"
-    if words.status in _FINISHED:
+    summary = pod_summary(pod)
+    if summary.status == "Running":
+        return "good" if summary.ready == summary.total else "warn"
+    if summary.status in _FINISHED:
         return "done"
-    if words.status == "Unknown":
+    if summary.status == "Unknown":
         return "unknown"
-    return "busy" if words.status in _ON_ITS_WAY or _initialising(words.status) else "bad"
+    return "busy" if summary.status in _TRANSITIONAL or _is_initialising(summary.status) else "bad"
 
 
-def _initialising(word: str) -> bool:
+def _is_initialising(status: str) -> bool:
     """Whether init containers are in progress ("Init:1/2") rather than failing ("Init:Error")."""
-    return word.startswith("Init:") and word[5:6].isdigit()
+    return status.startswith("Init:") and status[5:6].isdigit()
 
 
 def images(pod: PodRow) -> str:
@@ -34,8 +34,8 @@ def images(pod: PodRow) -> str:
 
 
 def _restarts(live: LiveRow, now: float) -> str:
-    words = pod_summary(live.row)
-    return restarts_text(words.restarts, now - words.restarted.timestamp() if words.restarted else None)
+    summary = pod_summary(live.row)
+    return restarts_text(summary.restarts, now - summary.restarted.timestamp() if summary.restarted else None)
 
 
 def _restart_count(live: LiveRow, now: float = 0) -> int:

@@ -38,17 +38,17 @@ def search_rows(
     text: str, rows: Sequence[ServerRow], columns: Sequence[ColumnDefinition], kind: Kind, cluster: ClusterRef
 ) -> list[SearchHit]:
     """The rows that contain the text, in any case; "*" finds all."""
-    wanted = text.casefold()
+    needle = text.casefold()
     searched = [(number, _SEARCHED[column.name]) for number, column in enumerate(columns) if column.name in _SEARCHED]
-    found = []
+    hits = []
     for row in rows:
-        match = _match_name(wanted, row.metadata.name.casefold()) or next(_match_rest(wanted, row, searched), None)
+        match = _match_name(needle, row.metadata.name.casefold()) or next(_match_rest(needle, row, searched), None)
         if match is not None:
-            found.append(_found(row, match, kind, cluster))
-    return found
+            hits.append(_hit(row, match, kind, cluster))
+    return hits
 
 
-def _found(row: ServerRow, match: _Match, kind: Kind, cluster: ClusterRef) -> SearchHit:
+def _hit(row: ServerRow, match: _Match, kind: Kind, cluster: ClusterRef) -> SearchHit:
     metadata = row.metadata
     created = metadata.creation_timestamp
     target = Target(cluster, kind, metadata.name, metadata.namespace, metadata.uid)
@@ -56,23 +56,23 @@ def _found(row: ServerRow, match: _Match, kind: Kind, cluster: ClusterRef) -> Se
     return SearchHit(target, match.place, rank, created.timestamp() if created else None)
 
 
-def _match_name(wanted: str, name: str) -> _Match | None:
+def _match_name(needle: str, name: str) -> _Match | None:
     """The whole name, its beginning, a word in it, or any part of it."""
-    if wanted in ("*", name):
+    if needle in ("*", name):
         return _Match(0)
-    if wanted not in name:
+    if needle not in name:
         return None
-    if name.startswith(wanted):
+    if name.startswith(needle):
         return _Match(1)
-    return _Match(2 if any(word.startswith(wanted) for word in name.translate(_SEPARATORS).split()) else 3)
+    return _Match(2 if any(word.startswith(needle) for word in name.translate(_SEPARATORS).split()) else 3)
 
 
-def _match_rest(wanted: str, row: ServerRow, searched: Sequence[tuple[int, str]]) -> Iterator[_Match]:
+def _match_rest(needle: str, row: ServerRow, searched: Sequence[tuple[int, str]]) -> Iterator[_Match]:
     for number, title in searched:
         values = str(row.cells[number]).split(",") if number < len(row.cells) else []
         for value in values:
-            if wanted in value.casefold() and value != NONE:
-                yield _Match(4 if wanted == value.casefold() else 5, f"{title} {value}")
+            if needle in value.casefold() and value != NONE:
+                yield _Match(4 if needle == value.casefold() else 5, f"{title} {value}")
     for name, value in row.metadata.labels.items():
-        if wanted in f"{name}={value}".casefold():
+        if needle in f"{name}={value}".casefold():
             yield _Match(6, f"label {name}={value}")

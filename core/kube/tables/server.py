@@ -32,14 +32,16 @@ _HEALTHS: dict[str, Health] = {
 
 def server_shape(kind: Kind, definitions: Sequence[ColumnDefinition]) -> TableShape:
     """The layout of a server-side table: its columns, except that name and age are calculated from the metadata."""
-    own = [_column(found) for found in definitions if not _from_metadata(found)]
-    columns = [*([NAMESPACE] if kind.namespaced else []), NAME, *own, AGE]
-    spoken = next((found.name for found in definitions if found.name in ("Status", "Ready")), None)
+    server_columns = [_column(definition) for definition in definitions if not _is_in_metadata(definition)]
+    columns = [*([NAMESPACE] if kind.namespaced else []), NAME, *server_columns, AGE]
+    status_column = next(
+        (definition.name for definition in definitions if definition.name in ("Status", "Ready")), None
+    )
 
     def health(live: LiveRow) -> Health:
         if live.row.metadata.deletion_timestamp is not None:
             return "busy"
-        return "good" if spoken is None else _HEALTHS.get(str(_cell(live, spoken)), "unknown")
+        return "good" if status_column is None else _HEALTHS.get(str(_cell(live, status_column)), "unknown")
 
     return TableShape(kind, tuple(columns), health)
 
@@ -52,21 +54,21 @@ def merged_columns(tables: Iterable[Sequence[ColumnDefinition]]) -> Sequence[Col
     return tuple(columns.values())
 
 
-def _from_metadata(found: ColumnDefinition) -> bool:
-    return found.format == "name" or found.name in ("Name", "Age")
+def _is_in_metadata(definition: ColumnDefinition) -> bool:
+    return definition.format == "name" or definition.name in ("Name", "Age")
 
 
-def _column(found: ColumnDefinition) -> Column:
+def _column(definition: ColumnDefinition) -> Column:
     def text(live: LiveRow, now: float) -> str:
-        return _text(_cell(live, found.name))
+        return _text(_cell(live, definition.name))
 
     def sort(live: LiveRow) -> SortKey:
-        cell = _cell(live, found.name)
+        cell = _cell(live, definition.name)
         if isinstance(cell, int | float):
             return (0, cell, "")
         return (1, 0, _text(cell))
 
-    timed = found.type == "date"
+    timed = definition.type == "date"
 
     def amount(live: LiveRow, now: float) -> float | None:
         """The cell as a number, or its first part: of "2/3" the 2."""
@@ -75,19 +77,19 @@ def _column(found: ColumnDefinition) -> Column:
         except ValueError:
             return None
 
-    right, wide = found.type in _NUMBERS, found.priority > 0
-    return Column(found.name.upper(), text, sort, wide=wide, right=right, amount=amount, seconds=timed)
+    right, wide = definition.type in _NUMBERS, definition.priority > 0
+    return Column(definition.name.upper(), text, sort, wide=wide, right=right, amount=amount, seconds=timed)
 
 
 def _cell(live: LiveRow, name: str) -> Any:
     """The cell in this column, None if the table of the object's cluster lacks it."""
-    place = live.row.places.get(name)
-    return None if place is None else live.row.cells[place]
+    index = live.row.places.get(name)
+    return None if index is None else live.row.cells[index]
 
 
 def _text(cell: Any) -> str:
     if cell is None:
         return ""
     if isinstance(cell, list | tuple):
-        return ",".join(str(word) for word in cell)
+        return ",".join(str(entry) for entry in cell)
     return str(cell)

@@ -28,7 +28,7 @@ def _capacity(claim: ClaimRow) -> str:
 
 
 def _bytes(live: LiveRow, now: float) -> float | None:
-    return parse_quantity(found) if (found := _capacity(live.row)) else None
+    return parse_quantity(capacity) if (capacity := _capacity(live.row)) else None
 
 
 NAMESPACES = (NAME, text("STATUS", lambda row: str(row.status.phase)), AGE, LABELS)

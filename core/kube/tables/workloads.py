@@ -25,9 +25,9 @@ Replicated = WorkloadRow | ReplicationControllerRow
 
 def selector_text(selector: Selector) -> str:
     """A selector in the syntax of `kubectl get -l`, sorted by key."""
-    found = [(key, f"{key}={value}") for key, value in selector.match_labels.items()]
-    found += [(requirement.key, _expression(requirement)) for requirement in selector.match_expressions]
-    return joined(text for _, text in sorted(found, key=itemgetter(0)))
+    terms = [(key, f"{key}={value}") for key, value in selector.match_labels.items()]
+    terms += [(requirement.key, _expression(requirement)) for requirement in selector.match_expressions]
+    return joined(text for _, text in sorted(terms, key=itemgetter(0)))
 
 
 def health(row: Replicated) -> Health:
@@ -53,20 +53,20 @@ def daemon_health(row: DaemonSetRow) -> Health:
 
 def job_word(row: JobRow) -> str:
     """The STATUS column of kubectl."""
-    for condition, word in (("Complete", "Complete"), ("Failed", "Failed"), ("Suspended", "Suspended")):
+    for condition, status in (("Complete", "Complete"), ("Failed", "Failed"), ("Suspended", "Suspended")):
         if is_true(row.status.conditions, condition):
-            return word
+            return status
     return "Terminating" if row.metadata.deletion_timestamp else "Running"
 
 
 def job_health(row: JobRow) -> Health:
     """A failed job is bad; a running job with failed pods needs attention."""
-    word = job_word(row)
-    if word == "Complete":
+    status = job_word(row)
+    if status == "Complete":
         return "done"
-    if word == "Failed":
+    if status == "Failed":
         return "bad"
-    return "warn" if row.status.failed or word == "Suspended" else "busy"
+    return "warn" if row.status.failed or status == "Suspended" else "busy"
 
 
 def cron_health(row: CronJobRow) -> Health:
@@ -74,12 +74,14 @@ def cron_health(row: CronJobRow) -> Health:
     return "warn" if row.spec.suspend else "good"
 
 
-def _expression(one: Requirement) -> str:
-    words = {"Exists": one.key, "DoesNotExist": f"!{one.key}"}
-    return words.get(one.operator, f"{one.key} {one.operator.lower()} ({joined(sorted(one.values))})")
+def _expression(requirement: Requirement) -> str:
+    unary = {"Exists": requirement.key, "DoesNotExist": f"!{requirement.key}"}
+    return unary.get(
+        requirement.operator, f"{requirement.key} {requirement.operator.lower()} ({joined(sorted(requirement.values))})"
+    )
 
 
-def _wanted(row: Any) -> int:
+def _desired(row: Any) -> int:
     replicas: int = row.spec.replicas
     return replicas
 
@@ -98,8 +100,8 @@ def _images(row: Any) -> str:
 
 
 def _selector(row: Any) -> str:
-    found = row.spec.selector
-    return pairs(found) if isinstance(found, dict) else selector_text(found)
+    selector = row.spec.selector
+    return pairs(selector) if isinstance(selector, dict) else selector_text(selector)
 
 
 _CONTAINERS = (text("CONTAINERS", _containers, wide=True), text("IMAGES", _images, wide=True))
@@ -108,7 +110,7 @@ _SELECTOR = text("SELECTOR", _selector, wide=True)
 DEPLOYMENT = (
     NAMESPACE,
     NAME,
-    share("READY", _ready, _wanted),
+    share("READY", _ready, _desired),
     number("UP-TO-DATE", lambda row: row.status.updated_replicas),
     number("AVAILABLE", lambda row: row.status.available_replicas),
     AGE,
@@ -119,7 +121,7 @@ DEPLOYMENT = (
 REPLICA_SET = (
     NAMESPACE,
     NAME,
-    number("DESIRED", _wanted),
+    number("DESIRED", _desired),
     number("CURRENT", lambda row: row.status.replicas),
     number("READY", _ready),
     AGE,
@@ -127,7 +129,7 @@ REPLICA_SET = (
     _SELECTOR,
 )
 
-STATEFUL_SET = (NAMESPACE, NAME, share("READY", _ready, _wanted), AGE, *_CONTAINERS)
+STATEFUL_SET = (NAMESPACE, NAME, share("READY", _ready, _desired), AGE, *_CONTAINERS)
 
 DAEMON_SET = (
     NAMESPACE,

@@ -1,1 +1,4 @@
-"""Trees of live objects; `core.api.live.trees` says what they hold."""
+"""Builds live trees of workloads with their pods, containers, Services and referenced objects.
+
+The rows are defined in `core.api.live.trees`; drawing them is the console's job.
+"""

@@ -1,4 +1,4 @@
-"""Puts the objects of a tree in their places, one line after another."""
+"""Arranges objects as the lines of a tree."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _ROUTES, _USED, _OWNED, _CONTAINERS = "0", "1", "2", "3"
 
 
 class Grower:
-    """Yields the lines of a tree; `is_listed` says whether the objects of a kind beside an object are known."""
+    """Yields the lines of a tree; `is_listed` says whether the objects of a kind in an object's namespace are known."""
 
     def __init__(
         self, index: Index, shape_of: Callable[[Kind], TableShape], is_listed: Callable[[LiveRow, Kind], bool]
@@ -31,36 +31,36 @@ class Grower:
     def lines(self, kinds: Iterable[Kind], matches: Callable[[object], bool]) -> Iterator[TreeRow]:
         """The trees of all objects of these kinds that match, and that no other object owns."""
         for kind in kinds:
-            for found in self._index.of_kind(kind):
-                if matches(found.live.row) and not self._index.has_owner(found.live) and not self._is_old(found):
-                    yield from self._object(found, None)
+            for entry in self._index.of_kind(kind):
+                if matches(entry.live.row) and not self._index.has_owner(entry.live) and not self._is_old(entry):
+                    yield from self._object(entry, None)
 
-    def _object(self, found: Found, above: TreeRow | None, shown: References = frozenset()) -> Iterator[TreeRow]:
+    def _object(self, entry: Found, parent_row: TreeRow | None, shown: References = frozenset()) -> Iterator[TreeRow]:
         """An object with everything below it, except for the references that a line above it shows."""
-        live = found.live
-        row = self._row(live, above, _OWNED)
+        live = entry.live
+        row = self._row(live, parent_row, _OWNED)
         yield row
         if live.kind is SERVICE:
             yield from self._ingresses(row)
             yield from self._selected(row)
         elif live.kind is INGRESS:
             yield from self._destinations(row)
-        elif above is None:
-            for service in self._index.services(found):
+        elif parent_row is None:
+            for service in self._index.services(entry):
                 routed = self._row(service.live, row, _ROUTES)
                 yield routed
                 yield from self._ingresses(routed)
-        yield from self._used(row, found.references - shown)
+        yield from self._used(row, entry.references - shown)
         for owned in self._index.owned(live):
             if not self._is_old(owned):
-                yield from self._object(owned, row, shown | found.references)
+                yield from self._object(owned, row, shown | entry.references)
         if live.kind is POD:
             yield from _containers(row)
 
-    def _is_old(self, found: Found) -> bool:
+    def _is_old(self, entry: Found) -> bool:
         """Whether it is a ReplicaSet of an earlier revision, of which only the template is left."""
-        row = found.live.row
-        return found.live.kind is REPLICA_SET and not row.spec.replicas and not row.status.replicas
+        row = entry.live.row
+        return entry.live.kind is REPLICA_SET and not row.spec.replicas and not row.status.replicas
 
     def _ingresses(self, service: TreeRow) -> Iterator[TreeRow]:
         for ingress in self._index.ingresses(service):
@@ -90,57 +90,66 @@ class Grower:
     def _used(self, row: TreeRow, references: References) -> Iterator[TreeRow]:
         """The objects that pods refer to, each once with all places where it is used."""
         places: Mapping[tuple[str, str], list[str]] = defaultdict(list)
-        required = {(one.kind, one.name) for one in references if not one.optional}
-        for one in sorted(references, key=lambda one: one.how):
-            places[one.kind, one.name].append(one.how)
-        for (kind, name), found in places.items():
-            note = "" if kind == "ServiceAccount" else ", ".join(found)
+        required = {(reference.kind, reference.name) for reference in references if not reference.optional}
+        for reference in sorted(references, key=lambda reference: reference.how):
+            places[reference.kind, reference.name].append(reference.how)
+        for (kind, name), usages in places.items():
+            note = "" if kind == "ServiceAccount" else ", ".join(usages)
             yield self._named(row, REFERENCED[kind], name, note, optional=(kind, name) not in required)
 
-    def _named(self, above: TreeRow, kind: Kind, name: str, note: str, *, optional: bool = False) -> TreeRow:
+    def _named(self, parent_row: TreeRow, kind: Kind, name: str, note: str, *, optional: bool = False) -> TreeRow:
         """The line of an object that another one names; it may not exist."""
-        found = self._index.named(above, kind, name)
-        if found is not None:
-            said = said_of(found.live, self._shape_of(kind))
-            return _line(found.live, above, _USED, Said(said.status, said.health, note or said.note, said.began))
-        key = f"{above.key} {kind.id}/{name}"
+        entry = self._index.named(parent_row, kind, name)
+        if entry is not None:
+            state = said_of(entry.live, self._shape_of(kind))
+            return _line(
+                entry.live, parent_row, _USED, Said(state.status, state.health, note or state.note, state.began)
+            )
+        key = f"{parent_row.key} {kind.id}/{name}"
         live = LiveRow(
-            key, above.cluster, kind, AnyRow(Metadata(name=name, namespace=above.namespace)), origin=above.origin
+            key,
+            parent_row.cluster,
+            kind,
+            AnyRow(Metadata(name=name, namespace=parent_row.namespace)),
+            origin=parent_row.origin,
         )
-        if not self._is_listed(above, kind):
-            return _line(live, above, _USED, Said(UNCHECKED, "unknown", note))
+        if not self._is_listed(parent_row, kind):
+            return _line(live, parent_row, _USED, Said(UNCHECKED, "unknown", note))
         return _line(
-            live, above, _USED, Said(MISSING, "done" if optional else "bad", f"{note}, optional" if optional else note)
+            live,
+            parent_row,
+            _USED,
+            Said(MISSING, "done" if optional else "bad", f"{note}, optional" if optional else note),
         )
 
-    def _row(self, live: LiveRow, above: TreeRow | None, group: str) -> TreeRow:
-        return _line(live, above, group, said_of(live, self._shape_of(live.kind)))
+    def _row(self, live: LiveRow, parent_row: TreeRow | None, group: str) -> TreeRow:
+        return _line(live, parent_row, group, said_of(live, self._shape_of(live.kind)))
 
 
 def _containers(pod: TreeRow) -> Iterator[TreeRow]:
-    for number, (what, name, said) in enumerate(containers_of(pod.row)):
-        yield _line(pod, pod, f"{_CONTAINERS}{number:03}", said, what=what, container=name)
+    for number, (what, name, state) in enumerate(containers_of(pod.row)):
+        yield _line(pod, pod, f"{_CONTAINERS}{number:03}", state, what=what, container=name)
 
 
 def _line(
-    live: LiveRow, above: TreeRow | None, group: str, said: Said, *, what: str = "", container: str = ""
+    live: LiveRow, parent_row: TreeRow | None, group: str, state: Said, *, what: str = "", container: str = ""
 ) -> TreeRow:
-    """A line below another one; an object can stand in several places, so its key names the way to it."""
+    """A line below another one; an object can appear in several places, so its key is its path."""
     name = container or live.name
     # At the top, objects are sorted by where they are; below, by what they are.
-    place = f"{live.cluster} {live.namespace} {name}" if above is None else f"{group} {live.kind.resource} {name}"
+    place = f"{live.cluster} {live.namespace} {name}" if parent_row is None else f"{group} {live.kind.resource} {name}"
     return TreeRow(
-        f"{above.key} {container or live.key}" if above is not None else live.key,
+        f"{parent_row.key} {container or live.key}" if parent_row is not None else live.key,
         live.cluster,
         live.kind,
         live.row,
-        above.key if above is not None else "",
-        (*above.place, place) if above is not None else (place,),
+        parent_row.key if parent_row is not None else "",
+        (*parent_row.place, place) if parent_row is not None else (place,),
         what or live.kind.title,
         container,
-        said.status,
-        said.health,
-        said.note,
-        said.began,
+        state.status,
+        state.health,
+        state.note,
+        state.began,
         origin=live.origin,
     )

@@ -1,4 +1,4 @@
-"""The objects of a tree, found by their owner, their name, or what selects them without a search through all."""
+"""Indexes the objects of a tree by owner, name and selector."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from core.kube.objects.relations import selects_pod
 from core.kube.tables.kinds import INGRESS, POD, SERVICE
 from core.kube.trees.linked import References
 
-Handle = tuple[object, ...]
+IndexKey = tuple[object, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,71 +24,73 @@ class Found:
 
 
 class Index:
-    """Finds objects at a cost that depends on the number of those found."""
+    """Finds objects in a time that depends only on the number of results."""
 
     def __init__(self) -> None:
         self._objects: dict[str, Found] = {}
-        self._by_handle: dict[Handle, dict[str, Found]] = {}
+        self._by_key: dict[IndexKey, dict[str, Found]] = {}
 
-    def put(self, found: Found) -> None:
+    def put(self, entry: Found) -> None:
         """Add or replace an object."""
-        self.remove(found.live.key)
-        self._objects[found.live.key] = found
-        for handle in _handles(found):
-            self._by_handle.setdefault(handle, {})[found.live.key] = found
+        self.remove(entry.live.key)
+        self._objects[entry.live.key] = entry
+        for handle in _index_keys(entry):
+            self._by_key.setdefault(handle, {})[entry.live.key] = entry
 
     def remove(self, key: str) -> None:
         """Remove an object, if it is there."""
-        found = self._objects.pop(key, None)
-        for handle in _handles(found) if found is not None else ():
-            held = self._by_handle[handle]
-            del held[key]
-            if not held:
-                del self._by_handle[handle]
+        entry = self._objects.pop(key, None)
+        for handle in _index_keys(entry) if entry is not None else ():
+            bucket = self._by_key[handle]
+            del bucket[key]
+            if not bucket:
+                del self._by_key[handle]
 
     def of_kind(self, kind: Kind) -> list[Found]:
         """All objects of a kind."""
-        return self._at("kind", kind.id)
+        return self._lookup("kind", kind.id)
 
     def owned(self, owner: LiveRow) -> list[Found]:
         """The objects that this one owns."""
-        return self._at("owner", owner.cluster, owner.row.metadata.uid)
+        return self._lookup("owner", owner.cluster, owner.row.metadata.uid)
 
     def has_owner(self, live: LiveRow) -> bool:
         """Whether an owner of this object is among the objects."""
         owners = live.row.metadata.owner_references
-        return any(("uid", live.cluster, owner.uid) in self._by_handle for owner in owners)
+        return any(("uid", live.cluster, owner.uid) in self._by_key for owner in owners)
 
     def named(self, near: LiveRow, kind: Kind, name: str) -> Found | None:
         """The object with this name in the namespace of another one."""
-        return next(iter(self._at("name", near.cluster, near.namespace, kind.id, name)), None)
+        return next(iter(self._lookup("name", near.cluster, near.namespace, kind.id, name)), None)
 
-    def services(self, found: Found) -> list[Found]:
+    def services(self, entry: Found) -> list[Found]:
         """The services that select the pods of a workload, or a pod."""
-        near = found.live
+        near = entry.live
         candidates = [
-            service for label in found.labels.items() for service in self._at("by", near.cluster, near.namespace, label)
+            service
+            for label in entry.labels.items()
+            for service in self._lookup("by", near.cluster, near.namespace, label)
         ]
-        return [service for service in candidates if selects_pod(service.live.row.spec.selector, found.labels)]
+        return [service for service in candidates if selects_pod(service.live.row.spec.selector, entry.labels)]
 
     def ingresses(self, service: LiveRow) -> list[Found]:
         """The ingresses that route to a service."""
-        return self._at("to", service.cluster, service.namespace, service.name)
+        return self._lookup("to", service.cluster, service.namespace, service.name)
 
     def selected(self, service: LiveRow) -> list[Found]:
         """The pods that a service selects."""
         selector = service.row.spec.selector
         first = next(iter(selector.items()), None)
-        pods = self._at("pod", service.cluster, service.namespace, first)
+        pods = self._lookup("pod", service.cluster, service.namespace, first)
         return [pod for pod in pods if selects_pod(selector, pod.labels)]
 
-    def _at(self, *handle: object) -> list[Found]:
-        return list(self._by_handle.get(handle, {}).values())
+    def _lookup(self, *handle: object) -> list[Found]:
+        return list(self._by_key.get(handle, {}).values())
 
 
-def _handles(found: Found) -> Iterator[Handle]:
-    """What an object can be found by."""
-    live, metadata = found.live, found.live.row.metadata
+def _index_keys(entry: Found) -> Iterator[IndexKey]:
+    """The keys under which an object is indexed."""
+    live, metadata = entry.live, entry.live.row.metadata
     cluster, namespace = live.cluster, live.namespace
     yield "kind", live.kind.id
     yield "uid", cluster, metadata.uid
@@ -102,5 +104,5 @@ def _handles(found: Found) -> Iterator[Handle]:
         for name in live.row.service_names:
             yield "to", cluster, namespace, name
     if live.kind is POD:
-        for label in found.labels.items():
+        for label in entry.labels.items():
             yield "pod", cluster, namespace, label

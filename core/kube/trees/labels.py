@@ -1,4 +1,4 @@
-"""What the lines of a tree say about their objects and containers."""
+"""The status and notes in the lines of a tree."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from core.kube.rows.status_text import pod_summary
 from core.kube.tables.network import hosts, port_text
 
 _COLUMNS = ("STATUS", "READY", "PHASE")
-"""The first of these columns in the table of a kind says how an object is."""
+"""The first of these columns in the table of a kind gives an object's status."""
 
 EXISTS, MISSING, UNCHECKED = "exists", "missing", "unchecked"
 
 
 @dataclass(frozen=True, slots=True)
 class Said:
-    """The state of a line in a word and as a health, a remark, and when it began."""
+    """The status of a line as a word and as a health, a note, and its start time."""
 
     status: str
     health: Health
@@ -29,14 +29,14 @@ class Said:
 
 
 def said_of(live: LiveRow, shape: TableShape) -> Said:
-    """What the line of an object says; `shape` is the table of its kind."""
+    """The status of an object's line; `shape` is the table of its kind."""
     metadata, kind = live.row.metadata, live.kind.built_in
-    words = _STATUS[kind](live.row) if kind in _STATUS else _status(live, shape)
+    status_text = _STATUS[kind](live.row) if kind in _STATUS else _status(live, shape)
     note = _NOTES[kind](live.row) if kind in _NOTES else ""
-    leaving = metadata.deletion_timestamp is not None
+    terminating = metadata.deletion_timestamp is not None
     return Said(
-        "Terminating" if leaving else words,
-        "busy" if leaving else shape.health(live),
+        "Terminating" if terminating else status_text,
+        "busy" if terminating else shape.health(live),
         note,
         _seconds(metadata.creation_timestamp),
     )
@@ -45,19 +45,19 @@ def said_of(live: LiveRow, shape: TableShape) -> Said:
 def containers_of(pod: PodRow) -> Iterator[tuple[str, str, Said]]:
     """The kind, the name and the state of each container, in the order in which they start."""
     spec, status = pod.spec, pod.status
-    known = (*status.init_container_statuses, *status.container_statuses, *status.ephemeral_container_statuses)
-    states = {found.name: found for found in known}
+    statuses = (*status.init_container_statuses, *status.container_statuses, *status.ephemeral_container_statuses)
+    states = {entry.name: entry for entry in statuses}
     for container in spec.init_containers:
         always = container.restart_policy == "Always"
-        yield "sidecar" if always else "init container", container.name, _said(container, states, always)
+        yield "sidecar" if always else "init container", container.name, _container_status(container, states, always)
     for container in spec.containers:
-        yield "container", container.name, _said(container, states, True)
+        yield "container", container.name, _container_status(container, states, True)
     for container in spec.ephemeral_containers:
-        yield "debug container", container.name, _said(container, states, False)
+        yield "debug container", container.name, _container_status(container, states, False)
 
 
-def _said(container: Container, states: Mapping[str, ContainerStatus], lasts: bool) -> Said:
-    """The state of a container; one that `lasts` should be ready, and not end."""
+def _container_status(container: Container, states: Mapping[str, ContainerStatus], long_running: bool) -> Said:
+    """The state of a container; a `long_running` one should be ready, and not end."""
     status = states.get(container.name)
     if status is None:
         return Said("waiting", "busy", container.image)
@@ -65,13 +65,13 @@ def _said(container: Container, states: Mapping[str, ContainerStatus], lasts: bo
     count = status.restart_count
     note = f"{image}, {count} restart{'s' if count > 1 else ''}" if count else image
     if (running := status.state.running) is not None:
-        ready = status.ready or not lasts
+        ready = status.ready or not long_running
         return Said(
             "running" if ready else "not ready", "good" if ready else "warn", note, _seconds(running.started_at)
         )
     if (ended := status.state.terminated) is not None:
-        word = ended.reason or f"exit code {ended.exit_code}"
-        return Said(word, "bad" if ended.exit_code else "done", note, _seconds(ended.started_at))
+        outcome = ended.reason or f"exit code {ended.exit_code}"
+        return Said(outcome, "bad" if ended.exit_code else "done", note, _seconds(ended.started_at))
     reason = status.state.waiting.reason if status.state.waiting is not None else ""
     starts = reason in ("", "ContainerCreating", "PodInitializing")
     return Said(reason or "waiting", "busy" if starts else "bad", note)
@@ -85,9 +85,9 @@ def _status(live: LiveRow, shape: TableShape) -> str:
 
 
 def _pod_status(pod: PodRow) -> str:
-    found = pod_summary(pod)
-    partly = found.status == "Running" and found.ready < found.total
-    return f"{found.ready}/{found.total} ready" if partly else found.status
+    summary = pod_summary(pod)
+    partly = summary.status == "Running" and summary.ready < summary.total
+    return f"{summary.ready}/{summary.total} ready" if partly else summary.status
 
 
 def _replicas(row: Any) -> str:

@@ -1,4 +1,4 @@
-"""Rows that know, besides the columns of their table, what their pods refer to and which labels these have."""
+"""Rows that also hold the references and labels of their pods."""
 
 from __future__ import annotations
 
@@ -37,25 +37,25 @@ class LinkedRows(TypedRows[Any]):
 
     def __init__(self, row: type[Any]) -> None:
         super().__init__(row)
-        self._known: dict[References, References] = {}
+        self._interned: dict[References, References] = {}
 
     def event(self, body: msgspec.Raw) -> Linked:
         row = super().event(body)
         pod = _pod_of(msgspec.json.decode(body, type=dict[str, Any]))
-        found = frozenset(one for one in references(pod) if _is_shown(one))
+        shown = frozenset(reference for reference in references(pod) if _is_shown(reference))
         labels = (pod.get("metadata") or {}).get("labels") or {}
-        return Linked(row.metadata, row, self._known.setdefault(found, found), labels)
+        return Linked(row.metadata, row, self._interned.setdefault(shown, shown), labels)
 
 
-def _pod_of(found: Object) -> Object:
+def _pod_of(manifest: Object) -> Object:
     """The pod itself, or the template of its pods."""
-    spec: Object = found.get("spec") or {}
+    spec: Object = manifest.get("spec") or {}
     spec = spec.get("jobTemplate", {}).get("spec", spec)
-    template: Object = spec.get("template", found)
+    template: Object = spec.get("template", manifest)
     return template
 
 
 def _is_shown(reference: Reference) -> bool:
-    """Whether the object is worth a line: not what every pod gets by itself."""
+    """Whether the object gets a line; those that every pod gets automatically do not."""
     kind = REFERENCED.get(reference.kind)
     return kind is not None and (kind.resource, reference.name) not in GIVEN

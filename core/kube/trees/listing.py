@@ -39,8 +39,8 @@ from core.support.periods import age_text
 WORKLOADS = (DEPLOYMENT, STATEFUL_SET, DAEMON_SET, CRON_JOB, JOB, REPLICA_SET, REPLICATION_CONTROLLER, POD)
 """What a tree of a whole namespace begins with, unless something else in it owns the object."""
 
-_BESIDE = (SERVICE, INGRESS, CONFIG_MAP, SECRET, CLAIM, SERVICE_ACCOUNT)
-"""What leads to pods, and what they use; a user who may not list one of these kinds sees the rest of the tree."""
+_RELATED = (SERVICE, INGRESS, CONFIG_MAP, SECRET, CLAIM, SERVICE_ACCOUNT)
+"""The kinds that route to pods or that pods use; a user who may not list one of them sees the rest of the tree."""
 
 _OWNED = {
     DEPLOYMENT: (REPLICA_SET, POD),
@@ -48,30 +48,32 @@ _OWNED = {
     **dict.fromkeys((STATEFUL_SET, DAEMON_SET, JOB, REPLICA_SET, REPLICATION_CONTROLLER, SERVICE, INGRESS), (POD,)),
     POD: (),
 }
-"""What stands between an object and its containers; a custom resource may own any workload."""
+"""The kinds between an object and its containers; a custom resource may own any workload."""
 
 _SLICE = 200
-"""Lines that are put in their places before other tasks may run."""
+"""The number of lines built before yielding to the event loop."""
 
-_REST = 5
-"""A tree that takes long to build is built again after so many times this time."""
+_PAUSE_FACTOR = 5
+"""The pause before a tree is rebuilt, as a multiple of the time that building it took."""
 
 
 class TreeListing(Listing):
     """The trees of all objects of some kinds that match the selectors of the query."""
 
-    def __init__(self, query: TableQuery, roots: Sequence[Kind], opened: Opened) -> None:
+    def __init__(self, query: TableQuery, roots: Sequence[Kind], open_cluster: Opened) -> None:
         self._roots = roots
         below = [kind for root in roots for kind in _OWNED.get(root, WORKLOADS)]
-        self._kinds = tuple(dict.fromkeys((*roots, *below, *_BESIDE)))
+        self._kinds = tuple(dict.fromkeys((*roots, *below, *_RELATED)))
         self._matches = selector_filter(query.labels, query.fields)
         self._index = Index()
         self._shapes: dict[str, TableShape] = {}
         self._listed: set[tuple[ClusterRef, str, str]] = set()
-        self._grower = Grower(self._index, self._shape_of, self._is_listed)
+        self._builder = Grower(self._index, self._shape_of, self._is_listed)
         whole = roots[0] if len(roots) == 1 else Kind("Workload", "workloads", "")
         # The selectors choose the roots: what is below them has other names and labels.
-        super().__init__(replace(query, labels="", fields=""), replace(whole, version="tree/v1", short=()), opened)
+        super().__init__(
+            replace(query, labels="", fields=""), replace(whole, version="tree/v1", short=()), open_cluster
+        )
         self.shape = TableShape(self.kind, _COLUMNS, _health, tree=True)
 
     def _open_sources(self) -> list[Source]:
@@ -90,20 +92,20 @@ class TreeListing(Listing):
         self.rows = {}
         while True:
             self._changed.clear()
-            began = time.perf_counter()
-            rows = await self._grow()
+            started = time.perf_counter()
+            rows = await self._build()
             before, self.rows = self.rows, rows
             new = tuple(row for key, row in rows.items() if before.get(key) != row)
             yield TableChanged(new, tuple(key for key in before if key not in rows), False, True)
-            await asyncio.sleep(max(FLUSH_SECONDS, _REST * (time.perf_counter() - began)))
+            await asyncio.sleep(max(FLUSH_SECONDS, _PAUSE_FACTOR * (time.perf_counter() - started)))
             await self._changed.wait()
 
-    async def _grow(self) -> dict[str, LiveRow]:
+    async def _build(self) -> dict[str, LiveRow]:
         if any(not source.state.synced and source.state.since is None for source in self._sources):
             # Half a tree would call objects missing that are only not read yet.
             return {}
         rows: dict[str, LiveRow] = {}
-        for row in self._grower.lines(self._roots, self._matches):
+        for row in self._builder.lines(self._roots, self._matches):
             rows[row.key] = row
             if len(rows) % _SLICE == 0:
                 await asyncio.sleep(0)
@@ -128,7 +130,7 @@ class TreeListing(Listing):
 
     def _apply(self, source: Source, delta: Delta[Any]) -> None:
         super()._apply(source, delta)
-        if isinstance(delta, Lost) and delta.forbidden and source.kind in _BESIDE:
+        if isinstance(delta, Lost) and delta.forbidden and source.kind in _RELATED:
             self._listed.discard(_place(source))
             source.state = replace(source.state, synced=True, since=None, trouble="", retry=None)
 
@@ -146,8 +148,8 @@ def _place(source: Source) -> tuple[ClusterRef, str, str]:
 
 
 def _health(live: Any) -> Health:
-    found: Health = live.health
-    return found
+    health: Health = live.health
+    return health
 
 
 def _text(title: str, field: str) -> Column:
