@@ -137,7 +137,7 @@ class PluginLogin:
             )
         output, errors, status = await self._run()
         if status:
-            reason = " ".join(errors[-_MAX_LINES:]) or "it says nothing"
+            reason = " ".join(errors[-_MAX_LINES:]) or "no error output"
             raise self._trouble(f"the login failed: {self._command[0]} exited with {status}: {reason}")
         return self._read(output)
 

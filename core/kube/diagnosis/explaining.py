@@ -75,7 +75,7 @@ async def _pod(reader: Reader, target: Target) -> Explanation:
     summary = pod_summary(pod)
     facts = await reader.around([pod])
     if summary.status in ("Succeeded", "Completed"):
-        healthy = f"{target.name} has done its work"
+        healthy = f"{target.name} has completed"
     else:
         healthy = f"{target.name} is healthy: {summary.ready} of {amount(summary.total, 'container')} ready"
     return Explanation(pod_troubles(pod, facts), healthy)
@@ -96,7 +96,7 @@ async def _workload(reader: Reader, target: Target) -> Explanation:
     healthy = f"{target.name} is healthy: {ready} of {amount(desired, 'pod')} ready"
     ordered = _ordered(own_findings, findings)
     if ready < desired and not ordered:
-        ordered = [Finding("incomplete", f"{effect}: the others are being made", "busy")]
+        ordered = [Finding("incomplete", f"{effect}: the others are being created", "busy")]
         effect = ""
     return Explanation(ordered, healthy, effect if ready < desired else "")
 
@@ -107,7 +107,7 @@ async def _job(reader: Reader, target: Target) -> Explanation:
     pods = await reader.pods(target.namespace, selector_of(job.spec.selector))
     facts, findings = await _diagnose_pods(reader, pods, None, target)
     own_findings = list(job_troubles(target, job, facts))
-    healthy = f"{target.name} has done its work" if job.status.completion_time else f"{target.name} is at work"
+    healthy = f"{target.name} has completed" if job.status.completion_time else f"{target.name} is running"
     if not own_findings and job.status.completion_time:
         return Explanation((), healthy)
     effect = own_findings[0].text if own_findings and own_findings[0].cause == "job-failed" and findings else ""
@@ -137,8 +137,8 @@ async def _service(reader: Reader, target: Target) -> Explanation:
     ready = sum(map(pod_ready, pods))
     facts, findings = await _diagnose_pods(reader, pods, None, target)
     own_findings = list(service_troubles(target, service, pods, facts))
-    effect = f"{target.name} leads nowhere" if pods and not ready and findings and not own_findings else ""
-    healthy = f"{target.name} is healthy: it leads to {amount(ready, 'ready pod')}"
+    effect = f"{target.name} has no backend" if pods and not ready and findings and not own_findings else ""
+    healthy = f"{target.name} is healthy: it routes to {amount(ready, 'ready pod')}"
     return Explanation([*own_findings, *findings], healthy if selector else _no_known_problem(target), effect)
 
 
@@ -155,7 +155,7 @@ async def _ingress(reader: Reader, target: Target) -> Explanation:
     backends = dict(zip(names, services, strict=True))
     findings = list(ingress_troubles(target, ingress, backends, endpoints, facts))
     return Explanation(
-        findings, f"{target.name} is healthy: it leads to {amount(len(names), 'Service')} with ready pods"
+        findings, f"{target.name} is healthy: it routes to {amount(len(names), 'Service')} with ready pods"
     )
 
 
@@ -172,7 +172,7 @@ async def _claim(reader: Reader, target: Target) -> Explanation:
 async def _node(reader: Reader, target: Target) -> Explanation:
     node = await reader.read(target, Node)
     facts = await reader.around((), replace(target, uid=node.metadata.uid))
-    return Explanation(list(node_troubles(node, facts)), f"node {target.name} is healthy: it takes and runs pods")
+    return Explanation(list(node_troubles(node, facts)), f"node {target.name} is healthy: it accepts and runs pods")
 
 
 async def _autoscaler(reader: Reader, target: Target) -> Explanation:

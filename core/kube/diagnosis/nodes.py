@@ -17,7 +17,7 @@ from core.kube.tables.kinds import NODE
 _PRESSURES = {
     "MemoryPressure": ("memory", "little memory left, so it evicts pods"),
     "DiskPressure": ("disk", "little disk space left, so it evicts pods and removes images"),
-    "PIDPressure": ("processes", "too many processes, so it takes no more pods"),
+    "PIDPressure": ("processes", "too many processes, so it accepts no more pods"),
     "NetworkUnavailable": ("network", "no network for pods yet"),
 }
 
@@ -56,4 +56,4 @@ def closed(node: Node, facts: Facts) -> Iterator[Finding]:
     if node.spec.unschedulable:
         name = node.metadata.name
         remedy = ActionLink("uncordon", facts.target(NODE, name, row=node))
-        yield Finding("cordoned", f"node {name} is cordoned: it takes no new pods", "warn", remedies=(remedy,))
+        yield Finding("cordoned", f"node {name} is cordoned: it accepts no new pods", "warn", remedies=(remedy,))

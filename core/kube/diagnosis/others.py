@@ -63,7 +63,7 @@ def namespace_troubles(target: Target, namespace: Namespace, facts: Facts) -> It
     )
     discovery = condition_of(conditions, "NamespaceDeletionDiscoveryFailure")
     lasted = for_time(namespace.metadata.deletion_timestamp, facts.now)
-    prefix = f"namespace {target.name} has been ending{lasted}"
+    prefix = f"namespace {target.name} has been terminating{lasted}"
     evidence = tuple(
         condition_evidence(condition)
         for condition in (discovery, content, finalizers)

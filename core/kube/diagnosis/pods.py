@@ -25,7 +25,7 @@ _FAILURES = {
     "Terminated": ("shutdown", "was ended because its node shut down"),
     "NodeShutdown": ("shutdown", "was refused because its node is shutting down"),
     "NodeLost": ("node-silent", "was lost with its node"),
-    "Preempting": ("preempted", "had to make room for a more important pod"),
+    "Preempting": ("preempted", "was preempted by a pod with a higher priority"),
     "NodeAffinity": ("refused", "was refused by its node, whose labels have changed"),
 }
 """Reasons in the status of a pod that failed as a whole (kubernetes/pkg/kubelet: eviction, nodeshutdown, lifecycle)."""

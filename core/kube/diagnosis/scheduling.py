@@ -26,11 +26,11 @@ _SCARCE = "Insufficient "
 _PHRASES: tuple[tuple[str, str], ...] = (
     ("Too many pods", "already {run} as many pods as they may"),
     ("node affinity/selector", "{do} not have the labels that it asks for"),
-    ("requested node name", "{have} another name than it asks for"),
+    ("requested node name", "{do} not have the requested name"),
     ("free ports", "already {use} its host port"),
-    ("pod anti-affinity", "{run} pods that it keeps away from"),
-    ("existing pods anti-affinity", "{run} pods that keep it away"),
-    ("pod affinity", "{run} none of the pods that it wants to be near"),
+    ("pod anti-affinity", "{run} pods that its anti-affinity excludes"),
+    ("existing pods anti-affinity", "{run} pods whose anti-affinity excludes it"),
+    ("pod affinity", "{run} none of the pods that its affinity requires"),
     ("topology spread", "would get more than their share of its pods"),
     ("max volume count", "cannot take more volumes"),
     ("available persistent volumes", "{have} no volume for its claim"),
@@ -60,7 +60,7 @@ def unscheduled(pod: Pod, facts: Facts) -> Iterator[Finding]:
     name = pod.metadata.name
     if condition is None:
         scheduler = pod.spec.scheduler_name or "default-scheduler"
-        text = f"{name} waits for the scheduler {scheduler}, which has not looked at it yet"
+        text = f"{name} waits for the scheduler {scheduler}, which has not processed it yet"
         yield Finding("scheduler-away", text, "busy")
     elif condition.reason == "SchedulingGated":
         text = f"{name} waits until its scheduling gates are removed"
@@ -123,7 +123,7 @@ def _predicate(obstacle: Obstacle, pod: Pod) -> str:
     return phrase.format_map(verbs) if phrase else f"{'says' if singular else 'say'}: {reason.removeprefix('node(s) ')}"
 
 
-_RESOURCE_NAMES = {"cpu": "processor time"}
+_RESOURCE_NAMES = {"cpu": "CPU"}
 
 
 def requested(pod: Pod, resource: str) -> str:

@@ -24,7 +24,7 @@ def service_troubles(target: Target, service: ServiceRow, pods: Sequence[Pod], f
         return
     if spec.selector and not pods:
         labels = paths.selector(spec.selector)
-        text = f"{name} leads nowhere: no pod has the labels {labels}"
+        text = f"{name} has no backend: no pod has the labels {labels}"
         yield Finding("no-pods", text, "bad", remedies=(ActionLink("edit", target),))
     yield from lacks_port(target, service, pods)
     if spec.type == "LoadBalancer" and not service.status.load_balancer.ingress:
@@ -41,7 +41,7 @@ def lacks_port(target: Target, service: ServiceRow, pods: Sequence[Pod]) -> Iter
         if pods and isinstance(port.target_port, str) and port.target_port not in names:
             available = f" (they have {listed(sorted(filter(None, names)))})" if any(names) else ""
             missing = f"no port of its pods is called {port.target_port}{available}"
-            text = f"port {port.port} of {target.name} leads nowhere: {missing}"
+            text = f"port {port.port} of {target.name} has no backend: {missing}"
             yield Finding("no-port", text, "bad", remedies=(ActionLink("edit", target),))
 
 
@@ -61,14 +61,14 @@ def ingress_troubles(
     for name, service in services.items():
         link = ActionLink("why", facts.target(SERVICE, name, target.namespace, service))
         if service is None:
-            text = f"{target.name} leads nowhere: its Service {name} does not exist"
+            text = f"{target.name} has no backend: its Service {name} does not exist"
             yield Finding("service-missing", text, "bad", remedies=(ActionLink("edit", target),))
         elif name not in ready and service.spec.type != "ExternalName":
-            text = f"{target.name} leads nowhere: its Service {name} has no ready pod"
+            text = f"{target.name} has no backend: its Service {name} has no ready pod"
             yield Finding("no-ready-pod", text, "bad", link=link)
     if not ingress.status.load_balancer.ingress:
         controller = ingress.spec.ingress_class_name or "the default class"
-        text = f"{target.name} has no address yet: no controller of {controller} has taken it up"
+        text = f"{target.name} has no address yet: no controller of {controller} has processed it"
         event = next(iter(facts.events.get(target.uid, ())), None)
         yield Finding("no-address", text, "warn", event_evidence(event, facts.cluster))
 

@@ -102,7 +102,7 @@ def _unbound_cause(claim: Claim, facts: Facts) -> tuple[str, Health, str]:
     ):
         return "class-missing", "bad", f"its StorageClass {class_name} does not exist{_available_classes(classes)}"
     if not class_name and classes is not None and not classes:
-        return "class-missing", "bad", "no StorageClass exists that could make one"
+        return "class-missing", "bad", "no StorageClass exists that could provision one"
     if (
         class_name is None
         and classes
@@ -113,11 +113,11 @@ def _unbound_cause(claim: Claim, facts: Facts) -> tuple[str, Health, str]:
     if failed is not None:
         return "provisioning", "bad", one_line(failed.message)
     if facts.event(claim.metadata.uid, ("WaitForFirstConsumer", "WaitForPodScheduled")):
-        return "volume-later", "busy", "it is made as soon as a pod that uses it has a node"
+        return "volume-later", "busy", "it is provisioned as soon as a pod that uses it has a node"
     provisioner = next(
         (storage_class.provisioner for storage_class in classes or () if storage_class.metadata.name == class_name), ""
     )
-    return "provisioning", "busy", f"waiting for {provisioner or 'its provisioner'} to make it"
+    return "provisioning", "busy", f"waiting for {provisioner or 'its provisioner'} to create it"
 
 
 def _available_classes(classes: Sequence[StorageClass]) -> str:

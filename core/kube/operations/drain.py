@@ -224,7 +224,7 @@ class _Eviction:
         self._reasons[pod.metadata.uid] = "its workload lacks other pods"
         if await wait_for_spare(self._cluster, workload, STEADY_SECONDS):
             return True
-        self._report(f"{workload_names([workload])} does not get complete: its pods leave all the same", "warning")
+        self._report(f"{workload_names([workload])} still lacks replicas: evicting its pods anyway", "warning")
         return False
 
     async def _report_deletion(self, pod: PodRow) -> None:

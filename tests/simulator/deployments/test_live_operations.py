@@ -143,7 +143,7 @@ async def test_a_stopped_kubelet_is_told_with_what_starts_it_again(lab: Lab) -> 
     assert any("Stopped kubelet.service" in evidence.text for evidence in finding.evidence)
     assert [(way.action, way.target.name) for way in finding.remedies] == [("deploy", "lab")]
     assert (await lab.deploy()).good
-    assert (await lab.backend.diagnosis.explain(node)).reason == "node kube-2 is healthy: it takes and runs pods"
+    assert (await lab.backend.diagnosis.explain(node)).reason == "node kube-2 is healthy: it accepts and runs pods"
 
 
 async def test_a_machines_node_is_never_deleted_alone(lab: Lab) -> None:

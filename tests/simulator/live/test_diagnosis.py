@@ -74,7 +74,7 @@ async def test_a_crash_is_told_with_the_last_words_of_the_container(alpha: World
     service = {"selector": {"app": "crash"}, "ports": [{"port": 80}]}
     alpha.running.objects.create("services", {"metadata": metadata("crash"), "spec": service})
     found = await why.explain(alpha.target(SERVICE, "crash"))
-    assert found.reason.startswith(f"crash leads nowhere, because {name} crashes")
+    assert found.reason.startswith(f"crash has no backend, because {name} crashes")
 
 
 async def test_a_pod_without_a_node_names_the_cordoned_one_until_it_is_uncordoned(alpha: World, why: Diagnoses) -> None:
@@ -94,7 +94,7 @@ async def test_a_pod_without_a_node_names_the_cordoned_one_until_it_is_uncordone
             if found.health == "good":
                 break
     assert found.reason == "web is healthy: 1 of 1 pod ready"
-    assert (await why.explain(alpha.target(NODE, "kube-2"))).reason == "node kube-2 is cordoned: it takes no new pods"
+    assert (await why.explain(alpha.target(NODE, "kube-2"))).reason == "node kube-2 is cordoned: it accepts no new pods"
 
 
 async def test_a_missing_config_map_and_a_failed_job(alpha: World, why: Diagnoses) -> None:

@@ -203,7 +203,7 @@ PODS: Mapping[str, tuple[Pod, Facts, str]] = {
             volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "data-web"}}],
         ),
         replace(FACTS, claims={"data-web": row(Claim, "data-web", status={"phase": "Pending"})}, classes=()),
-        "web waits for the volume data: no StorageClass exists that could make one",
+        "web waits for the volume data: no StorageClass exists that could provision one",
     ),
 }
 
@@ -304,17 +304,17 @@ def test_workloads() -> None:
 def test_services_and_ingresses() -> None:
     service = row(ServiceRow, spec={"selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": "http"}]})
     assert texts(list(service_troubles(target(SERVICE), service, (), FACTS))) == [
-        "web leads nowhere: no pod has the labels app=web"
+        "web has no backend: no pod has the labels app=web"
     ]
     behind = pod(RUNNING, container={"ports": [{"name": "web", "containerPort": 80}]})
     assert texts(list(service_troubles(target(SERVICE), service, (behind,), FACTS))) == [
-        "port 80 of web leads nowhere: no port of its pods is called http (they have web)"
+        "port 80 of web has no backend: no port of its pods is called http (they have web)"
     ]
     ingress = row(IngressRow, status={"loadBalancer": {"ingress": [{"ip": "10.0.0.9"}]}})
     found = list(ingress_troubles(target(INGRESS), ingress, {"gone": None, "web": service}, (), FACTS))
     assert texts(found) == [
-        "web leads nowhere: its Service gone does not exist",
-        "web leads nowhere: its Service web has no ready pod",
+        "web has no backend: its Service gone does not exist",
+        "web has no backend: its Service web has no ready pod",
     ]
 
 
@@ -328,7 +328,7 @@ def test_claims_and_nodes() -> None:
     assert texts(found) == [
         "node kube-1 is not ready for 2 min: the runtime is down",
         "node kube-1 has little disk space left, so it evicts pods and removes images",
-        "node kube-1 is cordoned: it takes no new pods",
+        "node kube-1 is cordoned: it accepts no new pods",
     ]
     assert found[-1].remedies[0].action == "uncordon"
 
@@ -347,7 +347,7 @@ def test_a_namespace_that_stays_and_an_autoscaler() -> None:
         status={"phase": "Terminating", "conditions": conditions},
     )
     assert texts(list(namespace_troubles(target(NAMESPACE, "old"), old, FACTS))) == [
-        "namespace old has been ending for 2 min: 3 widgets.example.org left, held by the finalizer example.org/cleanup"
+        "namespace old has been terminating for 2 min: 3 widgets.example.org left, held by the finalizer example.org/cleanup"
     ]
     message = "the HPA was unable to compute the replica count: failed to get cpu utilization"
     inactive = {"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric", "message": message}

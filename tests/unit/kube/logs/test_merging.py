@@ -111,7 +111,7 @@ async def test_an_outage_of_several_pods_is_one_record(api: FakeApi, cluster: Cl
 async def test_an_unreachable_cluster_does_not_delay_other_logs(
     api: FakeApi, cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("core.kube.logs.merging._PATIENCE", 0.2)
+    monkeypatch.setattr("core.kube.logs.merging._SLOW_CLUSTER_SECONDS", 0.2)
     api.put(f"{PODS}/a", pod("a"))
     await api.write("a", "site", stamped(1, "one"), stamped(3, "three"))
     async with Cluster(kubeconfig("http://127.0.0.1:1"), "beta") as away:
@@ -173,7 +173,7 @@ async def test_a_slow_reader_pauses_the_streams(
     api: FakeApi, cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     api.put(f"{PODS}/a", pod("a"))
-    monkeypatch.setattr("core.kube.logs.merging._WAITING", 2)
+    monkeypatch.setattr("core.kube.logs.merging._BUFFERED_READS", 2)
     monkeypatch.setattr("core.kube.logs.following._QUEUE", 2)
     monkeypatch.setattr("core.kube.logs.following._BATCH", 10)
     await api.write("a", "site", *(stamped(1, f"line {number}", number) for number in range(1000)))
