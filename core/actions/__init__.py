@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from core.actions.declared import DECLARED
 from core.actions.live import LIVE, subjects_of
-from core.actions.registry import Action, Ask, Danger, Guard, Need, Subject, always
+from core.actions.registry import Action, Danger, Guard, Parameter, RequiredRight, Subject, always
 from core.actions.selection import Selection
 
 __all__ = [
@@ -15,10 +15,10 @@ __all__ = [
     "COMPONENT_ACTIONS",
     "LIVE_ACTIONS",
     "Action",
-    "Ask",
     "Danger",
     "Guard",
-    "Need",
+    "Parameter",
+    "RequiredRight",
     "Selection",
     "Subject",
     "action",

@@ -8,26 +8,26 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from core.actions.live_guards import (
-    each,
+    for_each_target,
     refuse_declared_machine,
-    require_contents,
     require_controller,
     require_cordoned,
     require_earlier_revision,
-    require_following,
     require_machine,
     require_no_controller,
     require_node,
     require_not_paused,
+    require_not_suspended,
     require_pausable,
     require_replicas,
     require_restart,
     require_running,
     require_schedulable,
+    require_tree_root,
     require_two_at_most,
 )
 from core.actions.managers import require_owner
-from core.actions.registry import Action, Ask, Need, Subject, always
+from core.actions.registry import Action, Parameter, RequiredRight, Subject, always
 from core.api.live.releases import RELEASE
 from core.api.objects import Kind
 
@@ -76,22 +76,24 @@ _APPLICATION: frozenset[Subject] = frozenset({"application"})
 _RELEASE: frozenset[Subject] = frozenset({"release"})
 _WITH_INTERNALS: frozenset[Subject] = frozenset({"cluster", "gateways", "node"})
 
-_GET = Need("get")
-_PATCH = Need("patch")
-_DELETE = Need("delete")
-_LOG = Need("get", "log", "pods")
-_EXEC = Need("create", "exec", "pods")
-_SCALE = Need("patch", "scale")
+_GET = RequiredRight("get")
+_PATCH = RequiredRight("patch")
+_DELETE = RequiredRight("delete")
+_LOG = RequiredRight("get", "log", "pods")
+_EXEC = RequiredRight("create", "exec", "pods")
+_SCALE = RequiredRight("patch", "scale")
 
-_WRITE_RELEASE = Need("create", "", "secrets")
+_WRITE_RELEASE = RequiredRight("create", "", "secrets")
 """Helm keeps revisions in Secrets; deleting them usually comes with the same role."""
 
-_GRACE = Ask("grace", "Grace period in seconds", "number", optional=True, help="empty: the object's own setting")
-_FORCE = Ask("force", "Delete immediately", "flag", default=False, help="its processes may keep running unnoticed")
+_GRACE = Parameter("grace", "Grace period in seconds", "number", optional=True, help="empty: the object's own setting")
+_FORCE = Parameter(
+    "force", "Delete immediately", "flag", default=False, help="its processes may keep running unnoticed"
+)
 
-_IMAGE = Ask("image", "Image", optional=True, help="with a shell; empty: debug_image of the settings")
+_IMAGE = Parameter("image", "Image", optional=True, help="with a shell; empty: debug_image of the settings")
 _PROFILES = ("general", "baseline", "restricted", "netadmin", "sysadmin")
-_PROFILE = Ask("profile", "Profile", "choice", "general", _PROFILES, help="what it may do, as in kubectl debug")
+_PROFILE = Parameter("profile", "Profile", "choice", "general", _PROFILES, help="what it may do, as in kubectl debug")
 
 LIVE: tuple[Action, ...] = (
     Action("describe", "Describe", _OBJECT, "none", always, "d", (_GET,), shows=True),
@@ -104,21 +106,21 @@ LIVE: tuple[Action, ...] = (
         "Logs before the last restart",
         _INSTANCE,
         "none",
-        each(require_restart),
+        for_each_target(require_restart),
         "p",
         (_LOG,),
         shows=True,
     ),
-    Action("shell", "Shell", _INSTANCE, "none", each(require_running), "s", (_EXEC,), shows=True),
+    Action("shell", "Shell", _INSTANCE, "none", for_each_target(require_running), "s", (_EXEC,), shows=True),
     Action("ssh", "SSH", _NODE | {"host"}, "none", require_machine, "s", shows=True),
     Action(
         "attach",
         "Attach",
         _INSTANCE,
         "none",
-        each(require_running),
+        for_each_target(require_running),
         "a",
-        (Need("create", "attach", "pods"),),
+        (RequiredRight("create", "attach", "pods"),),
         shows=True,
     ),
     Action(
@@ -126,9 +128,9 @@ LIVE: tuple[Action, ...] = (
         "Debug container",
         _INSTANCE,
         "changes",
-        each(require_running),
+        for_each_target(require_running),
         "E",
-        (Need("patch", "ephemeralcontainers", "pods"), Need("create", "attach", "pods")),
+        (RequiredRight("patch", "ephemeralcontainers", "pods"), RequiredRight("create", "attach", "pods")),
         (_IMAGE, _PROFILE),
         shows=True,
     ),
@@ -139,8 +141,8 @@ LIVE: tuple[Action, ...] = (
         "changes",
         always,
         "E",
-        (Need("create", "", "pods"),),
-        (_IMAGE, _PROFILE, Ask("namespace", "Namespace of the pod", default="default")),
+        (RequiredRight("create", "", "pods"),),
+        (_IMAGE, _PROFILE, Parameter("namespace", "Namespace of the pod", default="default")),
         shows=True,
     ),
     Action(
@@ -150,15 +152,18 @@ LIVE: tuple[Action, ...] = (
         "none",
         always,
         "F",
-        (Need("create", "portforward", "pods"),),
-        (Ask("remote", "Port", "number"), Ask("local", "Local port", "number", default=0, help="0: any free port")),
+        (RequiredRight("create", "portforward", "pods"),),
+        (
+            Parameter("remote", "Port", "number"),
+            Parameter("local", "Local port", "number", default=0, help="0: any free port"),
+        ),
         shows=True,
     ),
-    Action("show-node", "Show its node", _INSTANCE, "none", each(require_node), "o", shows=True),
-    Action("show-owner", "Show its owner", _OBJECT | _RELEASE, "none", each(require_owner), "O", shows=True),
+    Action("show-node", "Show its node", _INSTANCE, "none", for_each_target(require_node), "o", shows=True),
+    Action("show-owner", "Show its owner", _OBJECT | _RELEASE, "none", for_each_target(require_owner), "O", shows=True),
     Action("used-by", "Used by", _OBJECT, "none", always, "u", shows=True),
     Action("compare", "Compare", _OBJECT, "none", require_two_at_most, "V", (_GET,), bulk=True, shows=True),
-    Action("tree", "Tree", _OBJECT, "none", each(require_contents), "Z", shows=True),
+    Action("tree", "Tree", _OBJECT, "none", for_each_target(require_tree_root), "Z", shows=True),
     Action("history", "Rollout status and revisions", _ROLLOUT, "none", always, "h", shows=True),
     Action("timeline", "Timeline", _OBJECT, "none", always, "L", (_GET,), shows=True),
     Action("incident", "Incident bundle", _OBJECT, "none", always, "Y", (_GET,), shows=True),
@@ -169,35 +174,44 @@ LIVE: tuple[Action, ...] = (
         "Copy files from the container",
         _INSTANCE,
         "none",
-        each(require_running),
+        for_each_target(require_running),
         "t",
         (_EXEC,),
         (
-            Ask("remote", "Path in the container"),
-            Ask("local", "Local path"),
+            Parameter("remote", "Path in the container"),
+            Parameter("local", "Local path"),
         ),
     ),
-    Action("edit", "Edit", _OBJECT, "changes", always, "e", (_GET, Need("update")), shows=True),
+    Action("edit", "Edit", _OBJECT, "changes", always, "e", (_GET, RequiredRight("update")), shows=True),
     Action(
         "copy-to",
         "Copy files to the container",
         _INSTANCE,
         "changes",
-        each(require_running),
+        for_each_target(require_running),
         "T",
         (_EXEC,),
         (
-            Ask("local", "Local path"),
-            Ask("remote", "Path in the container"),
+            Parameter("local", "Local path"),
+            Parameter("remote", "Path in the container"),
         ),
     ),
-    Action("scale-up", "Add a replica", _SCALABLE, "changes", each(require_no_controller), "+", (_SCALE,), bulk=True),
+    Action(
+        "scale-up",
+        "Add a replica",
+        _SCALABLE,
+        "changes",
+        for_each_target(require_no_controller),
+        "+",
+        (_SCALE,),
+        bulk=True,
+    ),
     Action(
         "scale-down",
         "Remove a replica",
         _SCALABLE,
         "changes",
-        each(require_no_controller, require_replicas),
+        for_each_target(require_no_controller, require_replicas),
         "-",
         (_SCALE,),
         bulk=True,
@@ -207,41 +221,59 @@ LIVE: tuple[Action, ...] = (
         "Scale",
         _SCALABLE,
         "changes",
-        each(require_no_controller),
+        for_each_target(require_no_controller),
         "=",
         (_SCALE,),
-        (Ask("replicas", "Replicas", "number"),),
+        (Parameter("replicas", "Replicas", "number"),),
         bulk=True,
     ),
-    Action("restart", "Rolling restart", _ROLLOUT, "changes", each(require_not_paused), "r", (_PATCH,), bulk=True),
+    Action(
+        "restart",
+        "Rolling restart",
+        _ROLLOUT,
+        "changes",
+        for_each_target(require_not_paused),
+        "r",
+        (_PATCH,),
+        bulk=True,
+    ),
     Action(
         "undo",
         "Roll back to a revision",
         _ROLLOUT,
         "changes",
-        each(require_not_paused),
+        for_each_target(require_not_paused),
         "U",
         (_PATCH,),
-        (Ask("revision", "Revision", "number", default=0, help="0: the previous revision"),),
+        (Parameter("revision", "Revision", "number", default=0, help="0: the previous revision"),),
     ),
     Action(
         "hold",
         "Pause or resume the rollout",
         _ROLLOUT,
         "changes",
-        each(require_pausable),
+        for_each_target(require_pausable),
         "H",
         (_PATCH,),
         bulk=True,
     ),
     Action("suspend", "Suspend or resume", _SUSPENDED, "changes", always, "H", (_PATCH,), bulk=True),
-    Action("trigger", "Run now", _CRONJOB, "changes", always, "R", (Need("create", "", "jobs", "batch"),), bulk=True),
+    Action(
+        "trigger",
+        "Run now",
+        _CRONJOB,
+        "changes",
+        always,
+        "R",
+        (RequiredRight("create", "", "jobs", "batch"),),
+        bulk=True,
+    ),
     Action(
         "reconcile",
         "Reconcile now",
         _RECONCILED,
         "changes",
-        each(require_following),
+        for_each_target(require_not_suspended),
         "R",
         (_PATCH,),
         bulk=True,
@@ -255,8 +287,10 @@ LIVE: tuple[Action, ...] = (
         "R",
         (_PATCH,),
         (
-            Ask("mode", "What", "choice", "sync", ("sync", "refresh"), help="refresh: only compare with the source"),
-            Ask("prune", "Delete what is no longer declared", "flag", default=False),
+            Parameter(
+                "mode", "What", "choice", "sync", ("sync", "refresh"), help="refresh: only compare with the source"
+            ),
+            Parameter("prune", "Delete what is no longer declared", "flag", default=False),
         ),
         bulk=True,
     ),
@@ -267,10 +301,10 @@ LIVE: tuple[Action, ...] = (
         "Roll back to a revision",
         _RELEASE,
         "changes",
-        each(require_earlier_revision),
+        for_each_target(require_earlier_revision),
         "U",
         (_WRITE_RELEASE,),
-        (Ask("revision", "Revision", "number", default=0, help="0: the previous revision"),),
+        (Parameter("revision", "Revision", "number", default=0, help="0: the previous revision"),),
     ),
     Action(
         "uninstall",
@@ -280,7 +314,7 @@ LIVE: tuple[Action, ...] = (
         always,
         "delete",
         (_WRITE_RELEASE,),
-        (Ask("keep-history", "Keep the history", "flag", default=False, help="it can then be rolled back"),),
+        (Parameter("keep-history", "Keep the history", "flag", default=False, help="it can then be rolled back"),),
         bulk=True,
     ),
     Action(
@@ -288,19 +322,29 @@ LIVE: tuple[Action, ...] = (
         "Set the image",
         _WITH_IMAGE,
         "changes",
-        each(require_no_controller),
+        for_each_target(require_no_controller),
         "i",
         (_PATCH,),
         (
-            Ask("container", "Container"),
-            Ask("image", "Image"),
+            Parameter("container", "Container"),
+            Parameter("image", "Image"),
         ),
         bulk=True,
     ),
-    Action("recreate", "Recreate", _INSTANCE, "destroys", each(require_controller), "R", (_DELETE,), bulk=True),
-    Action("restart-instance", "Restart its containers", _INSTANCE, "changes", each(require_running), "r", bulk=True),
-    Action("cordon", "Cordon", _NODE, "changes", each(require_schedulable), "C", (_PATCH,), bulk=True),
-    Action("uncordon", "Uncordon", _NODE, "changes", each(require_cordoned), "U", (_PATCH,), bulk=True),
+    Action(
+        "recreate", "Recreate", _INSTANCE, "destroys", for_each_target(require_controller), "R", (_DELETE,), bulk=True
+    ),
+    Action(
+        "restart-instance",
+        "Restart its containers",
+        _INSTANCE,
+        "changes",
+        for_each_target(require_running),
+        "r",
+        bulk=True,
+    ),
+    Action("cordon", "Cordon", _NODE, "changes", for_each_target(require_schedulable), "C", (_PATCH,), bulk=True),
+    Action("uncordon", "Uncordon", _NODE, "changes", for_each_target(require_cordoned), "U", (_PATCH,), bulk=True),
     Action(
         "drain",
         "Drain",
@@ -308,12 +352,12 @@ LIVE: tuple[Action, ...] = (
         "destroys",
         always,
         "X",
-        (_PATCH, Need("create", "eviction", "pods")),
+        (_PATCH, RequiredRight("create", "eviction", "pods")),
         (
             _GRACE,
-            Ask("timeout", "Timeout in seconds", "number", default=300),
-            Ask("delete-emptydir-data", "Delete the data in emptyDir volumes", "flag", default=False),
-            Ask(
+            Parameter("timeout", "Timeout in seconds", "number", default=300),
+            Parameter("delete-emptydir-data", "Delete the data in emptyDir volumes", "flag", default=False),
+            Parameter(
                 "force",
                 "Delete pods without a controller too",
                 "flag",
@@ -333,7 +377,9 @@ LIVE: tuple[Action, ...] = (
         (
             _GRACE,
             _FORCE,
-            Ask("propagation", "Dependent objects", "choice", "Background", ("Background", "Foreground", "Orphan")),
+            Parameter(
+                "propagation", "Dependent objects", "choice", "Background", ("Background", "Foreground", "Orphan")
+            ),
         ),
         bulk=True,
     ),

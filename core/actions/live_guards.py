@@ -16,7 +16,7 @@ from core.api.objects import Target
 Reason = Callable[[Target], str | None]
 
 
-def each(*reasons: Reason) -> Guard:
+def for_each_target(*reasons: Reason) -> Guard:
     """A guard that checks every object and returns the first reason found."""
 
     def guard(selection: Selection) -> str | None:
@@ -26,7 +26,7 @@ def each(*reasons: Reason) -> Guard:
     return guard
 
 
-def field(target: Target, path: str) -> Any:
+def row_field(target: Target, path: str) -> Any:
     """A field of the object's row by its dotted path; None if there is no row or no such field."""
     attribute: Any = target.row
     for name in path.split("."):
@@ -36,7 +36,7 @@ def field(target: Target, path: str) -> Any:
 
 def require_no_controller(target: Target) -> str | None:
     """A controller would revert changes to the objects that it owns."""
-    owner = next((owner for owner in field(target, "metadata.owner_references") or () if owner.controller), None)
+    owner = next((owner for owner in row_field(target, "metadata.owner_references") or () if owner.controller), None)
     if owner is None:
         return None
     return f"{target.name} belongs to {owner.kind} {owner.name}, which would revert this: change that instead"
@@ -44,12 +44,12 @@ def require_no_controller(target: Target) -> str | None:
 
 def require_controller(target: Target) -> str | None:
     """A pod without a controller is not recreated after it is deleted."""
-    if target.row is None or any(owner.controller for owner in field(target, "metadata.owner_references") or ()):
+    if target.row is None or any(owner.controller for owner in row_field(target, "metadata.owner_references") or ()):
         return None
     return f"{target.name} has no controller that would recreate it: delete it instead"
 
 
-def require_contents(target: Target) -> str | None:
+def require_tree_root(target: Target) -> str | None:
     """The root of a tree is a namespace or an object that has pods."""
     kind = target.kind
     if kind.built_in in ("ConfigMap", "Secret", "PersistentVolumeClaim", "ServiceAccount", "Event", "EndpointSlice"):
@@ -59,12 +59,12 @@ def require_contents(target: Target) -> str | None:
 
 def require_replicas(target: Target) -> str | None:
     """A workload with zero replicas cannot be scaled down."""
-    return f"{target.name} already has 0 replicas" if field(target, "spec.replicas") == 0 else None
+    return f"{target.name} already has 0 replicas" if row_field(target, "spec.replicas") == 0 else None
 
 
 def require_not_paused(target: Target) -> str | None:
     """A paused rollout must be resumed before another one starts."""
-    return f"the rollout of {target.name} is paused: resume it first" if field(target, "spec.paused") else None
+    return f"the rollout of {target.name} is paused: resume it first" if row_field(target, "spec.paused") else None
 
 
 def require_pausable(target: Target) -> str | None:
@@ -75,7 +75,7 @@ def require_pausable(target: Target) -> str | None:
 
 def require_running(target: Target) -> str | None:
     """A finished pod has no running process."""
-    phase = field(target, "status.phase")
+    phase = row_field(target, "status.phase")
     if phase in ("Succeeded", "Failed"):
         return f"{target.name} has finished ({phase})"
     return f"{target.name} is not running yet ({phase})" if phase == "Pending" else None
@@ -83,7 +83,7 @@ def require_running(target: Target) -> str | None:
 
 def require_restart(target: Target) -> str | None:
     """Only a container that has restarted has a previous log."""
-    statuses = field(target, "status.container_statuses")
+    statuses = row_field(target, "status.container_statuses")
     if statuses is None or any(status.restart_count for status in statuses):
         return None
     return f"no container of {target.name} has restarted, so there is no previous log"
@@ -91,27 +91,27 @@ def require_restart(target: Target) -> str | None:
 
 def require_node(target: Target) -> str | None:
     """An unscheduled pod has no node to show."""
-    return f"{target.name} is not scheduled to a node yet" if field(target, "spec.node_name") == "" else None
+    return f"{target.name} is not scheduled to a node yet" if row_field(target, "spec.node_name") == "" else None
 
 
 def require_schedulable(target: Target) -> str | None:
     """Only a schedulable node can be cordoned."""
-    return f"{target.name} is already cordoned" if field(target, "spec.unschedulable") else None
+    return f"{target.name} is already cordoned" if row_field(target, "spec.unschedulable") else None
 
 
 def require_cordoned(target: Target) -> str | None:
     """Only a cordoned node can be uncordoned."""
-    return f"{target.name} is not cordoned" if field(target, "spec.unschedulable") is False else None
+    return f"{target.name} is not cordoned" if row_field(target, "spec.unschedulable") is False else None
 
 
-def require_following(target: Target) -> str | None:
+def require_not_suspended(target: Target) -> str | None:
     """A suspended object of Flux ignores requests."""
-    return f"{target.name} is suspended: resume it first" if field(target, "spec.suspend") else None
+    return f"{target.name} is suspended: resume it first" if row_field(target, "spec.suspend") else None
 
 
 def require_earlier_revision(target: Target) -> str | None:
     """The first revision has none before it."""
-    return f"{target.name} has only one revision" if field(target, "revision") == 1 else None
+    return f"{target.name} has only one revision" if row_field(target, "revision") == 1 else None
 
 
 def require_machine(selection: Selection) -> str | None:

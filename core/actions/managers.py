@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from core.actions.live_guards import field
+from core.actions.live_guards import row_field
 from core.api.live.releases import RELEASE, Manager
 from core.api.objects import Kind, Target
 
@@ -21,7 +21,7 @@ def declared_managers(target: Target) -> Sequence[Manager]:
 
     A controller copies labels and annotations to the objects that it creates, so they mean nothing there.
     """
-    owner = next((owner for owner in field(target, "metadata.owner_references") or () if owner.controller), None)
+    owner = next((owner for owner in row_field(target, "metadata.owner_references") or () if owner.controller), None)
     if owner is not None:
         return (Manager(f"{owner.kind} {owner.name}"),)
     gitops_managers = [*_flux(target), *_argo(target)]
@@ -33,7 +33,7 @@ def _flux(target: Target) -> Iterator[Manager]:
 
     fluxcd/pkg, ssa/manager.go `SetOwnerLabels`; fluxcd/helm-controller, internal/postrender/common_renderer.go.
     """
-    labels = field(target, "metadata.labels") or {}
+    labels = row_field(target, "metadata.labels") or {}
     for kind in (KUSTOMIZATION, HELM_RELEASE):
         name, namespace = labels.get(f"{kind.group}/name"), labels.get(f"{kind.group}/namespace", "")
         if name:
@@ -45,7 +45,7 @@ def _argo(target: Target) -> Iterator[Manager]:
 
     An application outside of Argo CD's own namespace is called NAMESPACE_NAME (util/argo/argo.go `AppInstanceName`).
     """
-    tracking = str(field(target, "metadata.annotations.tracking") or "")
+    tracking = str(row_field(target, "metadata.annotations.tracking") or "")
     application, _, identity = tracking.partition(":")
     if identity.startswith(f"{target.kind.group}/{target.kind.kind}:") and identity.endswith(f"/{target.name}"):
         namespace, _, name = application.rpartition("_")
@@ -55,22 +55,22 @@ def _argo(target: Target) -> Iterator[Manager]:
 
 def _helm(target: Target) -> Iterator[Manager]:
     """Helm annotates the objects of releases (helm/helm, pkg/action/validate.go)."""
-    name = field(target, "metadata.annotations.release")
+    name = row_field(target, "metadata.annotations.release")
     if name:
-        namespace = str(field(target, "metadata.annotations.release_namespace") or target.namespace)
+        namespace = str(row_field(target, "metadata.annotations.release_namespace") or target.namespace)
         release = Target(target.cluster, RELEASE, name, namespace)
         yield Manager(f"Helm release {namespace}/{name}", "will revert this with its next upgrade", target=release)
 
 
 def _gondolier(target: Target) -> Iterator[Manager]:
-    if (field(target, "metadata.labels") or {}).get("app.kubernetes.io/managed-by") == "gondolier":
+    if (row_field(target, "metadata.labels") or {}).get("app.kubernetes.io/managed-by") == "gondolier":
         environment = target.cluster.environment
         yield Manager("Gondolier", "will revert this with its next deployment", f"the document of {environment}")
 
 
 def require_owner(target: Target) -> str | None:
     """Only an object with owner references, or one that something declared, has an owner to show."""
-    may_have_owner = target.row is None or target.kind == RELEASE or field(target, "metadata.owner_references")
+    may_have_owner = target.row is None or target.kind == RELEASE or row_field(target, "metadata.owner_references")
     if may_have_owner or any(manager.target for manager in declared_managers(target)):
         return None
     return f"{target.name} has no owner"

@@ -53,7 +53,7 @@ def always(selection: Selection) -> None:
 
 
 @dataclass(frozen=True, slots=True)
-class Need:
+class RequiredRight:
     """A right that an action needs on each of its objects; without `resource` it is the resource of the object."""
 
     verb: str
@@ -68,7 +68,7 @@ class Need:
 
 
 @dataclass(frozen=True, slots=True)
-class Ask:
+class Parameter:
     """A parameter that the user enters before the action; without a default it is required unless `optional`."""
 
     name: str
@@ -106,8 +106,8 @@ class Action:
     danger: Danger
     guard: Guard = always
     key: str | None = None
-    needs: tuple[Need, ...] = ()
-    asks: tuple[Ask, ...] = ()
+    needs: tuple[RequiredRight, ...] = ()
+    parameters: tuple[Parameter, ...] = ()
     bulk: bool = False
     shows: bool = False
 

@@ -8,7 +8,7 @@ from contextlib import aclosing
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.logs.following import follow
-from core.kube.logs.lines import LogBack, LogDeleted, LogItem, LogLine, LogLost, LogRestarted, source_name
+from core.kube.logs.lines import LogDeleted, LogItem, LogLine, LogLost, LogRestarted, LogResumed, source_name
 from core.kube.logs.reading import history, sources
 from core.kube.rows import PodRow
 from core.workloads.tenant import Tenant
@@ -50,7 +50,7 @@ def _line(item: LogItem) -> str:
             return f"── {name}: restarted{f' ({item.ending})' if item.ending else ''} ──"
         case LogLost():
             return f"── {name}: {item.reason} ──"
-        case LogBack():
+        case LogResumed():
             return f"── {name}: is back ──"
         case LogDeleted():
             return f"── {name}: deleted ──"

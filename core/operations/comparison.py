@@ -10,12 +10,12 @@ from core.api.live.comparison import NamespaceProgress, NamespaceRef, ObjectComp
 from core.api.live.declared_kinds import importance, is_record
 from core.api.live.search import Unread
 from core.api.objects import Kind, Target
-from core.kube.comparison.applied import last_applied
 from core.kube.comparison.comparing import Sides
 from core.kube.comparison.fields import most_important
+from core.kube.comparison.last_applied import last_applied
+from core.kube.objects.declared import declared_names, read_objects
 from core.kube.objects.discovery import serves
-from core.kube.objects.editing import read, require_namespace
-from core.kube.objects.namespaces import declared_names, read_objects
+from core.kube.objects.editing import read_object, require_namespace
 from core.operations.connections import ClusterClient, ClusterConnections, client_of
 from core.support.errors import Trouble
 
@@ -44,13 +44,13 @@ class Comparison:
         clients = await asyncio.gather(*(client_of(self._connections, target) for target in (left, right)))
         targets = (left, replace(right, kind=await _same_version(left.kind, right.kind, clients[1])))
         found = await asyncio.gather(
-            *(read(client.cluster, target) for client, target in zip(clients, targets, strict=True))
+            *(read_object(client.cluster, target) for client, target in zip(clients, targets, strict=True))
         )
         sides = await asyncio.to_thread(Sides.of, *found, status=status)
         return await asyncio.to_thread(sides.described, *_titles(left, right))
 
     async def applied(self, target: Target) -> ObjectComparison:
-        found = await read((await client_of(self._connections, target)).cluster, target)
+        found = await read_object((await client_of(self._connections, target)).cluster, target)
         before, now, manager = last_applied(found, target)
         return Sides.of(before, now).described(f"applied by {manager}", f"now in {target.cluster}")
 

@@ -8,9 +8,9 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Protocol
 
 from core.api.objects import ClusterRef, Target
+from core.kube.authorization.reviews import AccessReviews
 from core.kube.client.api import Cluster
 from core.kube.objects.discovery import Kinds
-from core.kube.rights.reviews import Reviews
 from core.support.errors import Refusal
 
 if TYPE_CHECKING:
@@ -24,7 +24,7 @@ class ClusterClient:
 
     cluster: Cluster
     kinds: Kinds
-    reviews: Reviews
+    reviews: AccessReviews
 
 
 class ClusterConnections(Protocol):

@@ -12,12 +12,12 @@ import msgspec
 
 from core.api.live.contexts import ContextDetails, ContextStatus
 from core.api.objects import ClusterRef
+from core.kube.authorization.reviews import AccessReviews
 from core.kube.client.api import Cluster
 from core.kube.client.contexts import ContextFiles, KubeContext
 from core.kube.client.errors import Forbidden
 from core.kube.client.paths import collection
 from core.kube.objects.discovery import Kinds
-from core.kube.rights.reviews import Reviews
 from core.kube.rows import AnyRow
 from core.kube.tables.kinds import NAMESPACE
 from core.operations.connections import ClusterClient
@@ -57,7 +57,10 @@ class ContextConnections:
             return client
         cluster = Cluster(context, str(ref))
         cluster.namespace = context.namespace or cluster.namespace
-        self._clients[context.name] = context, (current := ClusterClient(cluster, Kinds(cluster), Reviews(cluster)))
+        self._clients[context.name] = (
+            context,
+            (current := ClusterClient(cluster, Kinds(cluster), AccessReviews(cluster))),
+        )
         others = self._opened.get(context.name, [])
         self._opened[context.name] = [*(other for other in others if other.origin == cluster.origin), cluster]
         for former in (other for other in others if other.origin != cluster.origin):

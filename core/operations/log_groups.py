@@ -8,11 +8,11 @@ import msgspec
 
 from core.api.logs import LogQuery
 from core.api.objects import Target
+from core.kube.authorization.namespace_scope import restricted_namespace
 from core.kube.client import paths
 from core.kube.client.selectors import selector_of
 from core.kube.logs.merging import Group
-from core.kube.objects.editing import read
-from core.kube.rights.readable import only_namespace
+from core.kube.objects.editing import read_object
 from core.kube.rows import Selector
 from core.operations.connections import ClusterConnections, client_of
 from core.support.errors import Refusal
@@ -27,7 +27,7 @@ async def log_groups(connections: ClusterConnections, query: LogQuery) -> list[G
     found = [await _group_of_target(connections, target) for target in query.targets]
     for ref in query.clusters:
         cluster = (await connections.client(ref)).cluster
-        namespaces = query.namespaces or (await only_namespace(cluster),)
+        namespaces = query.namespaces or (await restricted_namespace(cluster),)
         found += [Group(ref, cluster, namespace, labels=query.labels, name=query.name) for namespace in namespaces]
     if not found:
         raise Refusal("nothing with logs is selected")
@@ -38,7 +38,7 @@ async def _group_of_target(connections: ClusterConnections, target: Target) -> G
     cluster = (await client_of(connections, target)).cluster
     if target.kind.built_in == "Pod":
         return Group(target.cluster, cluster, target.namespace, pod=target.name)
-    labels = pod_selector(await read(cluster, target))
+    labels = pod_selector(await read_object(cluster, target))
     if not labels:
         raise Refusal(f"{target} has no pods with logs", where=cluster.name)
     return Group(target.cluster, cluster, target.namespace, labels=labels)

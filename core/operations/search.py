@@ -9,12 +9,12 @@ from dataclasses import dataclass, field
 from core.api.live.declared_kinds import importance, is_record
 from core.api.live.search import SearchHit, SearchProgress, SearchQuery, Unread
 from core.api.objects import ClusterRef, Kind
+from core.kube.authorization.namespace_scope import restricted_namespace
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.decoding import TableRows
 from core.kube.client.errors import Forbidden
-from core.kube.rights.readable import only_namespace
-from core.kube.tables.search import search_rows
+from core.kube.search import search_rows
 from core.operations.connections import ClusterConnections
 from core.support.errors import Trouble
 
@@ -68,7 +68,7 @@ class _RunningSearch:
     async def _search_cluster(self, ref: ClusterRef) -> None:
         try:
             client = await self.connections.client(ref)
-            only = "" if self.query.namespaces else await only_namespace(client.cluster)
+            only = "" if self.query.namespaces else await restricted_namespace(client.cluster)
             namespaces = (only,) if only else self.query.namespaces
             kinds = [kind for kind in await client.kinds.all() if _is_searched(kind, namespaces)]
         except Trouble as trouble:

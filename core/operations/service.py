@@ -18,14 +18,14 @@ from core.api.objects import CONTEXT, ClusterRef, Kind, Target
 from core.api.operations import EditConflict, Finished, Forward, JournalEntry, JournalQuery, Progress, Replaced
 from core.api.status import EndpointStatus
 from core.api.views import EtcdView, GatewayView, Reachability
+from core.kube.authorization.rules import read_access_rules
 from core.kube.client.api import Cluster
 from core.kube.describe.describing import describe
 from core.kube.logs.merging import LogOptions, follow_groups, read_groups
 from core.kube.logs.merging import container_names as container_names_of
-from core.kube.objects.editing import declared_replicas, read, read_yaml, replace_yaml, secret_values
+from core.kube.objects.editing import declared_replicas, read_object, read_yaml, replace_yaml, secret_values
 from core.kube.objects.relations import owners, used_by
 from core.kube.operations import rollout
-from core.kube.rights.rules import read_access_rules
 from core.kube.streams.containers import container_names, read_pod, running_debug_containers
 from core.kube.streams.port_forward import Forwards, declared_ports
 from core.kube.streams.terminal import PodTerminal, open_attached, open_shell
@@ -92,7 +92,7 @@ class Live(LiveTables):
             raise Refusal(f"{target} is not a Secret")
         await self.check_allowed("reveal", [target])
         with self._entry("reveal", target) as entry:
-            values = secret_values(await read(await self._cluster(target), target))
+            values = secret_values(await read_object(await self._cluster(target), target))
             entry.text = f"the values of {target} were displayed"
         return values
 

@@ -7,11 +7,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from core.api.objects import ClusterRef
+from core.kube.authorization.reviews import AccessReviews
 from core.kube.client.api import Cluster
 from core.kube.client.embedded_kubeconfig import API_PORT, EmbeddedCertificates, embedded_kubeconfig
-from core.kube.client.servers import fixed
+from core.kube.client.servers import direct_route
 from core.kube.objects.discovery import Kinds
-from core.kube.rights.reviews import Reviews
 from core.machines.ssh.access import Access
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.routes import route
@@ -60,7 +60,7 @@ class StoredConnections:
         cluster = await self._direct(ref) or await self._tunnelled(ref)
         known = self._clients.get(ref)
         if known is None or known.cluster is not cluster:
-            known = self._clients[ref] = ClusterClient(cluster, Kinds(cluster), Reviews(cluster))
+            known = self._clients[ref] = ClusterClient(cluster, Kinds(cluster), AccessReviews(cluster))
         return known
 
     async def _direct(self, ref: ClusterRef) -> Cluster | None:
@@ -85,7 +85,7 @@ class StoredConnections:
         known = self._apis.get(ref)
         if known is None or known[0] != (servers, certificates):
             kubeconfig = embedded_kubeconfig(ref.cluster, next(iter(servers.values())), _HOLDER, certificates)
-            ways = {name: fixed(url) for name, url in servers.items()}
+            ways = {name: direct_route(url) for name, url in servers.items()}
             self._apis[ref] = (servers, certificates), Cluster(kubeconfig, ref.cluster, servers=ways)
             if known is not None:
                 await known[1].retire("the addresses or certificates of its control planes have changed")

@@ -16,8 +16,8 @@ from core.api.views import Usage
 from core.kube.client.api import Cluster
 from core.kube.client.errors import Forbidden
 from core.kube.client.paths import collection
-from core.kube.listings.tables import Listing, Witness
-from core.kube.objects.metrics import watch_usage
+from core.kube.listings.listing import Listing, RowObserver
+from core.kube.metrics import watch_usage
 from core.kube.rows import AnyRow
 from core.kube.tables.kinds import NAMESPACE, known_kind
 from core.operations.connections import ClusterConnections
@@ -27,7 +27,7 @@ from core.support.errors import Refusal, Trouble
 class LiveTables:
     """Implements `TablesApi`; connects on first use. `witness` sees what changes in its tables."""
 
-    def __init__(self, connections: ClusterConnections, witness: Witness | None = None) -> None:
+    def __init__(self, connections: ClusterConnections, witness: RowObserver | None = None) -> None:
         self._connections = connections
         self._witness = witness
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from core.kube.client.api import Cluster
-from core.kube.objects.deprecated import describe_users, requested_apis
+from core.kube.objects.deprecated_apis import describe_users, requested_apis
 from tests.apiserver.servers import running
 
 OLD = "networking.k8s.io/v1beta1"

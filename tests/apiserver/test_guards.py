@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 from core.api.objects import ClusterRef, Target
+from core.kube.authorization.rules import read_access_rules
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.errors import Forbidden
-from core.kube.rights.rules import read_access_rules
 from core.kube.streams.debugging import add_container, debug_container, node_pod
 from core.kube.tables.kinds import POD
 from core.operations.diagnosis.incidents import Incidents

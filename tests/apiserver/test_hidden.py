@@ -16,7 +16,7 @@ from core.api.objects import Target
 from core.cli.main import main
 from core.kube.client.api import Cluster
 from core.kube.describe.describing import describe
-from core.kube.objects.editing import read, read_yaml, replace_yaml
+from core.kube.objects.editing import read_object, read_yaml, replace_yaml
 from core.kube.tables.kinds import SECRET
 from core.operations.journal import Journal
 from core.operations.releases.revisions import Releases
@@ -92,10 +92,10 @@ def test_the_terminal_is_told_that_secrets_could_not_be_read(
 @pytest.mark.usefixtures("applied")
 async def test_a_secret_is_shown_and_edited_without_its_values(cluster: Cluster) -> None:
     target = Target(REAL, SECRET, "db", "planted")
-    before, text = await read(cluster, target), await read_yaml(cluster, target)
+    before, text = await read_object(cluster, target), await read_yaml(cluster, target)
     assert leaks(text + await describe(cluster, target)) == []
     await replace_yaml(cluster, target, text, text.replace("metadata:\n", "metadata:\n  labels: {team: shop}\n"))
-    after = await read(cluster, target)
+    after = await read_object(cluster, target)
     assert (after["data"], after["metadata"]["annotations"]) == (before["data"], before["metadata"]["annotations"])
     assert after["metadata"]["labels"] == {"team": "shop"}
 

@@ -13,18 +13,18 @@ import pytest
 from core.api.objects import ClusterRef, Kind, Right, Target
 from core.api.operations import EditConflict, Finished, Replaced
 from core.api.tables import TableQuery
+from core.kube.authorization.reviews import AccessReviews
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.errors import Conflict
 from core.kube.describe.describing import describe
-from core.kube.listings.tables import Listing
+from core.kube.listings.listing import Listing
+from core.kube.metrics import watch_usage
 from core.kube.objects.discovery import Kinds, discover
 from core.kube.objects.editing import read_yaml, replace_yaml
-from core.kube.objects.metrics import watch_usage
 from core.kube.objects.relations import owners, used_by
 from core.kube.operations import rollout
 from core.kube.operations.scale import scale
-from core.kube.rights.reviews import Reviews
 from core.kube.tables.kinds import CONFIG_MAP, DEPLOYMENT, POD, SECRET, TYPED, TypedKind, typed_kind
 from core.kube.trees.listing import TreeListing
 from core.operations.service import Live
@@ -251,8 +251,8 @@ async def test_owners_and_users_are_found(cluster: Cluster) -> None:
 
 async def test_reviews_say_what_a_stranger_may_not(cluster: Cluster, stranger: Cluster) -> None:
     right = Right("delete", "pods", namespace="default")
-    assert await Reviews(cluster).answers([right]) == {right: None}
-    refused = (await Reviews(stranger).answers([right]))[right]
+    assert await AccessReviews(cluster).answers([right]) == {right: None}
+    refused = (await AccessReviews(stranger).answers([right]))[right]
     assert refused is not None
     assert refused.startswith("you may not delete pods in namespace default")
 

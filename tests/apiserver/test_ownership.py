@@ -11,7 +11,7 @@ import pytest
 from core.engine.step import Level
 from core.kube.client import paths
 from core.kube.client.api import Cluster
-from core.kube.client.errors import Conflict, Leaving
+from core.kube.client.errors import Conflict, NamespaceTerminating
 from core.kube.operations.drain import drain
 from core.kube.operations.scale import scale
 from core.kube.rows import PodRow
@@ -87,7 +87,7 @@ async def test_a_drain_goes_on_beside_a_namespace_that_ends(cluster: Cluster) ->
         metadata = {"name": "moving", "ownerReferences": [owner], "finalizers": ["example.org/held"]}
         await cluster.create(paths.pods(namespace), {"metadata": metadata, "spec": POD | {"nodeName": node}})
     await cluster.delete("/api/v1/namespaces/old")
-    with pytest.raises(Leaving, match="its namespace is being deleted"):
+    with pytest.raises(NamespaceTerminating, match="its namespace is being deleted"):
         await cluster.evict("old", "moving")
     told: list[str] = []
 

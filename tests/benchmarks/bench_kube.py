@@ -23,7 +23,7 @@ from core.api.live.log_fields import severity
 from core.api.objects import ClusterRef
 from core.api.tables import TableQuery
 from core.kube.client.api import Cluster
-from core.kube.listings.tables import Listing
+from core.kube.listings.listing import Listing
 from core.kube.logs.merging import Group, LogOptions, follow_groups
 from core.kube.tables.kinds import POD
 from tests.benchmarks.calibration import calibrate

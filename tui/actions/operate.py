@@ -51,7 +51,7 @@ async def _arguments(
     values = await screen.app.push_screen_wait(AskScreen(screen.shared, confirmation, fields, find_caution=caution))
     if values is None:
         return None
-    names = {ask.name for ask in offer.action.asks}
+    names = {ask.name for ask in offer.action.parameters}
     return {name: _argument(value) for name, value in values.items() if name in names}
 
 

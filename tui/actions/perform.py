@@ -40,7 +40,7 @@ async def perform(screen: MainView, chosen: Offer) -> None:
     if offer is None:
         return
     name = offer.action.id
-    if offer.action.shows and not offer.action.asks:
+    if offer.action.shows and not offer.action.parameters:
         offer = await _pass_guardrail(screen, offer)
         if offer is None:
             return

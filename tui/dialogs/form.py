@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from core.actions import Ask
+from core.actions import Parameter
 
 Value = str | int | float | bool | None
 Check = Callable[[str], str]
@@ -55,7 +55,7 @@ class Field:
         return int(text) if self.kind == "number" else text
 
 
-def field_of(ask: Ask, suggested: str = "") -> Field:
+def field_of(ask: Parameter, suggested: str = "") -> Field:
     """The field for an argument of an action."""
     default = "" if ask.default is None else str(ask.default)
     if ask.kind == "flag":

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from core.actions import Ask
+from core.actions import Parameter
 from core.api.objects import Target
 from core.api.status import ComponentStatus
 from tui.dialogs.form import Field, confirmation_field, field_of
@@ -112,7 +112,7 @@ def live_fields(offer: Offer) -> list[Field]:
     To destroy several, the user has to type their number; a guardrail can ask for this, or for the name, before others.
     """
     objects = offer.selection.objects
-    fields = [field_of(ask, _default_text(ask, objects[0])) for ask in offer.action.asks]
+    fields = [field_of(ask, _default_text(ask, objects[0])) for ask in offer.action.parameters]
     if offer.action.danger == "destroys" and len(objects) > 1:
         count = str(len(objects))
         consequence = f"this deletes {count} objects at once"
@@ -169,7 +169,7 @@ def destroy_fields(environment: str) -> list[Field]:
     return [confirmation_field("Environment name", environment, f"type {environment} to confirm")]
 
 
-def _default_text(ask: Ask, target: Target) -> str:
+def _default_text(ask: Parameter, target: Target) -> str:
     """The object's current value for an argument, "" if it has none."""
     row = target.row
     if ask.name == "replicas":

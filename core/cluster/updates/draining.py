@@ -11,7 +11,7 @@ from core.kube.client.api import Object
 from core.kube.client.selectors import selector_of
 from core.kube.operations.drain import NodePods, check_losses, drain, pod_name, sort_pods
 from core.kube.rows import PodRow, PodSpec, Selector
-from core.kube.rows.parts import Metadata, Part
+from core.kube.rows.common import Metadata, Part
 from core.kube.rows.status_text import is_true
 from core.support.errors import Refusal
 

@@ -19,7 +19,7 @@ from core.cluster.updates.draining import drain_changes, drain_losses, drain_nod
 from core.engine.step import Change, Loss, Report, Step
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
-from core.kube.operations.completeness import complete_workloads, wait_until_complete, workload_names
+from core.kube.operations.availability import complete_workloads, wait_until_complete, workload_names
 from core.kube.operations.drain import uncordon
 from core.machines.facts import gather
 from core.machines.state import DesiredState

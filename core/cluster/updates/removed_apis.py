@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from core.cluster.context import ClusterContext
-from core.kube.objects.deprecated import DeprecatedApi, describe_users, requested_apis
+from core.kube.objects.deprecated_apis import DeprecatedApi, describe_users, requested_apis
 from core.model.schema.versions import minor_of, version_order
 
 

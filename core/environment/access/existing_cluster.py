@@ -11,8 +11,8 @@ import msgspec
 
 from core.api.home.ownership import AlreadyOwned
 from core.kube.client.api import Cluster
+from core.kube.client.cluster_identity import ClusterIdentity, identify
 from core.kube.client.contexts import KubeContext, kubeconfig_paths, read_contexts
-from core.kube.client.identity import ClusterIdentity, identify
 from core.model.base import suggestion
 from core.model.environment import Environment
 from core.model.schema.providers import Kubeconfig

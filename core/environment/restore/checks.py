@@ -18,7 +18,7 @@ from core.cluster.spec.keyring import Key, Keyring, keys_below, keys_in
 from core.engine.step import Loss
 from core.environment.backups.restore_source import RestoreSource
 from core.environment.context import EnvironmentContext
-from core.kube.rows.parts import Metadata
+from core.kube.rows.common import Metadata
 from core.model.schema.versions import minor_of, version_order
 from core.support.errors import Refusal, Trouble
 

@@ -9,10 +9,10 @@ from dataclasses import dataclass
 
 from core.api.live.changes import Change, ChangeType
 from core.api.objects import ClusterRef, Kind, Target
-from core.kube.changes.about import About, workload_by_name
+from core.kube.changes.subjects import Subject, workload_by_name
 from core.kube.rows import EventRow
 from core.kube.rows.status_text import event_time
-from core.kube.tables.events import count
+from core.kube.tables.events import event_count
 from core.kube.tables.kinds import known_kind
 
 _CHANGE_TYPES: Mapping[str, ChangeType] = {
@@ -48,13 +48,13 @@ def event_changes(ref: ClusterRef, event: EventRow, since: float) -> Iterator[Ch
     text = _TEXTS.get(
         event.reason, message if change_type in ("eviction", "scale", "node") else f"{event.reason}: {message}"
     )
-    yield involved(ref, event).change(
+    yield involved_subject(ref, event).change(
         change_type,
         timestamp,
         text,
         part=event.reason,
         health="warn" if event.type == "Warning" or event.reason in _WARNING_REASONS else "good",
-        count=count(event),
+        count=event_count(event),
         details=(f"{event.involved_object.name}: {message}",),
     )
 
@@ -65,7 +65,7 @@ def event_seconds(event: EventRow) -> float:
     return last_seen.timestamp() if last_seen else 0.0
 
 
-def involved(ref: ClusterRef, event: EventRow) -> About:
+def involved_subject(ref: ClusterRef, event: EventRow) -> Subject:
     """The object that an event is about; the kind has no `resource` if only the cluster knows it."""
     reference = event.involved_object
     kind = known_kind(reference.built_in) or Kind(reference.kind, "", reference.api_version)
@@ -73,7 +73,7 @@ def involved(ref: ClusterRef, event: EventRow) -> About:
     target = Target(
         ref, kind, reference.name, reference.namespace, "" if reference.uid == reference.name else reference.uid
     )
-    return About(target, workload_by_name(reference.built_in, reference.name))
+    return Subject(target, workload_by_name(reference.built_in, reference.name))
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,13 +89,13 @@ class _Resize:
 def scalings(ref: ClusterRef, events: Iterable[EventRow], since: float) -> Iterator[Change]:
     """How Deployments were scaled, without the steps of rollouts, in which one ReplicaSet replaces another."""
     steps: dict[tuple[str, str], list[_Resize]] = defaultdict(list)
-    subjects: dict[tuple[str, str], About] = {}
+    subjects: dict[tuple[str, str], Subject] = {}
     for event in events:
         match = _SCALED.match(event.message)
         if event.reason == "ScalingReplicaSet" and match:
             deployment = event.involved_object.namespace, event.involved_object.name
             steps[deployment].append(_Resize(event_seconds(event), match[1], int(match[2]), int(match[3])))
-            subjects[deployment] = involved(ref, event)
+            subjects[deployment] = involved_subject(ref, event)
     for deployment, history in steps.items():
         history.sort(key=lambda step: step.time)
         for number, step in enumerate(history):

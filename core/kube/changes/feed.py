@@ -12,17 +12,17 @@ from typing import Any
 
 from core.api.live.changes import Change, ChangesQuery, ChangesSource
 from core.api.objects import ClusterRef, Kind, Target
-from core.kube.changes.about import About, about, subject, workload
+from core.kube.authorization.namespace_scope import restricted_namespace
 from core.kube.changes.events import event_seconds, scalings
 from core.kube.changes.fields import hide_in_spec
 from core.kube.changes.objects import spec_change
 from core.kube.changes.revisions import read_revisions, rollouts
-from core.kube.changes.rows import NodeTrace, Trace
-from core.kube.changes.sources import ROLLED, Moment, Source, gone, sources
+from core.kube.changes.sources import REVISIONED_KINDS, ReadContext, Source, deletion_changes, sources
+from core.kube.changes.subjects import Subject, owning_workload, subject_of, subject_title
+from core.kube.changes.traces import NodeTrace, Trace
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.watch import Added, Deleted, Delta, Lost, Modified, watch_rows
-from core.kube.rights.readable import only_namespace
 from core.kube.rows import EventRow, identity
 from core.kube.tables.kinds import DEPLOYMENT, EVENT, POD
 from core.support.errors import Trouble
@@ -148,7 +148,11 @@ class ClusterFeed:
     async def run(self, cluster: Cluster, *, once: bool = False) -> None:
         """Read everything, then follow it until the task is cancelled, unless it is to be read only `once`."""
         self._troubles.pop(_CLUSTER, None)
-        if self._query.target is None and not self._query.namespaces and (namespace := await only_namespace(cluster)):
+        if (
+            self._query.target is None
+            and not self._query.namespaces
+            and (namespace := await restricted_namespace(cluster))
+        ):
             self._query = replace(self._query, namespaces=(namespace,))
         pairs = [(source, name) for source in sources(self._query) for name in self._namespaces(source.kind)]
         self._waiting = {f"{source.kind.id} {name}" for source, name in pairs}
@@ -193,11 +197,11 @@ class ClusterFeed:
         """Record the changes that one object shows."""
         assert isinstance(delta, Added | Modified | Deleted)
         row, now = delta.row, self._clock()
-        moment, uid = Moment(self.ref, source.kind, self._since, now), identity(row)
+        moment, uid = ReadContext(self.ref, source.kind, self._since, now), identity(row)
         if isinstance(delta, Deleted):
             self._traces[source.kind].pop(uid, None)
             self.new_specs[uid] = None
-            self.add(gone(moment, row))
+            self.add(deletion_changes(moment, row))
             return
         new_changes = list(source.read(moment, self._traces[source.kind].get(uid), row))
         if isinstance(row, Trace) and row.spec:
@@ -216,11 +220,11 @@ class ClusterFeed:
             self._scaled[uid] = row
             self._changed()
         elif kind == POD and row.metadata.owner_references:
-            self._owners[row.metadata.namespace, row.metadata.name] = workload(row.metadata)
+            self._owners[row.metadata.namespace, row.metadata.name] = owning_workload(row.metadata)
 
-    def _since_last_session(self, moment: Moment, uid: str, row: Trace) -> Iterator[Change]:
+    def _since_last_session(self, moment: ReadContext, uid: str, row: Trace) -> Iterator[Change]:
         """The difference to the version that an earlier session saw, and remember this one for the next."""
-        changed = about(moment.cluster, moment.kind, row.metadata)
+        changed = subject_of(moment.cluster, moment.kind, row.metadata)
         before, generation = self._stored_specs.get(uid), row.metadata.generation
         previous = self._traces[moment.kind].get(uid)
         if generation != (previous.metadata.generation if previous else before.generation if before else None):
@@ -237,7 +241,7 @@ class ClusterFeed:
             object_namespace, _, name = path.rpartition("/")
             if kind_title == kind.title and uid not in self._traces[kind] and namespace in ("", object_namespace):
                 self.new_specs[uid] = None
-                vanished = About(Target(self.ref, kind, name, object_namespace, uid))
+                vanished = Subject(Target(self.ref, kind, name, object_namespace, uid))
                 yield vanished.change("delete", self._clock(), "deleted while no console was watching", health="done")
 
     async def _read_rollouts(self, cluster: Cluster, kind: Kind) -> None:
@@ -246,7 +250,7 @@ class ClusterFeed:
         Edits of the pod template and the events of Deployments identify them; either may be missing.
         """
         workload_kind = DEPLOYMENT if kind == EVENT else kind
-        if workload_kind not in ROLLED:
+        if workload_kind not in REVISIONED_KINDS:
             return
         times = self._rollout_times(workload_kind)
         latest = sorted((uid for uid in times if max(times[uid]) >= self._since), key=lambda uid: -max(times[uid]))
@@ -278,7 +282,7 @@ class ClusterFeed:
             self.note("revisions", str(error))
             return
         for uid, edits in times.items():
-            rolled_out = about(self.ref, kind, self._traces[kind][uid].metadata)
+            rolled_out = subject_of(self.ref, kind, self._traces[kind][uid].metadata)
             self.add(rollouts(rolled_out, revisions[uid], self._since, edits))
 
     def _scalings(self) -> Iterator[Change]:
@@ -302,7 +306,7 @@ def _concerns(change: Change, target: Target) -> bool:
     changed = change.target
     if changed is None or changed.namespace != target.namespace:
         return False
-    if (changed.kind.title, changed.name) == (target.kind.title, target.name) or change.owner == subject(target):
+    if (changed.kind.title, changed.name) == (target.kind.title, target.name) or change.owner == subject_title(target):
         return True
     # The pods of a ReplicaSet and of a CronJob's jobs are named after them.
     kind, prefix = target.kind.built_in, f"{target.name}-"

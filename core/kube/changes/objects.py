@@ -10,9 +10,9 @@ import msgspec
 
 from core.api.live.changes import Change
 from core.api.live.comparison import FieldDifference
-from core.kube.changes.about import About
 from core.kube.changes.fields import describe_fields, describe_names, differences
-from core.kube.changes.rows import ContainerTrace, Edit, Ended, NodeTrace, PodTrace, TimedCondition, Trace
+from core.kube.changes.subjects import Subject
+from core.kube.changes.traces import ContainerTrace, Edit, Ended, NodeTrace, PodTrace, TimedCondition, Trace
 from core.kube.rows import ContainerStatus, Part, Template, Terminated
 
 
@@ -52,7 +52,7 @@ _DISRUPTIONS = {
 """Reasons of the condition `DisruptionTarget` (k8s.io/api/core/v1/types.go, pkg/controller/podgc)."""
 
 
-def object_changes(changed_object: About, trace: Trace, since: float) -> Iterator[Change]:
+def object_changes(changed_object: Subject, trace: Trace, since: float) -> Iterator[Change]:
     """The creation, the edits and the pending deletion of an object."""
     created = _creation_time(trace)
     if created >= since:
@@ -80,7 +80,7 @@ def _creation_time(trace: Trace | NodeTrace) -> float:
     return created.timestamp() if created else 0.0
 
 
-def _edited(changed_object: About, edit: Edit) -> Change:
+def _edited(changed_object: Subject, edit: Edit) -> Change:
     if edit.fields == (_REPLICAS,):
         return changed_object.change("scale", edit.time, "replicas", who=edit.who, health="good")
     text = describe_names(edit.fields) or "fields removed"
@@ -89,19 +89,19 @@ def _edited(changed_object: About, edit: Edit) -> Change:
     )
 
 
-def _is_minor(changed_object: About, author: str) -> bool:
+def _is_minor(changed_object: Subject, author: str) -> bool:
     """Whether controllers do this by themselves, or to objects of their own."""
     return bool(changed_object.owner) or author in _CONTROL_PLANE or changed_object.target.name == _AUTHORITY
 
 
-def _pending_deletion(changed_object: About, deleted: Any) -> Iterator[Change]:
+def _pending_deletion(changed_object: Subject, deleted: Any) -> Iterator[Change]:
     if deleted is not None:
         yield changed_object.change(
             "delete", deleted.timestamp(), "being deleted", health="busy", minor=bool(changed_object.owner)
         )
 
 
-def spec_change(changed_object: About, before: bytes, after: Trace, now: float) -> Iterator[Change]:
+def spec_change(changed_object: Subject, before: bytes, after: Trace, now: float) -> Iterator[Change]:
     """The difference to an earlier specification: a change for each editor of the fields, `now` if none is dated."""
     if before == after.spec:
         return
@@ -127,7 +127,7 @@ def _overlap(field: str, name: str) -> bool:
     return field.startswith(name) or name.startswith(field)
 
 
-def fields_change(changed_object: About, changed: tuple[FieldDifference, ...], time: float, who: str = "") -> Change:
+def fields_change(changed_object: Subject, changed: tuple[FieldDifference, ...], time: float, who: str = "") -> Change:
     """Changed fields: a rollout if they are those of the pod template, a scaling if they are the replicas."""
     names = [difference.path for difference in changed]
     text = describe_fields(changed)
@@ -139,12 +139,12 @@ def fields_change(changed_object: About, changed: tuple[FieldDifference, ...], t
     return changed_object.change("edit", time, text, part=who, who=who, fields=changed)
 
 
-def deleted(changed_object: About, now: float) -> Change:
+def deletion_change(changed_object: Subject, now: float) -> Change:
     """The deletion of an object."""
     return changed_object.change("delete", now, "deleted", health="done", minor=bool(changed_object.owner))
 
 
-def is_calm(pod: PodTrace, since: float) -> bool:
+def is_unchanged(pod: PodTrace, since: float) -> bool:
     """Whether a pod has no change to report, like most of thousands."""
     created, status = pod.metadata.creation_timestamp, pod.status
     return (
@@ -156,11 +156,11 @@ def is_calm(pod: PodTrace, since: float) -> bool:
     )
 
 
-def pod_changes(changed_object: About, pod: PodTrace, since: float) -> Iterator[Change]:
+def pod_changes(changed_object: Subject, pod: PodTrace, since: float) -> Iterator[Change]:
     """The restarts of a pod's containers, its eviction, its creation and its deletion."""
     metadata, status = pod.metadata, pod.status
     for container in (*status.init_container_statuses, *status.container_statuses):
-        yield from (change for change in restarted(changed_object, container) if change.time >= since)
+        yield from (change for change in restart_changes(changed_object, container) if change.time >= since)
     for condition in status.conditions:
         if condition.type == _DISRUPTION and condition.status == "True" and _transition_time(condition) >= since:
             text = _DISRUPTIONS.get(condition.reason, condition.reason)
@@ -171,7 +171,7 @@ def pod_changes(changed_object: About, pod: PodTrace, since: float) -> Iterator[
     yield from object_changes(changed_object, trace, since)
 
 
-def restarted(changed_object: About, container: ContainerTrace | ContainerStatus) -> Iterator[Change]:
+def restart_changes(changed_object: Subject, container: ContainerTrace | ContainerStatus) -> Iterator[Change]:
     """How a container ended before its last restart."""
     ended = container.last_state.terminated
     if ended is None or ended.finished_at is None:
@@ -194,7 +194,7 @@ def _termination_text(ended: Ended | Terminated) -> str:
     return " ".join(parts)
 
 
-def node_changes(changed_object: About, node: NodeTrace, since: float) -> Iterator[Change]:
+def node_changes(changed_object: Subject, node: NodeTrace, since: float) -> Iterator[Change]:
     """Conditions of a node that changed, and who cordoned it."""
     created = _creation_time(node)
     if created >= since:
@@ -210,7 +210,7 @@ def node_changes(changed_object: About, node: NodeTrace, since: float) -> Iterat
     yield from _pending_deletion(changed_object, node.metadata.deletion_timestamp)
 
 
-def _condition(changed_object: About, condition: TimedCondition) -> Change:
+def _condition(changed_object: Subject, condition: TimedCondition) -> Change:
     """All conditions of a node but "Ready" report a problem if they are true."""
     good = (condition.status == "True") == (condition.type == "Ready")
     state = {"True": condition.type, "False": f"not {condition.type}"}.get(
@@ -221,7 +221,7 @@ def _condition(changed_object: About, condition: TimedCondition) -> Change:
     return changed_object.change("node", _transition_time(condition), text, part=condition.type, **details)
 
 
-def cordoned(changed_object: About, unschedulable: bool, now: float) -> Change:
+def cordon_change(changed_object: Subject, unschedulable: bool, now: float) -> Change:
     """A node was observed being cordoned or uncordoned, which leaves no trace in the object."""
     text, health = ("cordoned", "warn") if unschedulable else ("uncordoned", "good")
     return changed_object.change("node", now, text, part="cordon", health=health)

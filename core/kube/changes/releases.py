@@ -6,8 +6,8 @@ from collections.abc import Iterator, Mapping
 
 from core.api.live.changes import Change
 from core.api.tables import Health
-from core.kube.changes.about import About
-from core.kube.changes.rows import Trace
+from core.kube.changes.subjects import Subject
+from core.kube.changes.traces import Trace
 
 _HEALTHS: Mapping[str, Health] = {"deployed": "good", "failed": "bad", "uninstalled": "done"}
 
@@ -17,7 +17,7 @@ def is_release(trace: Trace) -> bool:
     return trace.metadata.labels.get("owner") == "helm"
 
 
-def release_changes(changed_object: About, trace: Trace, since: float) -> Iterator[Change]:
+def release_changes(changed_object: Subject, trace: Trace, since: float) -> Iterator[Change]:
     """The revision of a release, at the time of its last status; a superseded one is skipped."""
     labels = trace.metadata.labels
     status = labels.get("status", "")

@@ -8,20 +8,20 @@ from typing import Any
 
 from core.api.live.changes import Change, ChangesQuery
 from core.api.objects import ClusterRef, Kind
-from core.kube.changes.about import about
 from core.kube.changes.events import event_changes
 from core.kube.changes.objects import (
-    cordoned,
-    deleted,
-    is_calm,
+    cordon_change,
+    deletion_change,
+    is_unchanged,
     node_changes,
     object_changes,
     pod_changes,
     spec_change,
 )
 from core.kube.changes.releases import is_release, release_changes
-from core.kube.changes.rows import (
-    MetadataRows,
+from core.kube.changes.subjects import subject_of
+from core.kube.changes.traces import (
+    MetadataTraceRows,
     NodeTrace,
     PodTrace,
     Trace,
@@ -49,7 +49,7 @@ from core.kube.tables.kinds import (
     STATEFUL_SET,
 )
 
-ROLLED = (DEPLOYMENT, STATEFUL_SET, DAEMON_SET)
+REVISIONED_KINDS = (DEPLOYMENT, STATEFUL_SET, DAEMON_SET)
 """The kinds that keep revisions."""
 
 _AUTOSCALER = Kind("HorizontalPodAutoscaler", "horizontalpodautoscalers", "autoscaling/v2", short=("hpa",))
@@ -60,7 +60,7 @@ _BINDING = Kind("RoleBinding", "rolebindings", "rbac.authorization.k8s.io/v1")
 
 
 @dataclass(frozen=True, slots=True)
-class Moment:
+class ReadContext:
     """What a reader needs besides the object: its cluster and kind, the start of the timeline, and the present time."""
 
     cluster: ClusterRef
@@ -69,7 +69,7 @@ class Moment:
     now: float
 
 
-Reader = Callable[[Moment, Any, Any], Iterator[Change]]
+Reader = Callable[[ReadContext, Any, Any], Iterator[Change]]
 """Derives the changes of an object; `before` is the version before it, None if none was seen."""
 
 
@@ -82,10 +82,10 @@ class Source:
     read: Reader
 
 
-def gone(context: Moment, row: Any) -> Iterator[Change]:
+def deletion_changes(context: ReadContext, row: Any) -> Iterator[Change]:
     """The deletion of an object; events only expire, and Helm removes its old revisions."""
     if context.kind != EVENT and not (isinstance(row, Trace) and is_release(row)):
-        yield deleted(about(context.cluster, context.kind, row.metadata), context.now)
+        yield deletion_change(subject_of(context.cluster, context.kind, row.metadata), context.now)
 
 
 def sources(query: ChangesQuery) -> Sequence[Source]:
@@ -97,35 +97,35 @@ def sources(query: ChangesQuery) -> Sequence[Source]:
     if not target.kind.namespaced:
         relevant = [source for source in relevant if source.kind in (EVENT, target.kind)]
     has_source = any(source.kind == target.kind for source in relevant)
-    return relevant if has_source else [*relevant, Source(target.kind, MetadataRows, _read_metadata)]
+    return relevant if has_source else [*relevant, Source(target.kind, MetadataTraceRows, _read_metadata)]
 
 
-def _read_metadata(context: Moment, before: Any, row: Trace) -> Iterator[Change]:
-    changed_object = about(context.cluster, context.kind, row.metadata)
+def _read_metadata(context: ReadContext, before: Any, row: Trace) -> Iterator[Change]:
+    changed_object = subject_of(context.cluster, context.kind, row.metadata)
     read = release_changes if is_release(row) else object_changes
     yield from read(changed_object, row, context.since)
 
 
-def _read_manifest(context: Moment, before: Trace | None, row: Trace) -> Iterator[Change]:
-    changed_object = about(context.cluster, context.kind, row.metadata)
+def _read_manifest(context: ReadContext, before: Trace | None, row: Trace) -> Iterator[Change]:
+    changed_object = subject_of(context.cluster, context.kind, row.metadata)
     yield from object_changes(changed_object, row, context.since)
     if before is not None and before.spec:
         yield from spec_change(changed_object, before.spec, row, context.now)
 
 
-def _read_pod(context: Moment, before: Any, row: PodTrace) -> Iterator[Change]:
-    if not is_calm(row, context.since):
-        yield from pod_changes(about(context.cluster, context.kind, row.metadata), row, context.since)
+def _read_pod(context: ReadContext, before: Any, row: PodTrace) -> Iterator[Change]:
+    if not is_unchanged(row, context.since):
+        yield from pod_changes(subject_of(context.cluster, context.kind, row.metadata), row, context.since)
 
 
-def _read_node(context: Moment, before: NodeTrace | None, row: NodeTrace) -> Iterator[Change]:
-    node = about(context.cluster, context.kind, row.metadata)
+def _read_node(context: ReadContext, before: NodeTrace | None, row: NodeTrace) -> Iterator[Change]:
+    node = subject_of(context.cluster, context.kind, row.metadata)
     yield from node_changes(node, row, context.since)
     if before is not None and before.unschedulable != row.unschedulable:
-        yield cordoned(node, row.unschedulable, context.now)
+        yield cordon_change(node, row.unschedulable, context.now)
 
 
-def _read_event(context: Moment, before: Any, row: EventRow) -> Iterator[Change]:
+def _read_event(context: ReadContext, before: Any, row: EventRow) -> Iterator[Change]:
     yield from event_changes(context.cluster, row, context.since)
 
 
@@ -136,10 +136,10 @@ def _event_rows(since: float) -> TypedRows[Any]:
 _SOURCES: tuple[Source, ...] = (
     Source(EVENT, _event_rows, _read_event),
     Source(NODE, node_rows, _read_node),
-    *(Source(kind, workload_rows, _read_manifest) for kind in ROLLED),
+    *(Source(kind, workload_rows, _read_manifest) for kind in REVISIONED_KINDS),
     *(Source(kind, manifest_rows, _read_manifest) for kind in (SERVICE, INGRESS, CRON_JOB, _AUTOSCALER)),
-    *(Source(kind, MetadataRows, _read_metadata) for kind in (SECRET, CONFIG_MAP, NAMESPACE, JOB, CLAIM)),
-    *(Source(kind, MetadataRows, _read_metadata) for kind in (_POLICY, _BUDGET, _ROLE, _BINDING)),
+    *(Source(kind, MetadataTraceRows, _read_metadata) for kind in (SECRET, CONFIG_MAP, NAMESPACE, JOB, CLAIM)),
+    *(Source(kind, MetadataTraceRows, _read_metadata) for kind in (_POLICY, _BUDGET, _ROLE, _BINDING)),
     Source(POD, pod_rows, _read_pod),
 )
 """In request order: the first lines come from small responses, the many pods last."""

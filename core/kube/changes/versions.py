@@ -12,11 +12,11 @@ from core.api.live.changes import Version
 from core.api.objects import Target
 from core.kube.changes.feed import SeenSpec
 from core.kube.changes.fields import hide_in_spec
-from core.kube.changes.revisions import KeptRevision, read_revisions
-from core.kube.changes.sources import ROLLED
+from core.kube.changes.revisions import TemplateRevision, read_revisions
+from core.kube.changes.sources import REVISIONED_KINDS
 from core.kube.client.api import Cluster, Object
-from core.kube.comparison.applied import last_applied
 from core.kube.comparison.comparing import Sides
+from core.kube.comparison.last_applied import last_applied
 from core.kube.objects.editing import to_yaml
 from core.support.errors import Refusal
 from core.support.redact.objects import hide_compared
@@ -72,8 +72,8 @@ async def compare(cluster: Cluster, target: Target, present: Object, version: st
     raise Refusal(f"version {version} of {target} no longer exists", where=cluster.name)
 
 
-async def _revisions(cluster: Cluster, target: Target, uid: str) -> Sequence[KeptRevision]:
-    if target.kind not in ROLLED:
+async def _revisions(cluster: Cluster, target: Target, uid: str) -> Sequence[TemplateRevision]:
+    if target.kind not in REVISIONED_KINDS:
         return ()
     return (await read_revisions(cluster, target.kind, target.namespace, (uid,)))[uid]
 

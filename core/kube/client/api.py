@@ -17,7 +17,7 @@ from core.kube.client.kubeconfig import Kubeconfig
 from core.kube.client.lazy_imports import ensure_kubernetes_asyncio
 from core.kube.client.models import request_body
 from core.kube.client.selector_filter import selector_filter
-from core.kube.client.servers import Servers, Way
+from core.kube.client.servers import Route, Servers
 from core.kube.client.session import Session
 from core.kube.client.transport import HEARTBEAT, Query, Transport
 from core.support.errors import Refusal
@@ -67,7 +67,7 @@ class Cluster:
         *,
         context: str | None = None,
         timeout: float = 30.0,
-        servers: Mapping[str, Way] | None = None,
+        servers: Mapping[str, Route] | None = None,
     ) -> None:
         self.name = name
         self.kubeconfig = kubeconfig

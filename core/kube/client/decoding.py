@@ -82,7 +82,7 @@ class TypedRows(Generic[T]):
         try:
             return self._decoder.decode(body)
         except msgspec.MsgspecError as error:
-            raise unreadable(error) from None
+            raise decoding_error(error) from None
 
     def bookmark(self, body: msgspec.Raw) -> str:
         """The resource version in a bookmark event."""
@@ -199,9 +199,9 @@ def decode(body: bytes | msgspec.Raw, row: type[T]) -> T:
     try:
         return msgspec.json.decode(body, type=row)
     except msgspec.MsgspecError as error:
-        raise unreadable(error) from None
+        raise decoding_error(error) from None
 
 
-def unreadable(error: msgspec.MsgspecError) -> Trouble:
+def decoding_error(error: msgspec.MsgspecError) -> Trouble:
     """The error for an answer with an unexpected format."""
     return Trouble(f"unexpected answer of the API server: {error}")

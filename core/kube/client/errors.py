@@ -39,11 +39,11 @@ class Busy(Transient):
         self.after = after
 
 
-class Leaving(Busy):
+class NamespaceTerminating(Busy):
     """The namespace is being deleted: it accepts no new objects or evictions, and its objects are deleted anyway."""
 
 
-class Blocked(Busy):
+class EvictionBlocked(Busy):
     """A PodDisruptionBudget does not allow the eviction at the moment; the message names the budget."""
 
 
@@ -92,7 +92,7 @@ def api_error(code: int, body: bytes, headers: Mapping[str, str], *, method: str
             return Trouble(text, where=where, fix="the credentials in the kubeconfig are not accepted")
         case 403 if status.causes("NamespaceTerminating"):
             # k8s.io/apiserver, pkg/admission/plugin/namespace/lifecycle/admission.go
-            return Leaving(f"{text} (its namespace is being deleted)", where=where)
+            return NamespaceTerminating(f"{text} (its namespace is being deleted)", where=where)
         case 403:
             # The server says who may not do what to which kind, so the path would only repeat it.
             return Forbidden(status.message or f"{text}: not allowed", where=where)
@@ -121,7 +121,7 @@ def _too_many_requests(text: str, status: Status, headers: Mapping[str, str], wh
     budgets = status.causes("DisruptionBudget")
     after = _retry_after(status, headers)
     if budgets:
-        return Blocked(f"{text} ({'; '.join(budgets)})", where=where, after=after)
+        return EvictionBlocked(f"{text} ({'; '.join(budgets)})", where=where, after=after)
     return Busy(text, where=where, after=after)
 
 

@@ -10,10 +10,10 @@ from functools import partial
 from core.support.errors import Unreachable
 from core.support.racing import staggered_race
 
-Way = Callable[[], Awaitable[str]]
+Route = Callable[[], Awaitable[str]]
 """Returns the URL of an API server, after opening a tunnel to it if one is needed."""
 
-Check = Callable[[str], Awaitable[None]]
+ReadinessProbe = Callable[[str], Awaitable[None]]
 """Raises an error if the API server with this URL is not ready."""
 
 _STAGGER_SECONDS = 0.5
@@ -23,7 +23,7 @@ _SILENCE_SECONDS = 3
 """After this time without an answer from its machine, a connection is lost."""
 
 
-def fixed(url: str) -> Way:
+def direct_route(url: str) -> Route:
     """The route to a server that can be reached directly."""
 
     async def route() -> str:
@@ -35,7 +35,7 @@ def fixed(url: str) -> Way:
 class Servers:
     """The API servers by name, in the order in which they are tried; at least one."""
 
-    def __init__(self, routes: Mapping[str, Way]) -> None:
+    def __init__(self, routes: Mapping[str, Route]) -> None:
         self._routes = routes
         self._current = "" if len(routes) > 1 else next(iter(routes))
         self._choosing = asyncio.Lock()
@@ -45,7 +45,7 @@ class Servers:
         """How many times a request may be sent."""
         return len(self._routes)
 
-    async def choose(self, check: Check) -> tuple[str, str]:
+    async def choose(self, check: ReadinessProbe) -> tuple[str, str]:
         """The name and URL of the server to use: the same as before, else the first that is ready.
 
         If none is ready it is the first one, whose answer is then the error.
@@ -70,7 +70,7 @@ class Servers:
         if self._current == name and len(self._routes) > 1:
             self._current = ""
 
-    async def _first_ready(self, check: Check) -> str:
+    async def _first_ready(self, check: ReadinessProbe) -> str:
         async def ready(name: str) -> str:
             await check(await self._routes[name]())
             return name
@@ -79,7 +79,7 @@ class Servers:
         return next(iter(self._routes)) if index is None or winner is None else winner
 
 
-def attentive_socket(address: tuple[int, int, int, str, tuple[object, ...]]) -> socket.socket:
+def keepalive_socket(address: tuple[int, int, int, str, tuple[object, ...]]) -> socket.socket:
     """A socket whose keepalives detect a dead peer within seconds; aiohttp's `SocketFactoryType`.
 
     Otherwise a watch on a machine without power would stay silent for minutes (tcp(7)).

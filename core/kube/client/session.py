@@ -17,7 +17,7 @@ from core.kube.client.contexts import Entry, KubeContext
 from core.kube.client.http_client import HttpClient, open_client
 from core.kube.client.kubeconfig import Kubeconfig
 from core.kube.client.login import Credential, Login, login_of
-from core.kube.client.servers import Servers, attentive_socket
+from core.kube.client.servers import Servers, keepalive_socket
 from core.support.errors import Refusal
 
 if TYPE_CHECKING:
@@ -183,7 +183,7 @@ class Session:
             return self._client
 
     async def _new_client(self, credential: Credential) -> HttpClient:
-        sockets = attentive_socket if self.attempts > 1 else None
+        sockets = keepalive_socket if self.attempts > 1 else None
         if isinstance(self.kubeconfig, KubeContext):
             config = _kubeconfig(self.kubeconfig, credential)
             return await open_client(config, self._name, file=self.kubeconfig.file, socket_factory=sockets)

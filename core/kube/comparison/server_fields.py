@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from core.kube.client.api import Object
-from core.kube.objects.editing import APPLIED
+from core.kube.objects.editing import LAST_APPLIED
 
 Path = tuple[str, ...]
 """The names of nested fields; "*" stands for each item of a list."""
@@ -24,7 +24,7 @@ _METADATA: tuple[Path, ...] = (
     ("metadata", "ownerReferences", "*", "uid"),
     # The same object in another namespace is still the same.
     ("metadata", "namespace"),
-    ("metadata", "annotations", APPLIED),
+    ("metadata", "annotations", LAST_APPLIED),
 )
 
 _ROLLOUT: tuple[Path, ...] = (

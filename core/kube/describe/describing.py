@@ -10,12 +10,12 @@ from core.api.built_in import built_in
 from core.api.objects import Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster
-from core.kube.describe.formatting import Object, fields, listed, section, table, word
-from core.kube.describe.kinds import DESCRIBERS, anything
-from core.kube.objects.editing import read
+from core.kube.describe.formatting import Object, as_text, fields, key_value_lines, section, table
+from core.kube.describe.kinds import DESCRIBERS, describe_generic
+from core.kube.objects.editing import read_object
 from core.kube.rows import EventRow
 from core.kube.rows.status_text import event_time
-from core.kube.tables.events import count
+from core.kube.tables.events import event_count
 from core.support.errors import Trouble
 from core.support.periods import age_text
 from core.support.redact.objects import hide_copies
@@ -30,7 +30,7 @@ async def describe(cluster: Cluster, target: Target) -> str:
     Raises:
         Trouble: the object no longer exists, or the server does not answer.
     """
-    manifest = await read(cluster, target)
+    manifest = await read_object(cluster, target)
     lines = description(manifest)
     lines += section("Events", await _events(cluster, replace(target, uid=manifest["metadata"].get("uid", ""))))
     return "\n".join(lines) + "\n"
@@ -43,9 +43,9 @@ def description(manifest: Object) -> list[str]:
     pairs += [("Namespace", metadata["namespace"])] if metadata.get("namespace") else []
     pairs += [
         ("Kind", f"{manifest.get('kind', '')} ({manifest.get('apiVersion', '')})"),
-        ("Labels", listed(metadata.get("labels"))),
-        ("Annotations", listed(metadata.get("annotations"))),
-        ("Created", word(metadata.get("creationTimestamp"))),
+        ("Labels", key_value_lines(metadata.get("labels"))),
+        ("Annotations", key_value_lines(metadata.get("annotations"))),
+        ("Created", as_text(metadata.get("creationTimestamp"))),
     ]
     if owners := metadata.get("ownerReferences"):
         pairs.append(("Owned by", ", ".join(f"{owner['kind']} {owner['name']}" for owner in owners)))
@@ -53,7 +53,7 @@ def description(manifest: Object) -> list[str]:
         finalizers = ", ".join(metadata.get("finalizers") or ())
         pairs.append(("Deleted", f"{deleted_at}{', held by ' + finalizers if finalizers else ''}"))
     describer = DESCRIBERS.get(built_in(str(manifest.get("apiVersion", "")), str(manifest.get("kind"))))
-    return [*fields(pairs), *(describer or anything)(manifest)]
+    return [*fields(pairs), *(describer or describe_generic)(manifest)]
 
 
 async def _events(cluster: Cluster, target: Target) -> list[str]:
@@ -71,7 +71,7 @@ def event_lines(events: Sequence[EventRow], now: datetime) -> list[str]:
     """The latest events as a table, oldest first."""
     newest = sorted(events, key=lambda event: event_time(event) or _LONG_AGO)[-_MOST_EVENTS:]
     rows = [
-        [_ago(event, now), event.type, event.reason, f"x{count(event)}", " ".join(event.message.split())]
+        [_ago(event, now), event.type, event.reason, f"x{event_count(event)}", " ".join(event.message.split())]
         for event in newest
     ]
     return table(["Ago", "Type", "Reason", "Count", "Message"], rows) if rows else ["none"]

@@ -28,7 +28,7 @@ def section(title: str, lines: Sequence[str]) -> list[str]:
     return [f"{title}:", *(f"  {line}" for line in lines)] if lines else []
 
 
-def listed(entries: Mapping[str, Any] | None) -> str:
+def key_value_lines(entries: Mapping[str, Any] | None) -> str:
     """Labels or annotations, a line each; long lines are truncated."""
     lines = [f"{key}={value}" for key, value in sorted((entries or {}).items())]
     return "\n".join(line if len(line) <= _LONGEST else f"{line[: _LONGEST - 1]}…" for line in lines)
@@ -50,13 +50,13 @@ def conditions(status: Object) -> list[str]:
     return section("Conditions", table(["Type", "Status", "Reason", "Message"], rows))
 
 
-def at(manifest: Any, *path: str) -> Any:
+def value_at(manifest: Any, *path: str) -> Any:
     """The value at a path inside an object, None if the path does not exist."""
     for key in path:
         manifest = manifest.get(key) if isinstance(manifest, Mapping) else None
     return manifest
 
 
-def word(value: Any) -> str:
+def as_text(value: Any) -> str:
     """A value as text; None is empty."""
     return "" if value is None else str(value).lower() if isinstance(value, bool) else str(value)

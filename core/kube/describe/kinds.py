@@ -8,7 +8,7 @@ from typing import Any
 import msgspec
 
 from core.kube.describe import pods
-from core.kube.describe.formatting import Object, at, conditions, fields, listed, section, table, word
+from core.kube.describe.formatting import Object, as_text, conditions, fields, key_value_lines, section, table, value_at
 from core.kube.objects.editing import to_yaml
 from core.kube.operations.rollout import status_text
 from core.kube.rows import NodeRow, Selector, ServicePort
@@ -39,9 +39,9 @@ def _node(manifest: Object) -> list[str]:
         ("Kernel", info.kernel_version),
         ("System", info.os_image),
     ]
-    amounts = at(manifest, "status", "capacity") or {}
-    allocatable = at(manifest, "status", "allocatable") or {}
-    rows = [[name, word(amount), word(allocatable.get(name))] for name, amount in amounts.items()]
+    amounts = value_at(manifest, "status", "capacity") or {}
+    allocatable = value_at(manifest, "status", "allocatable") or {}
+    rows = [[name, as_text(amount), as_text(allocatable.get(name))] for name, amount in amounts.items()]
     sizes = section("Resources", table(["Name", "Capacity", "Allocatable"], rows)) if rows else []
     return [*fields(pairs), *sizes, *conditions(manifest.get("status", {}))]
 
@@ -49,11 +49,11 @@ def _node(manifest: Object) -> list[str]:
 def _workload(manifest: Object) -> list[str]:
     spec, status = manifest["spec"], manifest.get("status", {})
     counts = ", ".join(f"{value} {_COUNTS[name]}" for name, value in status.items() if name in _COUNTS)
-    strategy = at(spec, "strategy", "type") or at(spec, "updateStrategy", "type")
+    strategy = value_at(spec, "strategy", "type") or value_at(spec, "updateStrategy", "type")
     pairs = [
         ("Selector", _selector(spec.get("selector"))),
         ("Replicas", f"{spec.get('replicas', 1)} desired{', ' + counts if counts else ''}"),
-        ("Strategy", word(strategy)),
+        ("Strategy", as_text(strategy)),
     ]
     if manifest["kind"] in ("Deployment", "StatefulSet"):
         pairs.append(("Rollout", status_text(manifest["kind"], dict(manifest))))
@@ -83,11 +83,11 @@ def _job(manifest: Object) -> list[str]:
     spec, status = manifest["spec"], manifest.get("status", {})
     counts = ", ".join(f"{status.get(name, 0)} {name}" for name in ("active", "succeeded", "failed"))
     pairs = [
-        ("Completions", word(spec.get("completions"))),
-        ("Parallelism", word(spec.get("parallelism"))),
+        ("Completions", as_text(spec.get("completions"))),
+        ("Parallelism", as_text(spec.get("parallelism"))),
         ("Pods", counts),
-        ("Started", word(status.get("startTime"))),
-        ("Completed", word(status.get("completionTime"))),
+        ("Started", as_text(status.get("startTime"))),
+        ("Completed", as_text(status.get("completionTime"))),
     ]
     return [*fields(pairs), *section("Pods", pods.template(spec["template"]["spec"])), *conditions(status)]
 
@@ -97,10 +97,10 @@ def _cron_job(manifest: Object) -> list[str]:
     active = ", ".join(str(job.get("name")) for job in status.get("active") or ())
     pairs = [
         ("Schedule", f"{spec.get('schedule')} {spec.get('timeZone', '')}".strip()),
-        ("Suspended", word(spec.get("suspend", False))),
-        ("Concurrency", word(spec.get("concurrencyPolicy"))),
+        ("Suspended", as_text(spec.get("suspend", False))),
+        ("Concurrency", as_text(spec.get("concurrencyPolicy"))),
         ("Active", active),
-        ("Last started", word(status.get("lastScheduleTime"))),
+        ("Last started", as_text(status.get("lastScheduleTime"))),
     ]
     return [*fields(pairs), *section("Pods", pods.template(spec["jobTemplate"]["spec"]["template"]["spec"]))]
 
@@ -109,16 +109,16 @@ def _service(manifest: Object) -> list[str]:
     spec = manifest["spec"]
     ports = [msgspec.convert(port, ServicePort) for port in spec.get("ports") or ()]
     external = [
-        at(ingress, "ip") or at(ingress, "hostname")
-        for ingress in at(manifest, "status", "loadBalancer", "ingress") or ()
+        value_at(ingress, "ip") or value_at(ingress, "hostname")
+        for ingress in value_at(manifest, "status", "loadBalancer", "ingress") or ()
     ]
     pairs = [
-        ("Type", word(spec.get("type"))),
-        ("Cluster IP", word(spec.get("clusterIP"))),
+        ("Type", as_text(spec.get("type"))),
+        ("Cluster IP", as_text(spec.get("clusterIP"))),
         ("External", ", ".join([*(spec.get("externalIPs") or ()), *(str(address) for address in external)])),
-        ("Selector", listed(spec.get("selector"))),
+        ("Selector", key_value_lines(spec.get("selector"))),
         ("Ports", "\n".join(f"{port_text(port)} → {port.target_port or port.port}" for port in ports)),
-        ("Affinity", word(spec.get("sessionAffinity"))),
+        ("Affinity", as_text(spec.get("sessionAffinity"))),
     ]
     return fields(pairs)
 
@@ -126,23 +126,23 @@ def _service(manifest: Object) -> list[str]:
 def _ingress(manifest: Object) -> list[str]:
     rows = []
     for rule in manifest["spec"].get("rules") or ():
-        for path in at(rule, "http", "paths") or ():
-            service = at(path, "backend", "service") or {}
-            port = at(service, "port", "number") or at(service, "port", "name")
+        for path in value_at(rule, "http", "paths") or ():
+            service = value_at(path, "backend", "service") or {}
+            port = value_at(service, "port", "number") or value_at(service, "port", "name")
             rows.append([rule.get("host", "*"), path.get("path", "/"), f"{service.get('name')}:{port}"])
     secrets = ", ".join(str(tls.get("secretName")) for tls in manifest["spec"].get("tls") or ())
-    summary = fields([("Class", word(manifest["spec"].get("ingressClassName"))), ("Certificates", secrets)])
+    summary = fields([("Class", as_text(manifest["spec"].get("ingressClassName"))), ("Certificates", secrets)])
     return [*summary, *(section("Rules", table(["Host", "Path", "Backend"], rows)) if rows else [])]
 
 
 def _claim(manifest: Object) -> list[str]:
     spec, status = manifest["spec"], manifest.get("status", {})
     pairs = [
-        ("Status", word(status.get("phase"))),
-        ("Volume", word(spec.get("volumeName"))),
-        ("Class", word(spec.get("storageClassName"))),
-        ("Requested", word(at(spec, "resources", "requests", "storage"))),
-        ("Capacity", word(at(status, "capacity", "storage"))),
+        ("Status", as_text(status.get("phase"))),
+        ("Volume", as_text(spec.get("volumeName"))),
+        ("Class", as_text(spec.get("storageClassName"))),
+        ("Requested", as_text(value_at(spec, "resources", "requests", "storage"))),
+        ("Capacity", as_text(value_at(status, "capacity", "storage"))),
         ("Access", ", ".join(spec.get("accessModes") or ())),
     ]
     return [*fields(pairs), *conditions(status)]
@@ -157,7 +157,7 @@ def _config_map(manifest: Object) -> list[str]:
 def _secret(manifest: Object) -> list[str]:
     """The sizes of the values, never the values themselves."""
     sizes = [f"{key}: {_size(value)}" for key, value in (manifest.get("data") or {}).items()]
-    return [*fields([("Type", word(manifest.get("type")))]), *section("Data", sizes)]
+    return [*fields([("Type", as_text(manifest.get("type")))]), *section("Data", sizes)]
 
 
 def _size(value: str) -> str:
@@ -166,22 +166,25 @@ def _size(value: str) -> str:
 
 
 def _namespace(manifest: Object) -> list[str]:
-    return [*fields([("Status", word(at(manifest, "status", "phase")))]), *conditions(manifest.get("status", {}))]
+    return [
+        *fields([("Status", as_text(value_at(manifest, "status", "phase")))]),
+        *conditions(manifest.get("status", {})),
+    ]
 
 
 def _event(manifest: Object) -> list[str]:
     involved = manifest.get("involvedObject", {})
     pairs = [
         ("Object", f"{involved.get('kind')} {involved.get('namespace', '')}/{involved.get('name')}"),
-        ("Type", word(manifest.get("type"))),
-        ("Reason", word(manifest.get("reason"))),
-        ("Message", word(manifest.get("message"))),
-        ("Count", word(manifest.get("count"))),
+        ("Type", as_text(manifest.get("type"))),
+        ("Reason", as_text(manifest.get("reason"))),
+        ("Message", as_text(manifest.get("message"))),
+        ("Count", as_text(manifest.get("count"))),
     ]
     return fields(pairs)
 
 
-def anything(manifest: Object) -> list[str]:
+def describe_generic(manifest: Object) -> list[str]:
     """An object of an unknown kind: its conditions and its raw fields."""
     rest = {key: value for key, value in manifest.items() if key not in ("apiVersion", "kind", "metadata")}
     status = manifest.get("status")
@@ -194,7 +197,7 @@ def _selector(selector: Any) -> str:
         return ""
     if "matchLabels" in selector or "matchExpressions" in selector:
         return selector_text(msgspec.convert(selector, Selector))
-    return listed(selector)
+    return key_value_lines(selector)
 
 
 DESCRIBERS: Mapping[str, Describer] = {

@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from core.kube.describe.formatting import Object, at, conditions, fields, listed, section, word
+from core.kube.describe.formatting import Object, as_text, conditions, fields, key_value_lines, section, value_at
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_summary
 
@@ -20,10 +20,10 @@ def pod(manifest: Object) -> list[str]:
             ("Status", summary.status),
             ("Ready", f"{summary.ready}/{summary.total}"),
             ("Node", "/".join(part for part in (spec.get("nodeName"), status.get("hostIP")) if part)),
-            ("IP", word(status.get("podIP"))),
-            ("Service account", word(spec.get("serviceAccountName"))),
-            ("QoS class", word(status.get("qosClass"))),
-            ("Priority", word(spec.get("priority"))),
+            ("IP", as_text(status.get("podIP"))),
+            ("Service account", as_text(spec.get("serviceAccountName"))),
+            ("QoS class", as_text(status.get("qosClass"))),
+            ("Priority", as_text(spec.get("priority"))),
         ]
     )
     if message := status.get("message"):
@@ -50,7 +50,7 @@ def template(spec: Object, states: dict[str, Any] | None = None) -> list[str]:
 
 def container(manifest: Object, status: Object | None) -> list[str]:
     """Describe a container: image, ports, state, resources, probes, variables and mounts."""
-    pairs = [("Image", word(manifest.get("image")))]
+    pairs = [("Image", as_text(manifest.get("image")))]
     pairs += [("Command", " ".join(manifest["command"]))] if manifest.get("command") else []
     pairs += [("Arguments", " ".join(manifest["args"]))] if manifest.get("args") else []
     pairs += [("Ports", ", ".join(_port(port) for port in manifest["ports"]))] if manifest.get("ports") else []
@@ -58,11 +58,11 @@ def container(manifest: Object, status: Object | None) -> list[str]:
         pairs += [
             ("State", _state(status.get("state") or {})),
             ("Last state", _state(status.get("lastState") or {})),
-            ("Ready", word(status.get("ready"))),
-            ("Restarts", word(status.get("restartCount"))),
+            ("Ready", as_text(status.get("ready"))),
+            ("Restarts", as_text(status.get("restartCount"))),
         ]
     for kind in ("requests", "limits"):
-        if amounts := at(manifest, "resources", kind):
+        if amounts := value_at(manifest, "resources", kind):
             pairs.append((kind.capitalize(), ", ".join(f"{name} {amount}" for name, amount in amounts.items())))
     pairs += [(name, _probe(manifest[field])) for field, name in _PROBES.items() if manifest.get(field)]
     pairs += [("Environment", "\n".join(_variables(manifest)))] if _variables(manifest) else []
@@ -101,7 +101,7 @@ def _probe(probe: Object) -> str:
     elif handler := probe.get("grpc"):
         check = f"grpc {handler.get('port')}"
     else:
-        check = " ".join(at(probe, "exec", "command") or [])
+        check = " ".join(value_at(probe, "exec", "command") or [])
     times = (probe.get("periodSeconds", 10), probe.get("timeoutSeconds", 1), probe.get("failureThreshold", 3))
     return f"{check}, every {times[0]} s, within {times[1]} s, fails after {times[2]}"
 
@@ -121,7 +121,7 @@ def _variables(manifest: Object) -> list[str]:
 
 def _source(entry: Object) -> str:
     for field, kind in (("configMapRef", "config map"), ("secretRef", "secret")):
-        if name := at(entry, field, "name"):
+        if name := value_at(entry, field, "name"):
             return f"{kind} {name}"
     return "?"
 
@@ -130,7 +130,7 @@ def _key(source: Object) -> str:
     for field, kind in (("configMapKeyRef", "config map"), ("secretKeyRef", "secret")):
         if reference := source.get(field):
             return f"{kind} {reference.get('name')}, key {reference.get('key')}"
-    return word(at(source, "fieldRef", "fieldPath") or at(source, "resourceFieldRef", "resource"))
+    return as_text(value_at(source, "fieldRef", "fieldPath") or value_at(source, "resourceFieldRef", "resource"))
 
 
 _VOLUMES = {
@@ -153,7 +153,9 @@ def _volume(volume: Object) -> str:
 
 def _scheduling(spec: Object) -> list[str]:
     tolerations = [_toleration(toleration) for toleration in spec.get("tolerations") or ()]
-    return fields([("Node selector", listed(spec.get("nodeSelector"))), ("Tolerations", "\n".join(tolerations))])
+    return fields(
+        [("Node selector", key_value_lines(spec.get("nodeSelector"))), ("Tolerations", "\n".join(tolerations))]
+    )
 
 
 def _toleration(toleration: Object) -> str:

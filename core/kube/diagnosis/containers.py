@@ -13,9 +13,9 @@ from dataclasses import dataclass, replace
 from core.api.live.diagnosis import ActionLink, Evidence, Finding
 from core.api.tables import Health
 from core.kube.diagnosis.facts import Facts, event_evidence
-from core.kube.diagnosis.images import PULLING, image_fault
-from core.kube.diagnosis.objects import Container, ContainerStatus, Pod, Terminated, was_changed
-from core.kube.diagnosis.phrases import one_line, repeated, since
+from core.kube.diagnosis.images import PULL_FAILURES, image_fault
+from core.kube.diagnosis.objects import Container, ContainerStatus, Pod, Terminated, has_earlier_revision
+from core.kube.diagnosis.phrases import one_line, repeated, seconds_since
 from core.kube.tables.kinds import POD
 
 _STARTING = frozenset({"", "ContainerCreating", "PodInitializing"})
@@ -41,7 +41,7 @@ _KINDS = {"configmap": "ConfigMap", "secret": "Secret"}
 
 
 @dataclass(frozen=True, slots=True)
-class Held:
+class PodContainer:
     """A container of a pod, with its status."""
 
     pod: Pod
@@ -80,21 +80,21 @@ class Held:
         return event_evidence(self.facts.event(self.pod.metadata.uid, reasons, containing), self.facts.cluster)
 
 
-def container_troubles(pod: Pod, facts: Facts) -> Iterator[Finding]:
+def diagnose_containers(pod: Pod, facts: Facts) -> Iterator[Finding]:
     """What is wrong with the containers, in the order in which they start."""
     statuses = {entry.name: entry for entry in (*pod.status.init_container_statuses, *pod.status.container_statuses)}
     for spec in (*pod.spec.init_containers, *pod.spec.containers):
         if (status := statuses.get(spec.name)) is not None:
-            container = Held(pod, spec, status, facts)
+            container = PodContainer(pod, spec, status, facts)
             first = next((finding for rule in _RULES for finding in rule(container)), None)
             if first is not None:
                 yield first
 
 
-def cannot_pull(container: Held) -> Iterator[Finding]:
+def cannot_pull(container: PodContainer) -> Iterator[Finding]:
     """Its image cannot be pulled."""
     waiting = container.status.state.waiting
-    if waiting is None or waiting.reason not in PULLING:
+    if waiting is None or waiting.reason not in PULL_FAILURES:
         return
     # While the kubelet backs off, older versions report the cause only in the last event.
     event = container.events("Failed", "InspectFailed", "ErrImageNeverPull", containing=container.image)
@@ -112,10 +112,10 @@ def cannot_pull(container: Held) -> Iterator[Finding]:
     )
 
 
-def cannot_be_made(container: Held) -> Iterator[Finding]:
+def cannot_create(container: PodContainer) -> Iterator[Finding]:
     """Something that it refers to is missing, or the runtime refuses it."""
     waiting = container.status.state.waiting
-    if waiting is None or waiting.reason in (*_STARTING, *PULLING, "CrashLoopBackOff"):
+    if waiting is None or waiting.reason in (*_STARTING, *PULL_FAILURES, "CrashLoopBackOff"):
         return
     message = one_line(waiting.message) or waiting.reason
     cause, why = _creation_error(message)
@@ -140,7 +140,7 @@ def _creation_error(message: str) -> tuple[str, str]:
     return "container", message
 
 
-def out_of_memory(container: Held) -> Iterator[Finding]:
+def out_of_memory(container: PodContainer) -> Iterator[Finding]:
     """It was killed because it used more memory than it may."""
     ended = _current_termination(container)
     if ended is None or ended.reason != "OOMKilled":
@@ -153,7 +153,7 @@ def out_of_memory(container: Held) -> Iterator[Finding]:
     )
 
 
-def unhealthy(container: Held) -> Iterator[Finding]:
+def unhealthy(container: PodContainer) -> Iterator[Finding]:
     """The kubelet restarts it because its liveness or startup probe fails."""
     ended = _current_termination(container)
     # kubernetes/pkg/kubelet/prober/prober.go and kuberuntime/kuberuntime_manager.go.
@@ -168,7 +168,7 @@ def unhealthy(container: Held) -> Iterator[Finding]:
     yield _finding(container, "liveness", text, evidence, container.log, remedies=_edit(container))
 
 
-def crashes(container: Held) -> Iterator[Finding]:
+def crashes(container: PodContainer) -> Iterator[Finding]:
     """Its process ends though it should run."""
     ended = _current_termination(container)
     if ended is None:
@@ -187,7 +187,7 @@ def crashes(container: Held) -> Iterator[Finding]:
     yield _finding(container, cause, text, _termination_evidence(container, ended), container.log, remedies=remedies)
 
 
-def not_ready(container: Held) -> Iterator[Finding]:
+def not_ready(container: PodContainer) -> Iterator[Finding]:
     """It runs, but gets no traffic."""
     if container.status.state.running is None or container.status.ready:
         return
@@ -211,10 +211,10 @@ def not_ready(container: Held) -> Iterator[Finding]:
     )
 
 
-def ran_into_trouble(container: Held) -> Iterator[Finding]:
+def recently_restarted(container: PodContainer) -> Iterator[Finding]:
     """It runs again after a recent failure."""
     ended = container.status.last_state.terminated
-    recent = ended is not None and since(ended.finished_at, container.facts.now) < _RECENT_SECONDS
+    recent = ended is not None and seconds_since(ended.finished_at, container.facts.now) < _RECENT_SECONDS
     if ended is None or not recent or ended.exit_code == 0 or container.status.state.running is None:
         return
     limit = container.spec.resources.limits.get("memory", "no limit")
@@ -223,30 +223,30 @@ def ran_into_trouble(container: Held) -> Iterator[Finding]:
     yield _finding(container, "restarted", text, (), container.log, health="warn")
 
 
-_RULES = (cannot_pull, cannot_be_made, out_of_memory, unhealthy, crashes, not_ready, ran_into_trouble)
+_RULES = (cannot_pull, cannot_create, out_of_memory, unhealthy, crashes, not_ready, recently_restarted)
 """From the cause to the symptom: the first finding counts."""
 
 
-def _current_termination(container: Held) -> Terminated | None:
+def _current_termination(container: PodContainer) -> Terminated | None:
     """Its last termination, if it is not running or has only just restarted after several failures."""
     running = container.status.state.running
     steady = running is not None and (
-        container.status.restart_count < 2 or since(running.started_at, container.facts.now) > _STABLE_SECONDS
+        container.status.restart_count < 2 or seconds_since(running.started_at, container.facts.now) > _STABLE_SECONDS
     )
     return None if steady or _has_completed(container) else container.status.ended
 
 
-def _has_completed(container: Held) -> bool:
+def _has_completed(container: PodContainer) -> bool:
     """Whether it has completed."""
     ended = container.status.state.terminated
     return ended is not None and ended.exit_code == 0 and container.status.state.waiting is None
 
 
-def _repeated(container: Held, ended: Terminated) -> str:
+def _repeated(container: PodContainer, ended: Terminated) -> str:
     return repeated(max(container.status.restart_count, 1), ended.finished_at, container.facts.now)
 
 
-def _termination_evidence(container: Held, ended: Terminated) -> tuple[Evidence, ...]:
+def _termination_evidence(container: PodContainer, ended: Terminated) -> tuple[Evidence, ...]:
     reason = f"{ended.reason}, " if ended.reason not in ("", "Error", "Completed") else ""
     moment = ended.finished_at.timestamp() if ended.finished_at else None
     text = f"container {container.spec.name} ended: {reason}exit code {ended.exit_code}"
@@ -263,17 +263,19 @@ def _start_error(message: str) -> str:
     return f"its command {match[1]}: {match[2]}"
 
 
-def _undo(container: Held) -> tuple[ActionLink, ...]:
+def _undo(container: PodContainer) -> tuple[ActionLink, ...]:
     """Rolling back, if its controller has been changed since it was created."""
-    return tuple(link for link in container.facts.change(container.pod, "undo") if was_changed(link.target.row))
+    return tuple(
+        link for link in container.facts.change(container.pod, "undo") if has_earlier_revision(link.target.row)
+    )
 
 
-def _edit(container: Held) -> tuple[ActionLink, ...]:
+def _edit(container: PodContainer) -> tuple[ActionLink, ...]:
     return container.facts.change(container.pod, "edit")
 
 
 def _finding(
-    container: Held,
+    container: PodContainer,
     cause: str,
     text: str,
     evidence: tuple[Evidence, ...],

@@ -14,27 +14,27 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.selectors import selector_of
 from core.kube.diagnosis.facts import Facts
-from core.kube.diagnosis.nodes import node_troubles
+from core.kube.diagnosis.nodes import diagnose_node
 from core.kube.diagnosis.objects import Autoscaler, Claim, Job, Namespace, Node, Pod, Workload
-from core.kube.diagnosis.others import (
-    autoscaler_troubles,
-    condition_troubles,
+from core.kube.diagnosis.other_kinds import (
+    diagnose_autoscaler,
+    diagnose_conditions,
+    diagnose_namespace,
     held_by_finalizers,
-    namespace_troubles,
-    warned,
+    recent_warning,
 )
-from core.kube.diagnosis.phrases import amount
-from core.kube.diagnosis.pods import pod_troubles
+from core.kube.diagnosis.phrases import count_noun
+from core.kube.diagnosis.pods import diagnose_pod
 from core.kube.diagnosis.reading import Reader
-from core.kube.diagnosis.services import SERVICE_NAME, ingress_troubles, service_troubles
-from core.kube.diagnosis.volumes import claim_troubles
+from core.kube.diagnosis.services import SERVICE_NAME, diagnose_ingress, diagnose_service
+from core.kube.diagnosis.volumes import diagnose_claim
 from core.kube.diagnosis.workloads import (
-    cron_troubles,
+    diagnose_cron_job,
+    diagnose_job,
+    diagnose_workload,
     examples,
-    job_troubles,
-    numbers,
     pod_findings,
-    workload_troubles,
+    replica_counts,
 )
 from core.kube.rows import CronJobRow, DaemonSetRow, EndpointSliceRow, IngressRow, ServiceRow
 from core.kube.rows.status_text import pod_ready, pod_summary
@@ -77,8 +77,8 @@ async def _pod(reader: Reader, target: Target) -> Explanation:
     if summary.status in ("Succeeded", "Completed"):
         healthy = f"{target.name} has completed"
     else:
-        healthy = f"{target.name} is healthy: {summary.ready} of {amount(summary.total, 'container')} ready"
-    return Explanation(pod_troubles(pod, facts), healthy)
+        healthy = f"{target.name} is healthy: {summary.ready} of {count_noun(summary.total, 'container')} ready"
+    return Explanation(diagnose_pod(pod, facts), healthy)
 
 
 async def _workload(reader: Reader, target: Target) -> Explanation:
@@ -90,10 +90,10 @@ async def _workload(reader: Reader, target: Target) -> Explanation:
     target = replace(target, uid=workload.metadata.uid, row=workload)
     pods = await reader.pods(target.namespace, selector_of(workload.spec.selector))
     facts, findings = await _diagnose_pods(reader, pods, target, target)
-    own_findings = [] if isinstance(workload, DaemonSetRow) else list(workload_troubles(target, workload, facts))
-    ready, desired = numbers(workload)
+    own_findings = [] if isinstance(workload, DaemonSetRow) else list(diagnose_workload(target, workload, facts))
+    ready, desired = replica_counts(workload)
     effect = f"{target.name} has {f'only {ready} of {desired} pods' if ready else 'no pod'} ready"
-    healthy = f"{target.name} is healthy: {ready} of {amount(desired, 'pod')} ready"
+    healthy = f"{target.name} is healthy: {ready} of {count_noun(desired, 'pod')} ready"
     ordered = _ordered(own_findings, findings)
     if ready < desired and not ordered:
         ordered = [Finding("incomplete", f"{effect}: the others are being created", "busy")]
@@ -106,7 +106,7 @@ async def _job(reader: Reader, target: Target) -> Explanation:
     target = replace(target, uid=job.metadata.uid, row=job)
     pods = await reader.pods(target.namespace, selector_of(job.spec.selector))
     facts, findings = await _diagnose_pods(reader, pods, None, target)
-    own_findings = list(job_troubles(target, job, facts))
+    own_findings = list(diagnose_job(target, job, facts))
     healthy = f"{target.name} has completed" if job.status.completion_time else f"{target.name} is running"
     if not own_findings and job.status.completion_time:
         return Explanation((), healthy)
@@ -121,7 +121,7 @@ async def _cron_job(reader: Reader, target: Target) -> Explanation:
     jobs = await reader.attempt("the jobs", reader.cluster.list(path, Job), ())
     owned_jobs = [job for job in jobs if any(owner.uid == target.uid for owner in job.metadata.owner_references)]
     facts = await reader.around((), target)
-    findings = list(cron_troubles(target, cron, facts))
+    findings = list(diagnose_cron_job(target, cron, facts))
     if owned_jobs:
         newest = max(owned_jobs, key=lambda job: str(job.metadata.creation_timestamp))
         last = Target(reader.ref, JOB, newest.metadata.name, newest.metadata.namespace, newest.metadata.uid)
@@ -136,9 +136,9 @@ async def _service(reader: Reader, target: Target) -> Explanation:
     pods = await reader.pods(target.namespace, paths.selector(selector)) if selector else ()
     ready = sum(map(pod_ready, pods))
     facts, findings = await _diagnose_pods(reader, pods, None, target)
-    own_findings = list(service_troubles(target, service, pods, facts))
+    own_findings = list(diagnose_service(target, service, pods, facts))
     effect = f"{target.name} has no backend" if pods and not ready and findings and not own_findings else ""
-    healthy = f"{target.name} is healthy: it routes to {amount(ready, 'ready pod')}"
+    healthy = f"{target.name} is healthy: it routes to {count_noun(ready, 'ready pod')}"
     return Explanation([*own_findings, *findings], healthy if selector else _no_known_problem(target), effect)
 
 
@@ -153,9 +153,9 @@ async def _ingress(reader: Reader, target: Target) -> Explanation:
     slices = reader.attempt("the endpoints", reader.cluster.list(path, EndpointSliceRow, labels=labels), ())
     facts, endpoints, services = await asyncio.gather(reader.around((), target), slices, asyncio.gather(*read))
     backends = dict(zip(names, services, strict=True))
-    findings = list(ingress_troubles(target, ingress, backends, endpoints, facts))
+    findings = list(diagnose_ingress(target, ingress, backends, endpoints, facts))
     return Explanation(
-        findings, f"{target.name} is healthy: it routes to {amount(len(names), 'Service')} with ready pods"
+        findings, f"{target.name} is healthy: it routes to {count_noun(len(names), 'Service')} with ready pods"
     )
 
 
@@ -166,13 +166,13 @@ async def _claim(reader: Reader, target: Target) -> Explanation:
     if claim.status.phase != "Bound":
         facts = replace(facts, classes=await reader.classes())
     healthy = f"{target.name} is healthy: bound to volume {claim.spec.volume_name}"
-    return Explanation(list(claim_troubles(claim, facts)), healthy)
+    return Explanation(list(diagnose_claim(claim, facts)), healthy)
 
 
 async def _node(reader: Reader, target: Target) -> Explanation:
     node = await reader.read(target, Node)
     facts = await reader.around((), replace(target, uid=node.metadata.uid))
-    return Explanation(list(node_troubles(node, facts)), f"node {target.name} is healthy: it accepts and runs pods")
+    return Explanation(list(diagnose_node(node, facts)), f"node {target.name} is healthy: it accepts and runs pods")
 
 
 async def _autoscaler(reader: Reader, target: Target) -> Explanation:
@@ -180,20 +180,20 @@ async def _autoscaler(reader: Reader, target: Target) -> Explanation:
     facts = Facts(reader.ref, reader.now)
     scale_target = scaler.spec.scale_target_ref
     return Explanation(
-        list(autoscaler_troubles(target, scaler, facts)),
+        list(diagnose_autoscaler(target, scaler, facts)),
         f"{target.name} is healthy: it scales {scale_target.kind} {scale_target.name}",
     )
 
 
 async def _namespace(reader: Reader, target: Target) -> Explanation:
     namespace = await reader.read(target, Namespace)
-    own_findings = list(namespace_troubles(target, namespace, Facts(reader.ref, reader.now)))
+    own_findings = list(diagnose_namespace(target, namespace, Facts(reader.ref, reader.now)))
     if own_findings:
         return Explanation(own_findings, "")
     pods = await reader.pods(target.name)
     _, findings = await _diagnose_pods(reader, pods, None)
     return Explanation(
-        findings, f"namespace {target.name} is healthy: nothing is wrong with its {amount(len(pods), 'pod')}"
+        findings, f"namespace {target.name} is healthy: nothing is wrong with its {count_noun(len(pods), 'pod')}"
     )
 
 
@@ -204,9 +204,9 @@ async def _generic(reader: Reader, target: Target) -> Explanation:
     facts = await reader.around((), target)
     findings = [
         *held_by_finalizers(target, manifest["metadata"], facts),
-        *condition_troubles(target, manifest.get("status"), facts),
+        *diagnose_conditions(target, manifest.get("status"), facts),
     ]
-    return Explanation(findings or list(warned(target, facts)), _no_known_problem(target))
+    return Explanation(findings or list(recent_warning(target, facts)), _no_known_problem(target))
 
 
 def _no_known_problem(target: Target) -> str:

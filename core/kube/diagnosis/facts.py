@@ -13,7 +13,7 @@ from core.kube.diagnosis.objects import Claim, Condition, Node, Pod, StorageClas
 from core.kube.diagnosis.phrases import one_line
 from core.kube.rows import EventRow
 from core.kube.rows.status_text import event_time
-from core.kube.tables.events import count
+from core.kube.tables.events import event_count
 from core.kube.tables.kinds import NODE, known_kind
 
 
@@ -74,7 +74,7 @@ def event_evidence(event: EventRow | None, cluster: ClusterRef) -> tuple[Evidenc
     kind = known_kind(involved.built_in)
     link = None if kind is None else ActionLink("describe", Target(cluster, kind, involved.name, involved.namespace))
     text = f"{event.reason}: {one_line(event.message)}"
-    return (Evidence("event", text, moment.timestamp() if moment else None, count(event), link),)
+    return (Evidence("event", text, moment.timestamp() if moment else None, event_count(event), link),)
 
 
 def condition_evidence(condition: Condition, link: ActionLink | None = None) -> Evidence:

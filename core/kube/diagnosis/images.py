@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 
-PULLING = frozenset(
+PULL_FAILURES = frozenset(
     {
         "ErrImagePull",
         "ImagePullBackOff",

@@ -22,14 +22,14 @@ _PRESSURES = {
 }
 
 
-def node_troubles(node: Node, facts: Facts) -> Iterator[Finding]:
+def diagnose_node(node: Node, facts: Facts) -> Iterator[Finding]:
     """What is wrong with a node, the worst first."""
-    yield from away(node, facts)
+    yield from node_not_ready(node, facts)
     yield from under_pressure(node, facts)
-    yield from closed(node, facts)
+    yield from node_cordoned(node, facts)
 
 
-def away(node: Node, facts: Facts) -> Iterator[Finding]:
+def node_not_ready(node: Node, facts: Facts) -> Iterator[Finding]:
     """The node is not ready."""
     ready, name = condition_of(node.status.conditions, "Ready"), node.metadata.name
     if ready is not None and ready.status != "True":
@@ -51,7 +51,7 @@ def under_pressure(node: Node, facts: Facts) -> Iterator[Finding]:
             yield Finding(f"node-{cause}", f"node {name} has {problem}", "bad", evidence, node=name)
 
 
-def closed(node: Node, facts: Facts) -> Iterator[Finding]:
+def node_cordoned(node: Node, facts: Facts) -> Iterator[Finding]:
     """The node is cordoned."""
     if node.spec.unschedulable:
         name = node.metadata.name

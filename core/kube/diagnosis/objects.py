@@ -123,7 +123,7 @@ class Node(rows.NodeRow, frozen=True):
     status: NodeStatus = NodeStatus()
 
 
-class ClassName(Part, frozen=True):
+class ClaimSpec(Part, frozen=True):
     """The specification of a claim; None means the default class, "" that there is none."""
 
     volume_name: str = ""
@@ -134,7 +134,7 @@ class Claim(Part, frozen=True):
     """A PersistentVolumeClaim."""
 
     metadata: Metadata
-    spec: ClassName = ClassName()
+    spec: ClaimSpec = ClaimSpec()
     status: rows.ClaimStatus = rows.ClaimStatus()
 
 
@@ -225,7 +225,7 @@ class Autoscaler(Part, frozen=True):
     status: ConditionsStatus = ConditionsStatus()
 
 
-def was_changed(row: object) -> bool:
+def has_earlier_revision(row: object) -> bool:
     """Whether a workload has an earlier revision; scaling a Deployment creates none, but counts as a generation."""
     if isinstance(row, Workload) and row.metadata.annotations.number:
         return row.metadata.annotations.number != "1"

@@ -17,30 +17,30 @@ def duration(seconds: float) -> str:
     return f"{max(0, int(seconds))} s"
 
 
-def since(moment: datetime | None, now: datetime) -> float:
+def seconds_since(moment: datetime | None, now: datetime) -> float:
     """The seconds since this time, 0 if it is unknown."""
     return 0.0 if moment is None else max(0.0, (now - moment).total_seconds())
 
 
 def for_time(moment: datetime | None, now: datetime) -> str:
     """How long something has lasted: " for 3 min", "" if the time is unknown."""
-    return "" if moment is None else f" for {duration(since(moment, now))}"
+    return "" if moment is None else f" for {duration(seconds_since(moment, now))}"
 
 
 def repeated(count: int, last: datetime | None, now: datetime) -> str:
     """How often something happened: ", 5 times, the last 2 min ago"."""
-    ago = "" if last is None else f"{duration(since(last, now))} ago"
+    ago = "" if last is None else f"{duration(seconds_since(last, now))} ago"
     if count < 2:
         return f", {ago}" if ago else ""
     return f", {count} times, the last {ago}" if ago else f", {count} times"
 
 
-def amount(number: int, noun: str) -> str:
+def count_noun(number: int, noun: str) -> str:
     """A number with its noun: "1 pod", "3 pods"."""
     return f"{number:,} {noun}{'' if number == 1 else 's'}"
 
 
-def listed(names: Sequence[str], limit: int = 3) -> str:
+def join_names(names: Sequence[str], limit: int = 3) -> str:
     """Names in a sentence: "a, b and c", "a, b, c and 4 others"."""
     shown, rest = list(names[:limit]), len(names) - limit
     if rest > 0:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 
 from core.api.live.diagnosis import ActionLink, Evidence, Finding
-from core.kube.diagnosis.containers import container_troubles
+from core.kube.diagnosis.containers import diagnose_containers
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
-from core.kube.diagnosis.nodes import away
+from core.kube.diagnosis.nodes import node_not_ready
 from core.kube.diagnosis.objects import Pod
-from core.kube.diagnosis.phrases import duration, listed, one_line, since
+from core.kube.diagnosis.phrases import duration, join_names, one_line, seconds_since
 from core.kube.diagnosis.scheduling import unscheduled
 from core.kube.diagnosis.volumes import cannot_mount, missing_volumes
 from core.kube.tables.kinds import POD
@@ -31,7 +31,7 @@ _FAILURES = {
 """Reasons in the status of a pod that failed as a whole (kubernetes/pkg/kubelet: eviction, nodeshutdown, lifecycle)."""
 
 
-def pod_troubles(pod: Pod, facts: Facts) -> list[Finding]:
+def diagnose_pod(pod: Pod, facts: Facts) -> list[Finding]:
     """What is wrong with a pod: the first rule with findings gives the cause, later ones only symptoms."""
     return next((findings for rule in POD_RULES if (findings := list(rule(pod, facts)))), [])
 
@@ -44,7 +44,7 @@ def on_lost_node(pod: Pod, facts: Facts) -> Iterator[Finding]:
     terminating = pod.metadata.deletion_timestamp is not None
     problem = "cannot end" if terminating else "cannot be reached"
     remedies = (_delete(pod, facts),) if terminating else ()
-    for finding in away(node, facts):
+    for finding in node_not_ready(node, facts):
         text = f"{pod.metadata.name} {problem}: {finding.text}"
         yield Finding(finding.cause, text, "bad", finding.evidence, finding.link, remedies, node=finding.node)
 
@@ -55,11 +55,11 @@ def stuck_terminating(pod: Pod, facts: Facts) -> Iterator[Finding]:
     if metadata.deletion_timestamp is None:
         return
     # The timestamp is the time at which the grace period ends (k8s.io/apiserver, pkg/registry/rest/delete.go).
-    overdue = since(metadata.deletion_timestamp, facts.now)
+    overdue = seconds_since(metadata.deletion_timestamp, facts.now)
     if overdue < _OVERDUE_SECONDS:
         yield Finding("ending", f"{metadata.name} is being deleted", "busy")
     elif metadata.finalizers:
-        finalizers = listed(metadata.finalizers)
+        finalizers = join_names(metadata.finalizers)
         text = f"{metadata.name} was deleted {duration(overdue)} ago, but {finalizers} must release it first"
         yield Finding("finalizer", text, "warn", remedies=())
     else:
@@ -122,7 +122,7 @@ POD_RULES: tuple[PodRule, ...] = (
     unscheduled,
     cannot_mount,
     sandbox_failed,
-    container_troubles,
+    diagnose_containers,
     not_ready,
     starting,
 )

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from core.api.live.diagnosis import ActionLink, Finding
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
 from core.kube.diagnosis.objects import Container, Node, Pod
-from core.kube.diagnosis.phrases import listed, one_line
+from core.kube.diagnosis.phrases import join_names, one_line
 from core.kube.tables.kinds import NODE
 from core.support.quantities import parse_quantity
 
@@ -84,7 +84,7 @@ def read_obstacles(message: str) -> tuple[int, list[Obstacle]]:
     return int(match[1]), sorted(obstacles, key=lambda obstacle: -obstacle.nodes)
 
 
-def cordoned(facts: Facts) -> list[Node]:
+def cordoned_nodes(facts: Facts) -> list[Node]:
     """The nodes that take no new pods, by name."""
     return [node for _, node in sorted(facts.nodes.items()) if node.spec.unschedulable]
 
@@ -100,10 +100,10 @@ def _sentence(total: int, obstacles: Iterable[Obstacle], pod: Pod, facts: Facts)
 
 
 def _describe_obstacle(obstacle: Obstacle, total: int, pod: Pod, facts: Facts) -> str:
-    names = [node.metadata.name for node in cordoned(facts)]
+    names = [node.metadata.name for node in cordoned_nodes(facts)]
     share = f"all {total}" if obstacle.nodes == total > 1 else f"{obstacle.nodes} of {total}"
     if _CORDONED in obstacle.reason and len(names) == obstacle.nodes:
-        return f"{listed(names)} {'is' if len(names) == 1 else 'are'} cordoned"
+        return f"{join_names(names)} {'is' if len(names) == 1 else 'are'} cordoned"
     return f"{share} {_predicate(obstacle, pod)}"
 
 
@@ -161,7 +161,7 @@ def _format_amount(number: float, resource: str) -> str:
 def _remedies(obstacles: Iterable[Obstacle], pod: Pod, facts: Facts) -> Iterator[ActionLink]:
     reasons = " ".join(obstacle.reason for obstacle in obstacles)
     if _CORDONED in reasons:
-        for node in cordoned(facts)[:1]:
+        for node in cordoned_nodes(facts)[:1]:
             yield ActionLink("uncordon", facts.target(NODE, node.metadata.name, row=node))
     yield from facts.change(pod, "edit")
     if _SCARCE in reasons:

@@ -9,7 +9,7 @@ from core.api.objects import Target
 from core.kube.client import paths
 from core.kube.diagnosis.facts import Facts, event_evidence
 from core.kube.diagnosis.objects import Pod
-from core.kube.diagnosis.phrases import for_time, listed
+from core.kube.diagnosis.phrases import for_time, join_names
 from core.kube.rows import EndpointSliceRow, IngressRow, ServiceRow
 from core.kube.tables.kinds import SERVICE
 
@@ -17,7 +17,7 @@ SERVICE_NAME = "kubernetes.io/service-name"
 """The label of an EndpointSlice with the name of its Service."""
 
 
-def service_troubles(target: Target, service: ServiceRow, pods: Sequence[Pod], facts: Facts) -> Iterator[Finding]:
+def diagnose_service(target: Target, service: ServiceRow, pods: Sequence[Pod], facts: Facts) -> Iterator[Finding]:
     """What is wrong with a Service, except with its pods."""
     spec, name = service.spec, target.name
     if spec.type == "ExternalName":
@@ -39,13 +39,13 @@ def lacks_port(target: Target, service: ServiceRow, pods: Sequence[Pod]) -> Iter
     names = {port.name for pod in pods for container in pod.spec.containers for port in container.ports}
     for port in service.spec.ports:
         if pods and isinstance(port.target_port, str) and port.target_port not in names:
-            available = f" (they have {listed(sorted(filter(None, names)))})" if any(names) else ""
+            available = f" (they have {join_names(sorted(filter(None, names)))})" if any(names) else ""
             missing = f"no port of its pods is called {port.target_port}{available}"
             text = f"port {port.port} of {target.name} has no backend: {missing}"
             yield Finding("no-port", text, "bad", remedies=(ActionLink("edit", target),))
 
 
-def ingress_troubles(
+def diagnose_ingress(
     target: Target,
     ingress: IngressRow,
     services: Mapping[str, ServiceRow | None],

@@ -22,7 +22,7 @@ _KEY = re.compile(r"references non-existent (?:config|secret) key: (\S+)")
 _KINDS = {"configmap": "ConfigMap", "secret": "Secret", "persistentvolumeclaim": "PersistentVolumeClaim"}
 
 
-def claim_troubles(claim: Claim, facts: Facts) -> Iterator[Finding]:
+def diagnose_claim(claim: Claim, facts: Facts) -> Iterator[Finding]:
     """The claim has no volume, or has lost it."""
     name = claim.metadata.name
     if claim.status.phase == "Lost":

@@ -10,8 +10,8 @@ from core.api.live.diagnosis import ActionLink, Evidence, Finding
 from core.api.objects import Target
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
 from core.kube.diagnosis.objects import Condition, Job, Pod, Workload
-from core.kube.diagnosis.phrases import amount, for_time, one_line
-from core.kube.diagnosis.pods import pod_troubles
+from core.kube.diagnosis.phrases import count_noun, for_time, one_line
+from core.kube.diagnosis.pods import diagnose_pod
 from core.kube.rows import CronJobRow, DaemonSetRow
 from core.kube.tables.kinds import POD
 
@@ -44,7 +44,7 @@ def examples(pods: Iterable[Pod], facts: Facts, limit: int = 3) -> list[Example]
     """
     by_cause: dict[tuple[str, str], tuple[int, Example]] = {}
     for pod in pods:
-        findings = pod_troubles(pod, facts)
+        findings = diagnose_pod(pod, facts)
         if findings:
             owner = next((owner.uid for owner in pod.metadata.owner_references if owner.controller), pod.metadata.uid)
             level, example = by_cause.get((owner, findings[0].cause), (_level(findings[0]), Example(pod, 0)))
@@ -57,14 +57,14 @@ def pod_findings(samples: Sequence[Example], facts: Facts) -> list[Finding]:
     findings: list[Finding] = []
     for example in samples:
         metadata = example.pod.metadata
-        for finding in pod_troubles(example.pod, facts):
-            suffix = f" (and {amount(example.count - 1, 'other pod')})" if example.count > 1 else ""
+        for finding in diagnose_pod(example.pod, facts):
+            suffix = f" (and {count_noun(example.count - 1, 'other pod')})" if example.count > 1 else ""
             link = ActionLink("why", facts.target(POD, metadata.name, metadata.namespace, example.pod))
             findings.append(replace(finding, text=finding.text + suffix, link=link))
     return sorted(findings, key=_level)
 
 
-def workload_troubles(target: Target, workload: Workload, facts: Facts) -> Iterator[Finding]:
+def diagnose_workload(target: Target, workload: Workload, facts: Facts) -> Iterator[Finding]:
     """What is wrong with a Deployment, ReplicaSet or StatefulSet itself."""
     name = workload.metadata.name
     yield from cannot_create(target, workload.status.conditions, facts)
@@ -74,7 +74,7 @@ def workload_troubles(target: Target, workload: Workload, facts: Facts) -> Itera
     if workload.spec.paused and outdated:
         text = f"the rollout of {name} is paused, so its last change does not reach all pods"
         yield Finding("paused", text, "warn", remedies=(ActionLink("hold", target),))
-    yield from stuck(target, workload.status.conditions, facts)
+    yield from rollout_stuck(target, workload.status.conditions, facts)
 
 
 def cannot_create(target: Target, conditions: Sequence[Condition], facts: Facts) -> Iterator[Finding]:
@@ -97,7 +97,7 @@ def cannot_create(target: Target, conditions: Sequence[Condition], facts: Facts)
     )
 
 
-def stuck(target: Target, conditions: Sequence[Condition], facts: Facts) -> Iterator[Finding]:
+def rollout_stuck(target: Target, conditions: Sequence[Condition], facts: Facts) -> Iterator[Finding]:
     """Its rollout made no progress before the deadline (kubernetes/pkg/controller/deployment/progress.go)."""
     condition = condition_of(conditions, "Progressing")
     if condition is not None and condition.reason == "ProgressDeadlineExceeded":
@@ -106,7 +106,7 @@ def stuck(target: Target, conditions: Sequence[Condition], facts: Facts) -> Iter
         yield Finding("stuck", text, "warn", evidence, ActionLink("history", target), (ActionLink("undo", target),))
 
 
-def job_troubles(target: Target, job: Job, facts: Facts) -> Iterator[Finding]:
+def diagnose_job(target: Target, job: Job, facts: Facts) -> Iterator[Finding]:
     """What is wrong with a job itself."""
     yield from cannot_create(target, (), facts)
     failed = condition_of(job.status.conditions, "Failed")
@@ -128,7 +128,7 @@ def job_troubles(target: Target, job: Job, facts: Facts) -> Iterator[Finding]:
         )
 
 
-def cron_troubles(target: Target, cron: CronJobRow, facts: Facts) -> Iterator[Finding]:
+def diagnose_cron_job(target: Target, cron: CronJobRow, facts: Facts) -> Iterator[Finding]:
     """What is wrong with a CronJob itself (kubernetes/pkg/controller/cronjob/cronjob_controllerv2.go)."""
     if cron.spec.suspend:
         text = f"{target.name} is suspended, so it starts no jobs"
@@ -149,7 +149,7 @@ def cron_troubles(target: Target, cron: CronJobRow, facts: Facts) -> Iterator[Fi
         )
 
 
-def numbers(workload: Workload | DaemonSetRow) -> tuple[int, int]:
+def replica_counts(workload: Workload | DaemonSetRow) -> tuple[int, int]:
     """The ready and the desired pods of a workload."""
     if isinstance(workload, DaemonSetRow):
         return workload.status.number_ready, workload.status.desired_number_scheduled

@@ -16,9 +16,9 @@ from core.api.objects import Kind
 from core.api.tables import LiveRow, TableQuery
 from core.kube.client import paths
 from core.kube.client.decoding import TableRows
-from core.kube.helm.storage import OWNED, STORES, Head, moment_of, read_head, storage_name
+from core.kube.helm.storage import OWNER_SELECTOR, STORAGE_KINDS, Head, parse_time, read_head, storage_name
 from core.kube.helm.table import SHAPE, ReleaseRow
-from core.kube.listings.tables import Listing, Opened, Source
+from core.kube.listings.listing import ClusterOpener, Listing, Source
 from core.kube.rows import Metadata
 from core.support.errors import Trouble
 
@@ -29,8 +29,8 @@ _READERS = 4
 class ReleaseListing(Listing):
     """Reads only the metadata of all revisions, and the beginning of each latest one for its chart."""
 
-    def __init__(self, query: TableQuery, open_cluster: Opened) -> None:
-        labels = ",".join(filter(None, (OWNED, query.labels)))
+    def __init__(self, query: TableQuery, open_cluster: ClusterOpener) -> None:
+        labels = ",".join(filter(None, (OWNER_SELECTOR, query.labels)))
         super().__init__(replace(query, labels=labels), RELEASE, open_cluster)
         self.shape = SHAPE
         self._revisions: dict[str, dict[str, LiveRow]] = {}
@@ -52,7 +52,7 @@ class ReleaseListing(Listing):
 
     def _open_sources(self) -> list[Source]:
         places = [(ref, name) for ref in self.query.clusters for name in self._namespaces()]
-        return [self._source(kind, ref, name) for ref, name in places for kind in STORES]
+        return [self._source(kind, ref, name) for ref, name in places for kind in STORAGE_KINDS]
 
     def _reshape(self, form: TableRows) -> None:
         """The columns are Helm's, not those of Secrets."""
@@ -125,7 +125,7 @@ def _release_row(stored: Kind, metadata: Metadata) -> ReleaseRow | None:
 
 
 def _with_head(row: ReleaseRow, head: Head) -> ReleaseRow:
-    updated = moment_of(head.info.last_deployed) or row.updated
+    updated = parse_time(head.info.last_deployed) or row.updated
     return msgspec.structs.replace(
         row, updated=updated, chart=head.chart.title, app_version=head.chart.app_version or "-"
     )

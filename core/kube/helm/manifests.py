@@ -13,7 +13,7 @@ import yaml
 from core.kube.client.api import Object
 from core.kube.comparison.order import are_named, is_reordered
 from core.kube.helm.storage import Hook, Release
-from core.kube.helm.values import computed
+from core.kube.helm.values import computed_values
 from core.kube.objects.editing import to_yaml
 from core.model.parsing.yaml_scalars import object_scalar
 from core.support.quantities import parse_quantity
@@ -100,7 +100,7 @@ def objects_text(
 
 
 def _all_values(release: Release) -> Any:
-    return computed(release.chart.values or {}, release.config or {})
+    return computed_values(release.chart.values or {}, release.config or {})
 
 
 def live_part(desired: Any, live: Any, field: str = "") -> Any:

@@ -12,7 +12,7 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.decoding import TableRows
 from core.kube.client.errors import Forbidden
-from core.kube.helm.storage import OWNED, STORES, Release, read_head, read_release, revision_of
+from core.kube.helm.storage import OWNER_SELECTOR, STORAGE_KINDS, Release, read_head, read_release, revision_of
 from core.support.errors import Trouble
 
 
@@ -33,7 +33,7 @@ async def find_revisions(cluster: Cluster, namespace: str, name: str) -> Sequenc
         Trouble: there are none.
     """
     results = await asyncio.gather(
-        *(_stored(cluster, kind, namespace, name) for kind in STORES), return_exceptions=True
+        *(_stored(cluster, kind, namespace, name) for kind in STORAGE_KINDS), return_exceptions=True
     )
     revisions = [revision for result in results if not isinstance(result, BaseException) for revision in result]
     if revisions:
@@ -72,7 +72,7 @@ async def read_revision(cluster: Cluster, namespace: str, name: str, number: int
 async def _stored(cluster: Cluster, kind: Kind, namespace: str, name: str) -> list[StoredRevision]:
     collection = paths.collection(kind.version, kind.resource, namespace)
     revisions = []
-    async for rows, _ in cluster.pages(collection, TableRows(), f"{OWNED},name={name}"):
+    async for rows, _ in cluster.pages(collection, TableRows(), f"{OWNER_SELECTOR},name={name}"):
         for row in rows:
             labels, path = row.metadata.labels, f"{collection}/{row.metadata.name}"
             if (version := labels.get("version", "")).isdecimal():

@@ -24,10 +24,10 @@ from core.kube.tables.kinds import CONFIG_MAP, SECRET
 from core.support.errors import Trouble
 from core.support.redact import redact
 
-OWNED = "owner=helm"
+OWNER_SELECTOR = "owner=helm"
 """Selects the objects in which Helm keeps revisions."""
 
-STORES = (SECRET, CONFIG_MAP)
+STORAGE_KINDS = (SECRET, CONFIG_MAP)
 """The kinds of these objects; Helm uses Secrets unless $HELM_DRIVER says otherwise."""
 
 _FIRST = 16 * 1024
@@ -101,13 +101,13 @@ def storage_name(release: str, revision: int) -> str:
 
 def revision_of(number: int, head: Head) -> Revision:
     """A revision for the history."""
-    moment, chart = moment_of(head.info.last_deployed), head.chart
+    moment, chart = parse_time(head.info.last_deployed), head.chart
     updated = moment.timestamp() if moment is not None else None
     # After a failed upgrade, the description quotes the API server, which may quote the object.
     return Revision(number, updated, head.info.status, chart.title, chart.app_version, redact(head.info.description))
 
 
-def moment_of(text: str) -> datetime | None:
+def parse_time(text: str) -> datetime | None:
     """A time in Go's format, which may have nanoseconds; None if it is not set."""
     return datetime.fromisoformat(text) if text else None
 

@@ -9,8 +9,8 @@ from core.api.live.releases import RELEASE
 from core.api.objects import Kind
 from core.api.tables import Column, Health, LiveRow, SortKey, TableShape
 from core.kube.rows import Metadata
-from core.kube.rows.parts import Part
-from core.kube.tables.columns import LABELS, NAME, NAMESPACE, number, since, text
+from core.kube.rows.common import Part
+from core.kube.tables.columns import LABELS, NAME, NAMESPACE, age_column, number, text
 
 HEALTHS: Mapping[str, Health] = {
     "deployed": "good",
@@ -60,7 +60,7 @@ SHAPE = TableShape(
         text("STATUS", lambda row: str(row.status)),
         _read_later("CHART", lambda row: row.chart),
         _read_later("APP", lambda row: row.app_version),
-        since("UPDATED", lambda row: row.updated),
+        age_column("UPDATED", lambda row: row.updated),
         LABELS,
     ),
     _health,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 
-def computed(defaults: Any, overrides: Any) -> Any:
+def computed_values(defaults: Any, overrides: Any) -> Any:
     """The user's values over the chart's own, as Helm combines them for templates.
 
     A null removes a default, tables are merged, and everything else is replaced (helm/helm,
@@ -16,7 +16,7 @@ def computed(defaults: Any, overrides: Any) -> Any:
     combined = {key: value for key, value in overrides.items() if value is not None or defaults.get(key) is None}
     for key, value in (defaults or {}).items():
         if key not in overrides and value is not None:
-            combined[key] = computed(value, {}) if isinstance(value, dict) else value
+            combined[key] = computed_values(value, {}) if isinstance(value, dict) else value
         elif isinstance(value, dict) and isinstance(overrides.get(key), dict):
-            combined[key] = computed(value, overrides[key])
+            combined[key] = computed_values(value, overrides[key])
     return combined

@@ -8,13 +8,13 @@ from typing import Any
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import Column, Health, LiveRow, SortKey, TableQuery, TableShape
 from core.kube.client.decoding import TableRows
-from core.kube.listings.tables import Listing, Opened, Source
+from core.kube.listings.listing import ClusterOpener, Listing, Source
 from core.kube.rows import AnyRow, Metadata
 from core.kube.tables.columns import AGE, NAME, NAMESPACE
 from core.kube.tables.kinds import typed_kind
 from core.kube.tables.server import server_shape
 
-Named = Mapping[Kind, Collection[tuple[str, str]]]
+NamesByKind = Mapping[Kind, Collection[tuple[str, str]]]
 """The namespaces and names of objects by kind; the namespace is "" for objects of the whole cluster."""
 
 MISSING = "missing"
@@ -25,7 +25,7 @@ _STATES = ("STATUS", "READY", "PHASE")
 class MixedListing(Listing):
     """Reads each kind with one watch for each namespace."""
 
-    def __init__(self, query: TableQuery, kind: Kind, expected: Named, open_cluster: Opened) -> None:
+    def __init__(self, query: TableQuery, kind: Kind, expected: NamesByKind, open_cluster: ClusterOpener) -> None:
         self._expected = expected
         self._shapes = {
             member_kind.id: typed.shape if (typed := typed_kind(member_kind)) else server_shape(member_kind, ())

@@ -22,7 +22,7 @@ from core.support.errors import Trouble, Unreachable
 
 # Each batch is one network read: a slow reader pauses the streams instead of filling the memory.
 _QUEUE = 64
-MOST_STREAMS = 200
+MAX_STREAMS = 200
 _BATCH = 500
 _FIRST_PAUSE = 0.25
 _LONGEST_PAUSE = 10.0
@@ -181,10 +181,10 @@ class _Follower:
             log_sources = [
                 source for source in log_sources if not (source.run and has_finished(source.pod, source.container))
             ]
-        free = max(0, MOST_STREAMS - len(self.tasks))
+        free = max(0, MAX_STREAMS - len(self.tasks))
         if rest := log_sources[free:]:
             affected = f"this and {len(rest) - 1} other containers are" if rest[1:] else "this container is"
-            reason = f"{affected} not read: the limit is {MOST_STREAMS} containers"
+            reason = f"{affected} not read: the limit is {MAX_STREAMS} containers"
             await self._send([LogLost(rest[0].name, rest[0].container, reason, rest[0].namespace)])
         self._streams.update(source.pod.metadata.uid for source in log_sources[:free])
         for source in log_sources[:free]:

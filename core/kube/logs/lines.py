@@ -55,7 +55,7 @@ class LogLost:
 
 
 @dataclass(frozen=True, slots=True)
-class LogBack:
+class LogResumed:
     """A lost log is read again after so many seconds."""
 
     pod: str
@@ -73,7 +73,7 @@ class LogDeleted:
     namespace: str = ""
 
 
-LogItem = LogLine | LogRestarted | LogLost | LogBack | LogDeleted
+LogItem = LogLine | LogRestarted | LogLost | LogResumed | LogDeleted
 
 
 def source_name(item: LogItem) -> str:

@@ -14,7 +14,7 @@ from core.api.objects import ClusterRef
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.logs.following import follow
-from core.kube.logs.lines import LogBack, LogDeleted, LogItem, LogLine, LogLost, LogRestarted
+from core.kube.logs.lines import LogDeleted, LogItem, LogLine, LogLost, LogRestarted, LogResumed
 from core.kube.logs.outages import Outages
 from core.kube.logs.reading import history, log_containers, sources
 from core.kube.rows import PodRow
@@ -182,7 +182,7 @@ class Records:
                 return LogRecord(source, item.time, item.ending, "restarted")
             case LogLost():
                 return lost_record(source, item.reason)
-            case LogBack():
+            case LogResumed():
                 return back_record(source, item.seconds)
             case LogDeleted():
                 return deleted_record(source)

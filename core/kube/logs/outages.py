@@ -5,23 +5,23 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 
-from core.kube.logs.lines import LogBack, LogLost
+from core.kube.logs.lines import LogLost, LogResumed
 from core.support.errors import Trouble, Unreachable
 
-Place = tuple[str, str, str]
+LogKey = tuple[str, str, str]
 """Namespace, pod and container of a log; all are empty for the whole API server."""
 
-_API: Place = ("", "", "")
+_API: LogKey = ("", "", "")
 
 
 class Outages:
     """The log outages of a cluster, shared by all its log streams."""
 
     def __init__(self) -> None:
-        self._since: dict[Place, float] = {}
-        self._ended: dict[Place, float] = {}
+        self._since: dict[LogKey, float] = {}
+        self._ended: dict[LogKey, float] = {}
 
-    def lost(self, place: Place, trouble: Trouble, began: float) -> Sequence[LogLost]:
+    def lost(self, place: LogKey, trouble: Trouble, began: float) -> Sequence[LogLost]:
         """The records to report after an attempt to read a log, started at `began`, has failed."""
         return self._lost(_API if isinstance(trouble, Unreachable) else place, trouble.what, began)
 
@@ -29,11 +29,11 @@ class Outages:
         """The records to report when the pods of the cluster cannot be watched."""
         return self._lost(_API, reason, began)
 
-    def back(self, place: Place = _API) -> Sequence[LogBack]:
+    def back(self, place: LogKey = _API) -> Sequence[LogResumed]:
         """The records to report when a log is read again, or when the API server answers again."""
         return [record for outage in dict.fromkeys((_API, place)) if (record := self._back(outage))]
 
-    def _lost(self, place: Place, reason: str, began: float) -> Sequence[LogLost]:
+    def _lost(self, place: LogKey, reason: str, began: float) -> Sequence[LogLost]:
         # An attempt that started before the end of an outage may fail after it: this is not a new outage.
         if place in self._since or began < self._ended.get(place, began):
             return ()
@@ -41,13 +41,13 @@ class Outages:
         namespace, pod, container = place
         return [LogLost(pod, container, reason, namespace)]
 
-    def _back(self, place: Place) -> LogBack | None:
+    def _back(self, place: LogKey) -> LogResumed | None:
         since = self._since.pop(place, None)
         if since is None:
             return None
         self._ended[place] = now()
         namespace, pod, container = place
-        return LogBack(pod, container, now() - since, namespace)
+        return LogResumed(pod, container, now() - since, namespace)
 
 
 def now() -> float:

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.logs.lines import Cursor, LogItem, LogLine, LogLost, Splitter, source_name
-from core.kube.logs.outages import Outages, Place, now
+from core.kube.logs.outages import LogKey, Outages, now
 from core.kube.rows import ContainerStatus, PodRow, Terminated
 from core.support.errors import Trouble
 
@@ -57,7 +57,7 @@ class Source:
         return self.pod.metadata.namespace
 
     @property
-    def place(self) -> Place:
+    def place(self) -> LogKey:
         """The key of this log in `Outages`."""
         return self.namespace, self.name, self.container
 

@@ -76,12 +76,12 @@ class Kinds:
         for refresh in (False, True):
             if refresh:
                 self._cached = None
-            if (kind := match(name, await self.all())) is not None:
+            if (kind := match_kind(name, await self.all())) is not None:
                 return kind
         raise Refusal(f"the cluster has no kind {name}", where=self._cluster.name, fix=_hint(name, await self.all()))
 
 
-def match(name: str, kinds: Iterable[Kind]) -> Kind | None:
+def match_kind(name: str, kinds: Iterable[Kind]) -> Kind | None:
     """The first kind with this name; built-in groups take precedence over custom ones."""
     lowered = name.lower()
     candidates = [kind for kind in kinds if lowered in kind.names]

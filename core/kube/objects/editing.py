@@ -14,7 +14,7 @@ from core.api.operations import EditConflict, Replaced
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.client.errors import Conflict, Forbidden
-from core.kube.objects.merge import align_server_fields, merge_edits
+from core.kube.objects.edit_conflicts import align_server_fields, merge_edits
 from core.model.parsing.yaml_reader import SyntaxProblem, UnreadableYaml
 from core.model.parsing.yaml_reader import read as read_tree
 from core.model.parsing.yaml_scalars import object_scalar
@@ -22,7 +22,7 @@ from core.model.parsing.yaml_writer import represent_text
 from core.support.errors import NotFound, Refusal
 from core.support.redact.objects import has_placeholders, hide_secret_data, restore_hidden
 
-APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
+LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 
 
 def path_of(target: Target, part: str = "") -> str:
@@ -31,7 +31,7 @@ def path_of(target: Target, part: str = "") -> str:
     return paths.item(kind.version, kind.resource, target.namespace or None, target.name, part)
 
 
-async def read(cluster: Cluster, target: Target) -> Object:
+async def read_object(cluster: Cluster, target: Target) -> Object:
     """Read the object.
 
     Raises:
@@ -63,7 +63,7 @@ async def require_namespace(cluster: Cluster, ref: ClusterRef, name: str) -> Non
 
 async def read_yaml(cluster: Cluster, target: Target, *, managed_fields: bool = False, reveal: bool = False) -> str:
     """The object as YAML; without `reveal`, a Secret's values and copies in annotations are hidden."""
-    manifest = await read(cluster, target)
+    manifest = await read_object(cluster, target)
     if not managed_fields:
         manifest["metadata"].pop("managedFields", None)
     return to_yaml(manifest if reveal else hide_secret_data(manifest))
@@ -86,7 +86,7 @@ async def replace_yaml(cluster: Cluster, target: Target, base: str, edited: str)
     try:
         return Replaced(to_yaml(_shown(await cluster.replace(path_of(target), complete))))
     except Conflict as conflict:
-        theirs = _shown(await read(cluster, target))
+        theirs = _shown(await read_object(cluster, target))
         return _conflict(before, ours, theirs, conflict.what)
 
 
@@ -94,7 +94,7 @@ async def _with_hidden_parts(cluster: Cluster, target: Target, ours: Object) -> 
     """An edited object with the real values in place of the remaining placeholders."""
     if not has_placeholders(ours):
         return ours
-    return restore_hidden(ours, await read(cluster, target))
+    return restore_hidden(ours, await read_object(cluster, target))
 
 
 def _shown(manifest: Object) -> Object:

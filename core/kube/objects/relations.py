@@ -12,7 +12,7 @@ from core.api.objects import ClusterRef, Kind, Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.objects.discovery import Kinds
-from core.kube.objects.editing import read
+from core.kube.objects.editing import read_object
 from core.kube.rows import IngressRow
 from core.kube.tables.kinds import CLAIM, CONFIG_MAP, ENDPOINT_SLICE, INGRESS, NODE, POD, SECRET, SERVICE
 
@@ -66,7 +66,7 @@ async def owners(cluster: Cluster, target: Target, kinds: Kinds) -> list[Target]
     chain: list[Target] = []
     current = target
     while len(chain) < _MAX_OWNER_DEPTH:
-        metadata = (await read(cluster, current))["metadata"]
+        metadata = (await read_object(cluster, current))["metadata"]
         owner = _owner(metadata.get("ownerReferences") or ())
         if owner is None:
             break
@@ -155,7 +155,7 @@ async def _kind(kinds: Kinds, owner: Object) -> Kind:
 
 async def _bound_to(cluster: Cluster, target: Target) -> list[Target]:
     """The volume of a claim, or the claim of a volume."""
-    spec = (await read(cluster, target))["spec"]
+    spec = (await read_object(cluster, target))["spec"]
     if name := spec.get("volumeName"):
         return [Target(target.cluster, VOLUME, name)]
     claim = spec.get("claimRef")
@@ -164,7 +164,7 @@ async def _bound_to(cluster: Cluster, target: Target) -> list[Target]:
 
 async def _pods_and_slices(cluster: Cluster, target: Target) -> list[Target]:
     """The pods and endpoint slices of a service."""
-    service = await read(cluster, target)
+    service = await read_object(cluster, target)
     selector = service["spec"].get("selector") or {}
     pods = await _items(cluster, paths.pods(target.namespace), labels=paths.selector(selector)) if selector else []
     path = paths.collection(ENDPOINT_SLICE.version, ENDPOINT_SLICE.resource, target.namespace)
@@ -175,7 +175,7 @@ async def _pods_and_slices(cluster: Cluster, target: Target) -> list[Target]:
 
 async def _services_and_references(cluster: Cluster, target: Target) -> list[Target]:
     """The services that select a pod, then the objects that it refers to."""
-    pod = await read(cluster, target)
+    pod = await read_object(cluster, target)
     labels = pod["metadata"].get("labels", {})
     services = await _items(cluster, paths.services(target.namespace))
     selecting = [
@@ -190,7 +190,7 @@ async def _owned_objects(cluster: Cluster, target: Target) -> list[Target]:
     """The objects that this one owns, of the kinds that usually have owners."""
     if not target.namespace:
         return []
-    uid = target.uid or (await read(cluster, target))["metadata"]["uid"]
+    uid = target.uid or (await read_object(cluster, target))["metadata"]["uid"]
     owned: list[Target] = []
     for kind in _OWNED:
         for item in await _items(cluster, paths.collection(kind.version, kind.resource, target.namespace)):

@@ -12,7 +12,7 @@ from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
 from core.kube.client.decoding import MetadataRows
 from core.kube.client.errors import Absent, Forbidden
-from core.kube.helm.applied import applied_objects, named_objects
+from core.kube.gitops.managed_objects import applied_objects, named_objects
 from core.kube.helm.manifests import read_manifests
 from core.kube.helm.revisions import read_revision
 from core.kube.objects.discovery import discover

@@ -14,7 +14,7 @@ from core.kube.client.api import Cluster
 from core.kube.client.errors import Conflict
 from core.kube.client.lazy_imports import ensure_kubernetes_asyncio
 from core.kube.client.watch import Added, Deleted, Modified, Synced, watch
-from core.kube.operations.completeness import controllers, wait_for_spare, workload_names
+from core.kube.operations.availability import controllers, wait_for_spare, workload_names
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import is_true, pod_finished
 from core.support.backoff import Backoff

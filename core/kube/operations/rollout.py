@@ -13,7 +13,7 @@ from typing import Any
 from core.api.objects import Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster, Object
-from core.kube.objects.editing import path_of, read
+from core.kube.objects.editing import path_of, read_object
 from core.support.errors import Refusal
 
 _RESTARTED = "kubectl.kubernetes.io/restartedAt"
@@ -46,14 +46,14 @@ async def restart(cluster: Cluster, target: Target) -> None:
 
 async def toggle_pause(cluster: Cluster, target: Target) -> bool:
     """Pause the rollout of a Deployment, or resume it if it is paused; returns whether it is paused now."""
-    paused = not (await read(cluster, target))["spec"].get("paused", False)
+    paused = not (await read_object(cluster, target))["spec"].get("paused", False)
     await cluster.patch(path_of(target), {"spec": {"paused": True if paused else None}}, uid=target.uid)
     return paused
 
 
 async def revisions(cluster: Cluster, target: Target) -> list[Revision]:
     """The available revisions, oldest first."""
-    owner = await read(cluster, target)
+    owner = await read_object(cluster, target)
     uid = owner["metadata"]["uid"]
     resource, parse = ("replicasets", _from_replica_set) if target.kind.built_in == "Deployment" else _CONTROLLER
     listing = await cluster.get(paths.collection("apps/v1", resource, target.namespace)) or {}
@@ -82,7 +82,7 @@ async def undo(cluster: Cluster, target: Target, number: int = 0) -> Revision:
 
 async def status_lines(cluster: Cluster, target: Target) -> list[str]:
     """The status of the rollout, then a line for each revision, newest first."""
-    owner = await read(cluster, target)
+    owner = await read_object(cluster, target)
     lines = [status_text(target.kind.kind, owner), ""]
     for revision in reversed(await revisions(cluster, target)):
         cause = f"  {revision.cause}" if revision.cause else ""

@@ -5,6 +5,20 @@ Nothing here does I/O: rows are decoded directly from JSON, with the API's field
 
 from __future__ import annotations
 
+from core.kube.rows.common import (
+    DIGEST,
+    PUBLISH,
+    Amounts,
+    Annotations,
+    AnyRow,
+    Condition,
+    Metadata,
+    ObjectReference,
+    Owner,
+    Part,
+    Row,
+    identity,
+)
 from core.kube.rows.events import EventRow, EventSeries
 from core.kube.rows.network import (
     Backend,
@@ -22,26 +36,12 @@ from core.kube.rows.network import (
     IngressTls,
     LoadBalancer,
     LoadBalancerIngress,
-    Outside,
+    LoadBalancerStatus,
     ServicePort,
     ServiceRow,
     ServiceSpec,
 )
 from core.kube.rows.nodes import Address, NodeInfo, NodeRow, NodeSpec, NodeStatus, Taint
-from core.kube.rows.parts import (
-    DIGEST,
-    PUBLISH,
-    Amounts,
-    Annotations,
-    AnyRow,
-    Condition,
-    Metadata,
-    ObjectReference,
-    Owner,
-    Part,
-    Row,
-    identity,
-)
 from core.kube.rows.pods import (
     Container,
     ContainerState,
@@ -121,6 +121,7 @@ __all__ = [
     "JobStatus",
     "LoadBalancer",
     "LoadBalancerIngress",
+    "LoadBalancerStatus",
     "Metadata",
     "NamespaceRow",
     "NodeInfo",
@@ -128,7 +129,6 @@ __all__ = [
     "NodeSpec",
     "NodeStatus",
     "ObjectReference",
-    "Outside",
     "Owner",
     "Part",
     "Phase",

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from core.kube.rows.parts import Metadata, ObjectReference, Part
+from core.kube.rows.common import Metadata, ObjectReference, Part
 
 
 class EventSeries(Part, frozen=True):

@@ -12,7 +12,7 @@ from datetime import datetime
 
 import msgspec
 
-from core.kube.rows.parts import Metadata, Part
+from core.kube.rows.common import Metadata, Part
 
 
 class SourceReference(Part, frozen=True):

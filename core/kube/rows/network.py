@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from core.kube.rows.parts import Metadata, Part
+from core.kube.rows.common import Metadata, Part
 
 
 class ServicePort(Part, frozen=True):
@@ -39,7 +39,7 @@ class LoadBalancer(Part, frozen=True):
     ingress: tuple[LoadBalancerIngress, ...] = ()
 
 
-class Outside(Part, frozen=True):
+class LoadBalancerStatus(Part, frozen=True):
     """The status of a service or an ingress."""
 
     load_balancer: LoadBalancer = LoadBalancer()
@@ -50,7 +50,7 @@ class ServiceRow(Part, frozen=True):
 
     metadata: Metadata
     spec: ServiceSpec = ServiceSpec()
-    status: Outside = Outside()
+    status: LoadBalancerStatus = LoadBalancerStatus()
 
 
 class EndpointPort(Part, frozen=True):
@@ -147,7 +147,7 @@ class IngressRow(Part, frozen=True):
 
     metadata: Metadata
     spec: IngressSpec = IngressSpec()
-    status: Outside = Outside()
+    status: LoadBalancerStatus = LoadBalancerStatus()
 
     @property
     def service_names(self) -> tuple[str, ...]:

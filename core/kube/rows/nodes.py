@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from core.kube.rows.parts import Amounts, Condition, Metadata, Part
+from core.kube.rows.common import Amounts, Condition, Metadata, Part
 
 
 class Taint(Part, frozen=True):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from core.kube.rows.parts import Amounts, Condition, Metadata, Part
+from core.kube.rows.common import Amounts, Condition, Metadata, Part
 
 
 class Waiting(Part, frozen=True):

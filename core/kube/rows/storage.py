@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from core.kube.rows.parts import Metadata, Part
+from core.kube.rows.common import Metadata, Part
 
 
 class Phase(Part, frozen=True):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from core.kube.rows.parts import Condition, Metadata, ObjectReference, Part
+from core.kube.rows.common import Condition, Metadata, ObjectReference, Part
 from core.kube.rows.pods import Container
 
 

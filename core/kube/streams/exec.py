@@ -27,7 +27,7 @@ _CHUNK = 32 * 1024
 
 
 @dataclass(frozen=True, slots=True)
-class Executed:
+class ExecResult:
     """The result of a command: exit status and output."""
 
     status: int
@@ -44,7 +44,7 @@ async def execute(
     container: str = "",
     stdin: bytes | None = None,
     timeout: float = 60.0,
-) -> Executed:
+) -> ExecResult:
     """Run a command in a container of a pod and wait for its end; `container` is optional if the pod has only one.
 
     Raises:
@@ -61,7 +61,7 @@ async def execute(
 
 async def _exchange(
     cluster: Cluster, where: str, path: str, query: Sequence[tuple[str, str]], stdin: bytes | None
-) -> Executed:
+) -> ExecResult:
     channels: dict[int, bytearray] = {STDOUT: bytearray(), STDERR: bytearray(), ERROR: bytearray()}
     async with cluster.socket(path, query, [V5] if stdin is not None else [V5, V4]) as socket:
         # Concurrent with reading: a command may write a lot before it reads its input, or end without reading it.
@@ -74,7 +74,7 @@ async def _exchange(
     if not channels[ERROR]:
         raise Unreachable("the connection to the container was lost before the command ended", where=where)
     status = exit_status(decode_status(bytes(channels[ERROR])), where)
-    return Executed(status, bytes(channels[STDOUT]), bytes(channels[STDERR]))
+    return ExecResult(status, bytes(channels[STDOUT]), bytes(channels[STDERR]))
 
 
 async def _receive(socket: ClientWebSocketResponse, channels: dict[int, bytearray]) -> None:

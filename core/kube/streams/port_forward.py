@@ -17,7 +17,7 @@ from core.api.operations import Forward
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.transport import HEARTBEAT
-from core.kube.objects.editing import read
+from core.kube.objects.editing import read_object
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_ready
 from core.support.errors import Refusal, Trouble
@@ -92,7 +92,7 @@ async def declared_ports(cluster: Cluster, target: Target) -> Sequence[int]:
     Raises:
         Trouble: it no longer exists.
     """
-    spec = (await read(cluster, target)).get("spec", {})
+    spec = (await read_object(cluster, target)).get("spec", {})
     pod_spec = spec.get("template", {}).get("spec", spec)
     ports = [port for container in pod_spec.get("containers", ()) for port in container.get("ports", ())]
     ports += spec.get("ports", ())
@@ -108,7 +108,7 @@ async def find_destination(cluster: Cluster, target: Target, remote: int) -> Des
     """
     if target.kind.built_in == "Pod":
         return Destination(target.namespace, target.name, remote)
-    manifest = await read(cluster, target)
+    manifest = await read_object(cluster, target)
     selector = _selector(manifest)
     if not selector:
         raise Trouble(f"{target} selects no pods", where=cluster.name, fix="forward to one of its pods")

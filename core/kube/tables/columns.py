@@ -36,7 +36,7 @@ def number(title: str, value: Callable[[Any], int], *, wide: bool = False) -> Co
     )
 
 
-def share(title: str, part: Callable[[Any], int], whole: Callable[[Any], int]) -> Column:
+def ratio(title: str, part: Callable[[Any], int], whole: Callable[[Any], int]) -> Column:
     """A column such as "2/3", sorted by the number of missing parts, the largest first; filters compare the "2"."""
 
     def shown(live: LiveRow, now: float) -> str:
@@ -48,7 +48,7 @@ def share(title: str, part: Callable[[Any], int], whole: Callable[[Any], int]) -
     return Column(title, shown, sort, right=True, amount=lambda live, now: part(live.row))
 
 
-def since(title: str, moment: Callable[[Any], datetime | None], *, wide: bool = False) -> Column:
+def age_column(title: str, moment: Callable[[Any], datetime | None], *, wide: bool = False) -> Column:
     """A column with the age of a moment, the newest first; missing values are sorted last."""
 
     def shown(live: LiveRow, now: float) -> str:
@@ -71,12 +71,12 @@ def joined(entries: Iterable[str]) -> str:
     return ",".join(entries)
 
 
-def pairs(labels: dict[str, str]) -> str:
+def label_list(labels: dict[str, str]) -> str:
     """Labels in the list format of kubectl."""
     return ",".join(f"{key}={value}" for key, value in sorted(labels.items()))
 
 
 NAMESPACE = text("NAMESPACE", lambda row: str(row.metadata.namespace))
 NAME = text("NAME", lambda row: str(row.metadata.name))
-AGE = since("AGE", lambda row: row.metadata.creation_timestamp)
-LABELS = text("LABELS", lambda row: pairs(row.metadata.labels), wide=True)
+AGE = age_column("AGE", lambda row: row.metadata.creation_timestamp)
+LABELS = text("LABELS", lambda row: label_list(row.metadata.labels), wide=True)

@@ -7,7 +7,7 @@ from dataclasses import replace
 from core.api.tables import Health, LiveRow, SortKey
 from core.kube.rows import EventRow
 from core.kube.rows.status_text import event_time
-from core.kube.tables.columns import NAMESPACE, number, since, text
+from core.kube.tables.columns import NAMESPACE, age_column, number, text
 
 
 def health(event: EventRow) -> Health:
@@ -15,7 +15,7 @@ def health(event: EventRow) -> Health:
     return "warn" if event.type == "Warning" else "good"
 
 
-def about(event: EventRow) -> str:
+def object_text(event: EventRow) -> str:
     """The OBJECT column of kubectl: "pod/web-1"."""
     return f"{event.involved_object.kind.lower()}/{event.involved_object.name}"
 
@@ -26,17 +26,17 @@ def order(live: LiveRow) -> SortKey:
     return (-last_seen.timestamp() if last_seen else 0, -int(version) if version.isdecimal() else 0)
 
 
-def count(event: EventRow) -> int:
+def event_count(event: EventRow) -> int:
     """How often the event occurred."""
     return event.series.count if event.series else event.count or 1
 
 
 COLUMNS = (
     NAMESPACE,
-    replace(since("LAST SEEN", event_time), sort=order),
+    replace(age_column("LAST SEEN", event_time), sort=order),
     text("TYPE", lambda row: str(row.type), wide=True),
     text("REASON", lambda row: str(row.reason)),
-    text("OBJECT", about),
+    text("OBJECT", object_text),
     text("MESSAGE", lambda row: " ".join(row.message.split())),
-    number("COUNT", count, wide=True),
+    number("COUNT", event_count, wide=True),
 )

@@ -7,8 +7,8 @@ printIngress).
 from __future__ import annotations
 
 from core.api.tables import Health
-from core.kube.rows import EndpointPort, EndpointSliceRow, IngressRow, Outside, ServicePort, ServiceRow
-from core.kube.tables.columns import AGE, NAME, NAMESPACE, joined, pairs, text
+from core.kube.rows import EndpointPort, EndpointSliceRow, IngressRow, LoadBalancerStatus, ServicePort, ServiceRow
+from core.kube.tables.columns import AGE, NAME, NAMESPACE, joined, label_list, text
 
 _SHOWN = 3
 """Like kubectl, the table lists this many endpoints and counts the others."""
@@ -52,7 +52,7 @@ def hosts(row: IngressRow) -> str:
     return joined(rule.host or "*" for rule in row.spec.rules) or "*"
 
 
-def _addresses(status: Outside) -> list[str]:
+def _addresses(status: LoadBalancerStatus) -> list[str]:
     return [ingress.ip or ingress.hostname for ingress in status.load_balancer.ingress]
 
 
@@ -74,7 +74,7 @@ SERVICE = (
     text("EXTERNAL-IP", external_address),
     text("PORT(S)", lambda row: joined(port_text(port) for port in row.spec.ports)),
     AGE,
-    text("SELECTOR", lambda row: pairs(row.spec.selector), wide=True),
+    text("SELECTOR", lambda row: label_list(row.spec.selector), wide=True),
 )
 
 ENDPOINT_SLICE = (

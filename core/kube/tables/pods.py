@@ -5,7 +5,7 @@ from __future__ import annotations
 from core.api.tables import Column, Health, LiveRow
 from core.kube.rows import PodRow
 from core.kube.rows.status_text import pod_summary, restarts_text
-from core.kube.tables.columns import AGE, LABELS, NAME, NAMESPACE, joined, share, text
+from core.kube.tables.columns import AGE, LABELS, NAME, NAMESPACE, joined, ratio, text
 
 _TRANSITIONAL = frozenset({"Pending", "ContainerCreating", "PodInitializing", "Terminating", "SchedulingGated"})
 _FINISHED = frozenset({"Succeeded", "Completed"})
@@ -45,7 +45,7 @@ def _restart_count(live: LiveRow, now: float = 0) -> int:
 COLUMNS = (
     NAMESPACE,
     NAME,
-    share("READY", lambda pod: pod_summary(pod).ready, lambda pod: pod_summary(pod).total),
+    ratio("READY", lambda pod: pod_summary(pod).ready, lambda pod: pod_summary(pod).total),
     text("STATUS", lambda pod: pod_summary(pod).status),
     Column("RESTARTS", _restarts, lambda live: (_restart_count(live),), ages=True, amount=_restart_count),
     AGE,

@@ -17,7 +17,7 @@ from core.kube.rows import (
     WorkloadRow,
 )
 from core.kube.rows.status_text import is_true
-from core.kube.tables.columns import AGE, NAME, NAMESPACE, joined, number, pairs, share, since, text
+from core.kube.tables.columns import AGE, NAME, NAMESPACE, age_column, joined, label_list, number, ratio, text
 from core.support.periods import age_text
 
 Replicated = WorkloadRow | ReplicationControllerRow
@@ -51,7 +51,7 @@ def daemon_health(row: DaemonSetRow) -> Health:
     return "warn" if row.status.number_ready else "bad"
 
 
-def job_word(row: JobRow) -> str:
+def job_status(row: JobRow) -> str:
     """The STATUS column of kubectl."""
     for condition, status in (("Complete", "Complete"), ("Failed", "Failed"), ("Suspended", "Suspended")):
         if is_true(row.status.conditions, condition):
@@ -61,7 +61,7 @@ def job_word(row: JobRow) -> str:
 
 def job_health(row: JobRow) -> Health:
     """A failed job is bad; a running job with failed pods needs attention."""
-    status = job_word(row)
+    status = job_status(row)
     if status == "Complete":
         return "done"
     if status == "Failed":
@@ -101,7 +101,7 @@ def _images(row: Any) -> str:
 
 def _selector(row: Any) -> str:
     selector = row.spec.selector
-    return pairs(selector) if isinstance(selector, dict) else selector_text(selector)
+    return label_list(selector) if isinstance(selector, dict) else selector_text(selector)
 
 
 _CONTAINERS = (text("CONTAINERS", _containers, wide=True), text("IMAGES", _images, wide=True))
@@ -110,7 +110,7 @@ _SELECTOR = text("SELECTOR", _selector, wide=True)
 DEPLOYMENT = (
     NAMESPACE,
     NAME,
-    share("READY", _ready, _desired),
+    ratio("READY", _ready, _desired),
     number("UP-TO-DATE", lambda row: row.status.updated_replicas),
     number("AVAILABLE", lambda row: row.status.available_replicas),
     AGE,
@@ -129,7 +129,7 @@ REPLICA_SET = (
     _SELECTOR,
 )
 
-STATEFUL_SET = (NAMESPACE, NAME, share("READY", _ready, _desired), AGE, *_CONTAINERS)
+STATEFUL_SET = (NAMESPACE, NAME, ratio("READY", _ready, _desired), AGE, *_CONTAINERS)
 
 DAEMON_SET = (
     NAMESPACE,
@@ -139,7 +139,7 @@ DAEMON_SET = (
     number("READY", lambda row: row.status.number_ready),
     number("UP-TO-DATE", lambda row: row.status.updated_number_scheduled),
     number("AVAILABLE", lambda row: row.status.number_available),
-    text("NODE SELECTOR", lambda row: pairs(row.spec.template.spec.node_selector)),
+    text("NODE SELECTOR", lambda row: label_list(row.spec.template.spec.node_selector)),
     AGE,
     *_CONTAINERS,
     _SELECTOR,
@@ -175,8 +175,8 @@ def _duration_key(live: LiveRow) -> tuple[float, ...]:
 JOB = (
     NAMESPACE,
     NAME,
-    text("STATUS", job_word),
-    share("COMPLETIONS", lambda job: job.status.succeeded, _completions),
+    text("STATUS", job_status),
+    ratio("COMPLETIONS", lambda job: job.status.succeeded, _completions),
     Column("DURATION", _duration, _duration_key, right=True, ages=True, amount=_duration_seconds, seconds=True),
     AGE,
     *_CONTAINERS,
@@ -190,6 +190,6 @@ CRON_JOB = (
     text("TIMEZONE", lambda row: str(row.spec.time_zone)),
     text("SUSPEND", lambda row: str(row.spec.suspend)),
     number("ACTIVE", lambda row: len(row.status.active)),
-    since("LAST SCHEDULE", lambda row: row.status.last_schedule_time),
+    age_column("LAST SCHEDULE", lambda row: row.status.last_schedule_time),
     AGE,
 )

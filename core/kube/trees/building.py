@@ -10,15 +10,15 @@ from core.api.objects import Kind
 from core.api.tables import LiveRow, TableShape
 from core.kube.rows import AnyRow, Metadata
 from core.kube.tables.kinds import INGRESS, POD, REPLICA_SET, SECRET, SERVICE
-from core.kube.trees.index import Found, Index
-from core.kube.trees.labels import MISSING, UNCHECKED, Said, containers_of, said_of
+from core.kube.trees.index import Index, IndexedObject
+from core.kube.trees.line_status import MISSING, UNCHECKED, LineStatus, containers_of, line_status
 from core.kube.trees.linked import REFERENCED, References
 
 _ROUTES, _USED, _OWNED, _CONTAINERS = "0", "1", "2", "3"
 """The order of the lines below an object: the pods come last, because there can be thousands of them."""
 
 
-class Grower:
+class TreeBuilder:
     """Yields the lines of a tree; `is_listed` says whether the objects of a kind in an object's namespace are known."""
 
     def __init__(
@@ -35,7 +35,9 @@ class Grower:
                 if matches(entry.live.row) and not self._index.has_owner(entry.live) and not self._is_old(entry):
                     yield from self._object(entry, None)
 
-    def _object(self, entry: Found, parent_row: TreeRow | None, shown: References = frozenset()) -> Iterator[TreeRow]:
+    def _object(
+        self, entry: IndexedObject, parent_row: TreeRow | None, shown: References = frozenset()
+    ) -> Iterator[TreeRow]:
         """An object with everything below it, except for the references that a line above it shows."""
         live = entry.live
         row = self._row(live, parent_row, _OWNED)
@@ -57,7 +59,7 @@ class Grower:
         if live.kind is POD:
             yield from _containers(row)
 
-    def _is_old(self, entry: Found) -> bool:
+    def _is_old(self, entry: IndexedObject) -> bool:
         """Whether it is a ReplicaSet of an earlier revision, of which only the template is left."""
         row = entry.live.row
         return entry.live.kind is REPLICA_SET and not row.spec.replicas and not row.status.replicas
@@ -101,9 +103,9 @@ class Grower:
         """The line of an object that another one names; it may not exist."""
         entry = self._index.named(parent_row, kind, name)
         if entry is not None:
-            state = said_of(entry.live, self._shape_of(kind))
+            state = line_status(entry.live, self._shape_of(kind))
             return _line(
-                entry.live, parent_row, _USED, Said(state.status, state.health, note or state.note, state.began)
+                entry.live, parent_row, _USED, LineStatus(state.status, state.health, note or state.note, state.began)
             )
         key = f"{parent_row.key} {kind.id}/{name}"
         live = LiveRow(
@@ -114,16 +116,16 @@ class Grower:
             origin=parent_row.origin,
         )
         if not self._is_listed(parent_row, kind):
-            return _line(live, parent_row, _USED, Said(UNCHECKED, "unknown", note))
+            return _line(live, parent_row, _USED, LineStatus(UNCHECKED, "unknown", note))
         return _line(
             live,
             parent_row,
             _USED,
-            Said(MISSING, "done" if optional else "bad", f"{note}, optional" if optional else note),
+            LineStatus(MISSING, "done" if optional else "bad", f"{note}, optional" if optional else note),
         )
 
     def _row(self, live: LiveRow, parent_row: TreeRow | None, group: str) -> TreeRow:
-        return _line(live, parent_row, group, said_of(live, self._shape_of(live.kind)))
+        return _line(live, parent_row, group, line_status(live, self._shape_of(live.kind)))
 
 
 def _containers(pod: TreeRow) -> Iterator[TreeRow]:
@@ -132,7 +134,7 @@ def _containers(pod: TreeRow) -> Iterator[TreeRow]:
 
 
 def _line(
-    live: LiveRow, parent_row: TreeRow | None, group: str, state: Said, *, what: str = "", container: str = ""
+    live: LiveRow, parent_row: TreeRow | None, group: str, state: LineStatus, *, what: str = "", container: str = ""
 ) -> TreeRow:
     """A line below another one; an object can appear in several places, so its key is its path."""
     name = container or live.name

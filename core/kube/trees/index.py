@@ -15,7 +15,7 @@ IndexKey = tuple[object, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Found:
+class IndexedObject:
     """An object, the references of its pods, and their labels."""
 
     live: LiveRow
@@ -27,10 +27,10 @@ class Index:
     """Finds objects in a time that depends only on the number of results."""
 
     def __init__(self) -> None:
-        self._objects: dict[str, Found] = {}
-        self._by_key: dict[IndexKey, dict[str, Found]] = {}
+        self._objects: dict[str, IndexedObject] = {}
+        self._by_key: dict[IndexKey, dict[str, IndexedObject]] = {}
 
-    def put(self, entry: Found) -> None:
+    def put(self, entry: IndexedObject) -> None:
         """Add or replace an object."""
         self.remove(entry.live.key)
         self._objects[entry.live.key] = entry
@@ -46,11 +46,11 @@ class Index:
             if not bucket:
                 del self._by_key[handle]
 
-    def of_kind(self, kind: Kind) -> list[Found]:
+    def of_kind(self, kind: Kind) -> list[IndexedObject]:
         """All objects of a kind."""
         return self._lookup("kind", kind.id)
 
-    def owned(self, owner: LiveRow) -> list[Found]:
+    def owned(self, owner: LiveRow) -> list[IndexedObject]:
         """The objects that this one owns."""
         return self._lookup("owner", owner.cluster, owner.row.metadata.uid)
 
@@ -59,11 +59,11 @@ class Index:
         owners = live.row.metadata.owner_references
         return any(("uid", live.cluster, owner.uid) in self._by_key for owner in owners)
 
-    def named(self, near: LiveRow, kind: Kind, name: str) -> Found | None:
+    def named(self, near: LiveRow, kind: Kind, name: str) -> IndexedObject | None:
         """The object with this name in the namespace of another one."""
         return next(iter(self._lookup("name", near.cluster, near.namespace, kind.id, name)), None)
 
-    def services(self, entry: Found) -> list[Found]:
+    def services(self, entry: IndexedObject) -> list[IndexedObject]:
         """The services that select the pods of a workload, or a pod."""
         near = entry.live
         candidates = [
@@ -73,22 +73,22 @@ class Index:
         ]
         return [service for service in candidates if selects_pod(service.live.row.spec.selector, entry.labels)]
 
-    def ingresses(self, service: LiveRow) -> list[Found]:
+    def ingresses(self, service: LiveRow) -> list[IndexedObject]:
         """The ingresses that route to a service."""
         return self._lookup("to", service.cluster, service.namespace, service.name)
 
-    def selected(self, service: LiveRow) -> list[Found]:
+    def selected(self, service: LiveRow) -> list[IndexedObject]:
         """The pods that a service selects."""
         selector = service.row.spec.selector
         first = next(iter(selector.items()), None)
         pods = self._lookup("pod", service.cluster, service.namespace, first)
         return [pod for pod in pods if selects_pod(selector, pod.labels)]
 
-    def _lookup(self, *handle: object) -> list[Found]:
+    def _lookup(self, *handle: object) -> list[IndexedObject]:
         return list(self._by_key.get(handle, {}).values())
 
 
-def _index_keys(entry: Found) -> Iterator[IndexKey]:
+def _index_keys(entry: IndexedObject) -> Iterator[IndexKey]:
     """The keys under which an object is indexed."""
     live, metadata = entry.live, entry.live.row.metadata
     cluster, namespace = live.cluster, live.namespace

@@ -10,7 +10,7 @@ import msgspec
 from core.api.objects import Kind
 from core.kube.client.api import Object
 from core.kube.client.decoding import TypedRows
-from core.kube.objects.namespaces import GIVEN
+from core.kube.objects.declared import AUTO_CREATED
 from core.kube.objects.relations import Reference, references
 from core.kube.rows import Metadata
 from core.kube.tables.kinds import CLAIM, CONFIG_MAP, SECRET
@@ -58,4 +58,4 @@ def _pod_of(manifest: Object) -> Object:
 def _is_shown(reference: Reference) -> bool:
     """Whether the object gets a line; those that every pod gets automatically do not."""
     kind = REFERENCED.get(reference.kind)
-    return kind is not None and (kind.resource, reference.name) not in GIVEN
+    return kind is not None and (kind.resource, reference.name) not in AUTO_CREATED

@@ -13,7 +13,7 @@ from core.api.tables import Column, Health, LiveRow, TableChanged, TableQuery, T
 from core.kube.client.decoding import TableRows
 from core.kube.client.selector_filter import selector_filter
 from core.kube.client.watch import Delta, Lost
-from core.kube.listings.tables import FLUSH_SECONDS, Listing, Opened, Source
+from core.kube.listings.listing import FLUSH_SECONDS, ClusterOpener, Listing, Source
 from core.kube.tables.kinds import (
     CLAIM,
     CONFIG_MAP,
@@ -31,8 +31,8 @@ from core.kube.tables.kinds import (
     typed_kind,
 )
 from core.kube.tables.server import server_shape
-from core.kube.trees.building import Grower
-from core.kube.trees.index import Found, Index
+from core.kube.trees.building import TreeBuilder
+from core.kube.trees.index import Index, IndexedObject
 from core.kube.trees.linked import SERVICE_ACCOUNT, Linked, LinkedRows
 from core.support.periods import age_text
 
@@ -60,7 +60,7 @@ _PAUSE_FACTOR = 5
 class TreeListing(Listing):
     """The trees of all objects of some kinds that match the selectors of the query."""
 
-    def __init__(self, query: TableQuery, roots: Sequence[Kind], open_cluster: Opened) -> None:
+    def __init__(self, query: TableQuery, roots: Sequence[Kind], open_cluster: ClusterOpener) -> None:
         self._roots = roots
         below = [kind for root in roots for kind in _OWNED.get(root, WORKLOADS)]
         self._kinds = tuple(dict.fromkeys((*roots, *below, *_RELATED)))
@@ -68,7 +68,7 @@ class TreeListing(Listing):
         self._index = Index()
         self._shapes: dict[str, TableShape] = {}
         self._listed: set[tuple[ClusterRef, str, str]] = set()
-        self._builder = Grower(self._index, self._shape_of, self._is_listed)
+        self._builder = TreeBuilder(self._index, self._shape_of, self._is_listed)
         whole = roots[0] if len(roots) == 1 else Kind("Workload", "workloads", "")
         # The selectors choose the roots: what is below them has other names and labels.
         super().__init__(
@@ -114,7 +114,7 @@ class TreeListing(Listing):
     def _keep(self, source: Source, key: str, row: Any) -> None:
         linked = row if isinstance(row, Linked) else None
         live = LiveRow(key, source.state.cluster, source.kind, linked.row if linked else row, origin=source.origin)
-        self._index.put(Found(live, linked.references, linked.labels) if linked else Found(live))
+        self._index.put(IndexedObject(live, linked.references, linked.labels) if linked else IndexedObject(live))
 
     def _remove(self, key: str) -> None:
         self._index.remove(key)

@@ -74,14 +74,14 @@ def _restarts(pod: Any) -> int:
 
 
 def _store(home: Path, noted: list[Noted]) -> None:
-    from core.kube.changes.seen import seen_changes
+    from core.kube.changes.row_changes import row_changes
     from core.operations.changes.records import packed
     from core.store.change_memory import ChangeMemory
 
     memory = ChangeMemory(home)
     try:
         for cluster in {one[1] for one in noted}:
-            found = [change for one in noted if one[1] == cluster for change in seen_changes(*one)]
+            found = [change for one in noted if one[1] == cluster for change in row_changes(*one)]
             memory.add(str(cluster), map(packed, found))
     except Trouble:
         # The timeline reports a file that cannot be used; tables work without it.

@@ -11,7 +11,7 @@ from core.api.live.changes import ChangesQuery, Timeline, Version
 from core.api.objects import Target
 from core.kube.changes.feed import SeenSpec
 from core.kube.changes.versions import compare, list_versions
-from core.kube.objects.editing import read
+from core.kube.objects.editing import read_object
 from core.operations.changes.records import seen_versions
 from core.operations.changes.session import ChangeSession
 from core.operations.connections import ClusterConnections, client_of
@@ -48,12 +48,12 @@ class Changes:
 
     async def versions(self, target: Target) -> Sequence[Version]:
         cluster = (await client_of(self._connections, target)).cluster
-        present = await read(cluster, target)
+        present = await read_object(cluster, target)
         return await list_versions(cluster, target, present, await self._seen(target, present["metadata"]["uid"]))
 
     async def compare(self, target: Target, version: str) -> str:
         cluster = (await client_of(self._connections, target)).cluster
-        present = await read(cluster, target)
+        present = await read_object(cluster, target)
         seen = await self._seen(target, present["metadata"]["uid"])
         return await compare(cluster, target, present, version, seen)
 

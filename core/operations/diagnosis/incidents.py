@@ -14,9 +14,9 @@ from core.api.objects import Target
 from core.kube.client.api import Cluster, Object
 from core.kube.client.errors import Forbidden
 from core.kube.describe.describing import description
-from core.kube.incidents import parts
+from core.kube.incidents import sections
 from core.kube.incidents.secrets import public_words, read_pod_manifests, read_secret_values
-from core.kube.objects.editing import read, to_yaml
+from core.kube.objects.editing import read_object, to_yaml
 from core.kube.objects.relations import owners, used_by
 from core.kube.operations import rollout
 from core.kube.rows import PodRow
@@ -69,11 +69,11 @@ class Incidents:
 async def _manifest(cluster: Cluster, target: Target) -> Object:
     """The object; empty if it may not be read, or if it was deleted and only its events are left."""
     try:
-        return await read(cluster, target)
+        return await read_object(cluster, target)
     except Forbidden:
         return {}
     except NotFound:
-        if await parts.has_events(cluster, target):
+        if await sections.has_events(cluster, target):
             return {}
         raise NotFound(f"{target} does not exist", where=str(target.cluster)) from None
 
@@ -83,7 +83,7 @@ async def _known_secrets(
 ) -> tuple[KnownSecrets, str]:
     """The secrets that logs and events may repeat, and why the namespace's Secrets could not be read, if so."""
     public = public_words(namespace, pods)
-    values = secrets_in([manifest, *await read_pod_manifests(cluster, pods[: parts.MOST_PODS])], public)
+    values = secrets_in([manifest, *await read_pod_manifests(cluster, pods[: sections.MOST_PODS])], public)
     try:
         values += await read_secret_values(cluster, namespace, public)
         unread = ""
@@ -108,10 +108,10 @@ def _parts(
     async def pod_lines() -> Sequence[str]:
         if isinstance(pods, Trouble):
             raise pods
-        return parts.pod_lines(pods)
+        return sections.pod_lines(pods)
 
     async def hidden() -> Object:
-        manifest = await read(cluster, target)
+        manifest = await read_object(cluster, target)
         manifest["metadata"].pop("managedFields", None)
         return await asyncio.to_thread(hide_secrets, manifest, known=known)
 
@@ -127,7 +127,7 @@ def _parts(
 
     found: list[Part] = [
         ("Pods", pod_lines),
-        ("Events", lambda: parts.events(cluster, namespace, () if target.kind.id == "namespaces" else about)),
+        ("Events", lambda: sections.events(cluster, namespace, () if target.kind.id == "namespaces" else about)),
     ]
     found += [("Rollout", lambda: rollout.status_lines(cluster, target))] if target.kind.built_in in _ROLLOUTS else []
     return [*found, ("Description", described), ("Related objects", related), ("YAML", yaml)]
@@ -140,16 +140,16 @@ def _logs(cluster: Cluster, pods: Sequence[PodRow] | Trouble, known: KnownSecret
 
     def part(pod: PodRow, container: str, previous: bool) -> Part:
         async def lines() -> Sequence[str]:
-            found = await parts.log(cluster, pod, container, previous=previous)
+            found = await sections.log(cluster, pod, container, previous=previous)
             # Hidden before they are cut: half of a secret would not be recognized.
             whole = await asyncio.to_thread(_without_secrets, "\n".join(found), known)
-            return [line[: parts.LONGEST_LINE] for line in whole.splitlines()]
+            return [line[: sections.LONGEST_LINE] for line in whole.splitlines()]
 
         before = ", before the last restart" if previous else ""
         return f"Log of {container} in {pod.metadata.name}{before}", lines
 
     found = []
-    for pod in pods[: parts.MOST_PODS]:
+    for pod in pods[: sections.MOST_PODS]:
         statuses = (*pod.status.init_container_statuses, *pod.status.container_statuses)
         for status in statuses:
             found += [part(pod, status.name, True)] if status.restart_count else []
@@ -182,10 +182,10 @@ async def _pods(client: ClusterClient, target: Target) -> Sequence[PodRow] | Tro
     cluster = client.cluster
     try:
         if target.kind.id == "namespaces":
-            return await parts.read_pods(cluster, target.name)
+            return await sections.read_pods(cluster, target.name)
         if target.kind == POD:
-            return await parts.read_pods(cluster, target.namespace, name=target.name)
-        labels = pod_selector(await read(cluster, target))
-        return await parts.read_pods(cluster, target.namespace, labels) if labels else ()
+            return await sections.read_pods(cluster, target.namespace, name=target.name)
+        labels = pod_selector(await read_object(cluster, target))
+        return await sections.read_pods(cluster, target.namespace, labels) if labels else ()
     except Trouble as trouble:
         return trouble

@@ -8,9 +8,9 @@ from core.api.live.clusters import Arguments
 from core.api.objects import Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster
-from core.kube.helm.applied import applied_objects
+from core.kube.gitops.managed_objects import applied_objects
 from core.kube.helm.revisions import find_revisions
-from core.kube.objects.editing import read
+from core.kube.objects.editing import read_object
 from core.kube.operations.dependents import Inventory, contents, release_objects, with_dependents
 from core.kube.operations.drain import sort_pods
 from core.kube.operations.scale import desired_replicas
@@ -92,7 +92,7 @@ async def _pruned(inventory: Inventory, application: Target, arguments: Argument
     """What Argo CD's last comparison marked; a commit that it has not seen yet may remove more."""
     if not arguments.get("prune") or arguments.get("mode") == "refresh":
         return ()
-    resources = (await read(inventory.cluster, application)).get("status", {}).get("resources") or ()
+    resources = (await read_object(inventory.cluster, application)).get("status", {}).get("resources") or ()
     marked = [resource for resource in resources if resource.get("requiresPruning")]
     return await inventory.declared(applied_objects({"status": {"resources": marked}}))
 

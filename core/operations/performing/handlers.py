@@ -13,8 +13,9 @@ from core.api.objects import Target
 from core.api.operations import Level
 from core.kube.client import paths
 from core.kube.client.api import Cluster
-from core.kube.objects.editing import path_of, read
-from core.kube.operations import gitops, rollout
+from core.kube.gitops import controllers
+from core.kube.objects.editing import path_of, read_object
+from core.kube.operations import rollout
 from core.kube.operations.drain import cordon, drain, uncordon
 from core.kube.operations.scale import desired_replicas, scale
 from core.kube.streams.copying import copy_from, copy_to
@@ -123,22 +124,24 @@ async def _hold(operation: Operation) -> str:
 
 async def _suspend(operation: Operation) -> str:
     wanted = operation.arguments.get("suspended")
-    suspended = await gitops.set_suspension(
+    suspended = await controllers.set_suspension(
         operation.cluster, operation.target, None if wanted is None else bool(wanted)
     )
     return f"{operation.target} is {'suspended' if suspended else 'resumed'}"
 
 
 async def _reconcile(operation: Operation) -> str:
-    await gitops.request_reconciliation(operation.cluster, operation.target)
+    await controllers.request_reconciliation(operation.cluster, operation.target)
     return f"{operation.target} is being reconciled"
 
 
 async def _sync(operation: Operation) -> str:
     if operation.arguments.get("mode") == "refresh":
-        await gitops.refresh_application(operation.cluster, operation.target)
+        await controllers.refresh_application(operation.cluster, operation.target)
         return f"{operation.target} is being compared with its source"
-    await gitops.sync_application(operation.cluster, operation.target, prune=bool(operation.arguments.get("prune")))
+    await controllers.sync_application(
+        operation.cluster, operation.target, prune=bool(operation.arguments.get("prune"))
+    )
     return f"{operation.target} is being synced"
 
 
@@ -155,7 +158,7 @@ async def _uninstall(operation: Operation) -> str:
 
 
 async def _trigger(operation: Operation) -> str:
-    cron = await read(operation.cluster, operation.target)
+    cron = await read_object(operation.cluster, operation.target)
     template = cron["spec"]["jobTemplate"]
     name = f"{operation.target.name[:_LONGEST_NAME]}-{secrets.token_hex(3)}"
     owner = {
@@ -184,7 +187,7 @@ async def _trigger(operation: Operation) -> str:
 
 async def _set_image(operation: Operation) -> str:
     name, image = operation.text("container"), operation.text("image")
-    workload = await read(operation.cluster, operation.target)
+    workload = await read_object(operation.cluster, operation.target)
     spec, root = (workload["spec"], "/spec")
     if "template" in spec:
         spec, root = spec["template"]["spec"], "/spec/template/spec"

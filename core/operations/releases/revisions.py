@@ -22,7 +22,7 @@ from core.kube.helm.manifests import (
 )
 from core.kube.helm.revisions import read_history, read_revision
 from core.kube.helm.storage import Release
-from core.kube.helm.values import computed
+from core.kube.helm.values import computed_values
 from core.kube.objects.editing import to_yaml
 from core.operations.connections import ClusterConnections, client_of
 from core.operations.journal import Journal
@@ -103,7 +103,7 @@ def _values(release: Release, reveal: bool) -> str:
 
 
 def _computed(release: Release, reveal: bool) -> str:
-    return _yaml(computed(release.chart.values or {}, release.config or {}), reveal)
+    return _yaml(computed_values(release.chart.values or {}, release.config or {}), reveal)
 
 
 def _yaml(values: Mapping[str, object], reveal: bool) -> str:

@@ -6,9 +6,9 @@ from core.api.live.releases import RELEASE
 from core.api.objects import ClusterRef
 from core.api.tables import TableQuery
 from core.kube.client.api import Cluster
-from core.kube.helm.applied import applied_listing, objects_listing
+from core.kube.gitops.managed_objects import applied_listing, release_objects_listing
 from core.kube.helm.listing import ReleaseListing
-from core.kube.listings.tables import Listing
+from core.kube.listings.listing import Listing
 from core.operations.connections import ClusterConnections
 
 
@@ -21,5 +21,5 @@ async def release_listing(query: TableQuery, connections: ClusterConnections) ->
     if query.resource in RELEASE.names:
         return ReleaseListing(query, opened)
     client = await connections.client(query.clusters[0])
-    read = objects_listing if query.fields.startswith("metadata.name=") else applied_listing
+    read = release_objects_listing if query.fields.startswith("metadata.name=") else applied_listing
     return await read(query, client.cluster, client.kinds, opened)

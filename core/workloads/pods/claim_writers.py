@@ -15,7 +15,7 @@ from core.kube.client.api import Cluster
 from core.kube.client.waiting import wait_until
 from core.kube.operations.scale import scale
 from core.kube.rows import Metadata
-from core.kube.rows.parts import Part
+from core.kube.rows.common import Part
 from core.model.schema.pod import KubernetesPod
 from core.support.errors import Transient
 from core.workloads.pods.context import WorkloadContext

@@ -13,7 +13,7 @@ from core.api.logs import LogQuery
 from core.api.objects import ClusterRef, Target
 from core.catalogue import entries
 from core.environment.access.existing_cluster import AnotherCluster
-from core.kube.client.identity import ClusterIdentity
+from core.kube.client.cluster_identity import ClusterIdentity
 from core.kube.tables.kinds import DEPLOYMENT
 from core.model.catalogue.composition import AdditionRequest
 from core.store.store import Store

@@ -10,7 +10,7 @@ import pytest
 from aiohttp import ClientSession
 
 from core.kube.client.api import Cluster
-from core.kube.client.errors import Conflict, Forbidden, Leaving
+from core.kube.client.errors import Conflict, Forbidden, NamespaceTerminating
 from core.kube.client.http_client import open_client
 from core.support.errors import Refusal, Trouble
 from tests.simulator.kubernetes.kubelets import run_pod
@@ -144,9 +144,9 @@ async def test_a_terminating_namespace_rejects_new_objects(cluster: Cluster) -> 
     await cluster.create("/api/v1/namespaces/n/pods", {"metadata": {"name": "p"}, "spec": spec})
     await cluster.delete("/api/v1/namespaces/n")
     config = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "c", "namespace": "n"}}
-    with pytest.raises(Leaving, match="because it is being terminated"):
+    with pytest.raises(NamespaceTerminating, match="because it is being terminated"):
         await cluster.apply(config)
-    with pytest.raises(Leaving, match="because it is being terminated"):
+    with pytest.raises(NamespaceTerminating, match="because it is being terminated"):
         await cluster.evict("n", "p")
     with pytest.raises(Trouble, match='namespaces "none" not found'):
         await cluster.create("/api/v1/namespaces/none/configmaps", {"metadata": {"name": "c"}})

@@ -8,7 +8,7 @@ import pytest
 
 from core.kube.client import paths
 from core.kube.client.api import Cluster
-from core.kube.client.errors import Blocked, Conflict, Forbidden
+from core.kube.client.errors import Conflict, EvictionBlocked, Forbidden
 from core.kube.client.watch import Added, Deleted, Modified, Synced, watch
 from core.kube.rows import DeploymentRow, PodRow
 from core.support.errors import Refusal, Trouble
@@ -123,7 +123,7 @@ async def test_an_eviction_is_blocked_by_a_budget(cluster: Cluster, served: Serv
     spec = {"minAvailable": 1, "selector": {"matchLabels": {"app": "x"}}}
     budget = {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": {"name": "x"}, "spec": spec}
     await cluster.apply(budget)
-    with pytest.raises(Blocked, match="The disruption budget x needs 1 healthy pods and has 1 currently"):
+    with pytest.raises(EvictionBlocked, match="The disruption budget x needs 1 healthy pods and has 1 currently"):
         await cluster.evict("default", "a")
     run_pod(served.objects, "b", labels={"app": "x"})
     assert await cluster.evict("default", "a")

@@ -118,7 +118,7 @@ class TestBinding:
         assert ("Rebooted" in await live.describe(node), "Rebooted" in await live.describe(disks)) == (True, False)
         for name in ("cordon", "drain"):
             assert "is not for a Node.storage.example" in await attempt(live, action(name), replace(disks, uid=""))
-        assert not (await editing.read(cluster, node))["spec"].get("unschedulable")
+        assert not (await editing.read_object(cluster, node))["spec"].get("unschedulable")
         async with live.program(disks, "kubectl delete $RESOURCE_NAME $NAME") as variables:
             assert variables["RESOURCE_NAME"] == "nodes.storage.example"
 
@@ -136,8 +136,8 @@ class TestRemovals:
         guard('namespaces = ["leak"]; deny = true')
         said = await attempt(live, action("drain"), node, {"force": True})
         assert said == "guardrails[1] of the settings refuses this, because it would remove Pod leak/db"
-        assert not (await editing.read(cluster, node))["spec"].get("unschedulable")
-        assert "deletionTimestamp" not in (await editing.read(cluster, pod))["metadata"]
+        assert not (await editing.read_object(cluster, node))["spec"].get("unschedulable")
+        assert "deletionTimestamp" not in (await editing.read_object(cluster, pod))["metadata"]
         assert "Pod leak/db" in await refusal(live, "delete", node)
         assert await refusal(live, "cordon", node) == ""
         guard('namespaces = ["leak"]; confirm = "name"')

@@ -12,8 +12,8 @@ import pytest
 from core.api.live.comparison import NamespaceProgress, NamespaceRef, ObjectPair
 from core.api.live.search import SearchHit, SearchQuery, Unread
 from core.api.objects import ClusterRef, Target
+from core.kube.authorization.reviews import AccessReviews
 from core.kube.objects.discovery import Kinds
-from core.kube.rights.reviews import Reviews
 from core.kube.tables.kinds import DEPLOYMENT
 from core.operations.comparison import Comparison
 from core.operations.connections import ClusterClient
@@ -56,7 +56,7 @@ async def clusters(tmp_path: Path) -> AsyncIterator[Clusters]:
         for ref in (ONE, TWO):
             served = await stack.enter_async_context(serving(tmp_path / str(ref).replace("/", "-")))
             cluster = await stack.enter_async_context(served.cluster())
-            found.clients[ref] = ClusterClient(cluster, Kinds(cluster), Reviews(cluster))
+            found.clients[ref] = ClusterClient(cluster, Kinds(cluster), AccessReviews(cluster))
             found.objects[ref] = served.objects
             served.objects.create("namespaces", {"metadata": {"name": "shop"}})
         yield found

@@ -8,7 +8,7 @@ from contextlib import aclosing
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import TableQuery
 from core.kube.client.api import Cluster
-from core.kube.listings.tables import Listing
+from core.kube.listings.listing import Listing
 from core.simulator.kubernetes.objects import Objects
 from tests.simulator.live.test_comparing import ONE, TWO, Clusters, clusters
 

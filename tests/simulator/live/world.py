@@ -11,9 +11,9 @@ from typing import Any
 
 from core.api.objects import ClusterRef, Kind, Target
 from core.api.operations import Finished, Progress
+from core.kube.authorization.reviews import AccessReviews
 from core.kube.client.api import Cluster
 from core.kube.objects.discovery import Kinds
-from core.kube.rights.reviews import Reviews
 from core.kube.tables.kinds import DEPLOYMENT, POD
 from core.machines.ssh.access import Access
 from core.machines.ssh.connection import Connection
@@ -36,7 +36,7 @@ class SingleConnection:
     """The connection to a single served cluster, which has no machines."""
 
     def __init__(self, opened: Cluster) -> None:
-        self.opened = ClusterClient(opened, Kinds(opened), Reviews(opened))
+        self.opened = ClusterClient(opened, Kinds(opened), AccessReviews(opened))
 
     def clusters(self) -> Sequence[ClusterRef]:
         return [ALPHA]

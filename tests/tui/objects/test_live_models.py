@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from core.actions import Ask
+from core.actions import Parameter
 from core.api.objects import ClusterRef, Kind
 from core.api.status import InstanceStatus
 from core.api.tables import LiveRow, TableQuery
@@ -160,14 +160,14 @@ def test_offers_for_several_objects_explain_what_needs_a_single_one() -> None:
 
 
 def test_fields_validate_and_convert_their_texts() -> None:
-    number = field_of(Ask("n", "N", "number"))
+    number = field_of(Parameter("n", "N", "number"))
     assert number.problem("") == "required"
     assert {number.problem(text) for text in ("x", "--5", "²", "9" * 5000)} == {"enter a whole number"}
     assert number.problem("-1") == "must be 0 or more"
     assert number.value(" 7 ") == 7
-    flag = field_of(Ask("f", "F", "flag", default=True))
+    flag = field_of(Parameter("f", "F", "flag", default=True))
     assert (flag.text, flag.value("no")) == ("yes", False)
-    optional = field_of(Ask("o", "O", optional=True))
+    optional = field_of(Parameter("o", "O", optional=True))
     assert (optional.problem(""), optional.value("")) == ("", None)
     name = confirmation_field("Name", "lab", "")
     assert name.problem("la") == "type lab to confirm"

@@ -9,8 +9,8 @@ from core.actions.live import SUBJECTS
 from core.api.objects import ClusterRef, Kind, Target
 from core.api.status import EnvironmentStatus
 from core.api.tables import LiveRow
-from core.kube.changes.events import involved
-from core.kube.objects.discovery import match
+from core.kube.changes.events import involved_subject
+from core.kube.objects.discovery import match_kind
 from core.kube.rows import AnyRow, EventRow, Metadata, ObjectReference, Owner
 from core.kube.tables.kinds import NODE, TYPED, UNTYPED
 from core.model.schema.guardrails import Guardrail, Guardrails
@@ -35,7 +35,9 @@ def test_a_namesake_has_only_the_actions_of_any_object(name: str) -> None:
 
 
 def test_a_namesake_is_found_by_its_group_or_its_own_short_name() -> None:
-    found = [match(name, [DISKS, NODE]) for name in ("nodes", "sn", "node.storage.example", "nodes.storage.example")]
+    found = [
+        match_kind(name, [DISKS, NODE]) for name in ("nodes", "sn", "node.storage.example", "nodes.storage.example")
+    ]
     assert found == [NODE, DISKS, DISKS, DISKS]
 
 
@@ -63,7 +65,7 @@ def test_events_belong_to_one_of_them() -> None:
     of_operator = ObjectReference("Node", "default", "kube-2", api_version=DISKS.version)
     assert (of_kubelet.names(node), of_kubelet.names(disks)) == (True, False)
     assert (of_operator.names(node), of_operator.names(disks)) == (False, True)
-    assert involved(ALPHA, EventRow(Metadata(), involved_object=of_operator)).target.kind.group == DISKS.group
+    assert involved_subject(ALPHA, EventRow(Metadata(), involved_object=of_operator)).target.kind.group == DISKS.group
 
 
 def test_an_owner_of_another_group_is_not_the_built_in_controller() -> None:

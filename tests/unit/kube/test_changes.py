@@ -11,20 +11,20 @@ import pytest
 from core.api.live.changes import Change, ChangeType
 from core.api.live.comparison import FieldDifference
 from core.api.objects import ClusterRef, Kind, Target
-from core.kube.changes.about import About, about
 from core.kube.changes.events import event_changes, scalings
 from core.kube.changes.fields import describe_fields, differences, hide_in_spec, managed_names
 from core.kube.changes.merging import merge
 from core.kube.changes.objects import node_changes, object_changes, pod_changes, spec_change
 from core.kube.changes.releases import release_changes
-from core.kube.changes.revisions import KeptRevision, rollouts
-from core.kube.changes.rows import Edit, MetadataRows, NodeTrace, Trace, manifest_rows, node_rows, pod_rows
+from core.kube.changes.revisions import TemplateRevision, rollouts
+from core.kube.changes.subjects import Subject, subject_of
+from core.kube.changes.traces import Edit, MetadataTraceRows, NodeTrace, Trace, manifest_rows, node_rows, pod_rows
 from core.kube.rows import EventRow, Metadata
 from core.kube.tables.kinds import DEPLOYMENT, NODE, POD, SECRET
 
 REF = ClusterRef("lab", "alpha")
 NOON = datetime(2026, 7, 1, 12, tzinfo=UTC).timestamp()
-WEB = About(Target(REF, DEPLOYMENT, "web", "shop", "u1"))
+WEB = Subject(Target(REF, DEPLOYMENT, "web", "shop", "u1"))
 
 
 def at(seconds: float) -> str:
@@ -77,7 +77,7 @@ def test_managers_of_fields_tell_who_edited_what_and_when() -> None:
 def test_values_of_secrets_are_never_read() -> None:
     metadata = {"name": "keys", "annotations": {"kubectl.kubernetes.io/last-applied-configuration": "hunter2"}}
     table = {"kind": "Table", "rows": [{"cells": ["keys", "Opaque", 1], "object": {"metadata": metadata}}]}
-    assert b"hunter2" not in msgspec.json.encode(MetadataRows(0).event(msgspec.Raw(msgspec.json.encode(table))))
+    assert b"hunter2" not in msgspec.json.encode(MetadataTraceRows(0).event(msgspec.Raw(msgspec.json.encode(table))))
 
 
 def test_differences_name_variables_and_hide_those_that_are_secret() -> None:
@@ -110,7 +110,11 @@ def test_two_versions_tell_what_their_last_editor_did(before: Any, after: Any, e
 
 def test_revisions_tell_rollouts_and_a_way_back() -> None:
     one, two = template("web:1"), template("web:2")
-    kept = [KeptRevision(1, NOON - 900, one), KeptRevision(2, NOON - 300, two), KeptRevision(3, NOON - 900, one)]
+    kept = [
+        TemplateRevision(1, NOON - 900, one),
+        TemplateRevision(2, NOON - 300, two),
+        TemplateRevision(3, NOON - 900, one),
+    ]
     found = list(rollouts(WEB, kept, NOON - 600, edits=[NOON - 10]))
     assert [(change.time - NOON, change.text) for change in found] == [
         (-300, "site image web:1 → 2"),
@@ -139,7 +143,7 @@ def test_pods_tell_restarts_and_evictions() -> None:
     labels = {"pod-template-hash": "6c9f7d4b5"}
     metadata = {"name": "web-6c9f7d4b5-x2kqp", "namespace": "shop", "ownerReferences": [owner], "labels": labels}
     row = pod_rows(0).event(msgspec.Raw(msgspec.json.encode({"metadata": metadata, "status": status})))
-    this = about(REF, POD, row.metadata)
+    this = subject_of(REF, POD, row.metadata)
     found = list(pod_changes(this, row, NOON - 600))
     assert this.owner == "Deployment web"
     assert [(change.what, change.text) for change in found] == [
@@ -161,7 +165,7 @@ def test_nodes_tell_their_conditions_and_who_cordoned_them() -> None:
     }
     row = node_rows(NOON - 600).event(msgspec.Raw(msgspec.json.encode(body)))
     assert isinstance(row, NodeTrace)
-    assert told(node_changes(about(REF, NODE, row.metadata), row, NOON - 600)) == [
+    assert told(node_changes(subject_of(REF, NODE, row.metadata), row, NOON - 600)) == [
         ("node", "Ready unknown: NodeStatusUnknown", ""),
         ("node", "cordoned", "kubectl-cordon"),
     ]
@@ -169,7 +173,7 @@ def test_nodes_tell_their_conditions_and_who_cordoned_them() -> None:
 
 def test_helm_releases_are_told_by_their_labels() -> None:
     labels = {"owner": "helm", "name": "shop", "version": "3", "status": "deployed", "createdAt": str(int(NOON))}
-    this = About(Target(REF, SECRET, "sh.helm.release.v1.shop.v3", "shop"))
+    this = Subject(Target(REF, SECRET, "sh.helm.release.v1.shop.v3", "shop"))
     assert told(release_changes(this, Trace(Metadata(labels=labels)), NOON - 600)) == [
         ("release", "shop: revision 3 deployed", "helm")
     ]
@@ -228,7 +232,7 @@ def test_an_edit_its_rollout_and_our_journal_are_one_act() -> None:
 
 def test_the_same_trouble_of_many_pods_is_one_line() -> None:
     kind = Kind("Pod", "pods", "v1")
-    pods = [About(Target(REF, kind, f"web-{number}", "shop"), "Deployment web") for number in range(3)]
+    pods = [Subject(Target(REF, kind, f"web-{number}", "shop"), "Deployment web") for number in range(3)]
     found = merge(
         one.change("restart", NOON - number, "site: exit 3", details=(one.target.name,))
         for number, one in enumerate(pods)

@@ -11,11 +11,11 @@ import yaml
 from core.api.live.comparison import FieldDifference
 from core.api.objects import ClusterRef, Target
 from core.kube.changes.fields import differences
-from core.kube.comparison.applied import last_applied
 from core.kube.comparison.comparing import Sides
 from core.kube.comparison.fields import find_differences, most_important
+from core.kube.comparison.last_applied import last_applied
 from core.kube.helm.manifests import live_part
-from core.kube.objects.editing import APPLIED
+from core.kube.objects.editing import LAST_APPLIED
 from core.kube.tables.kinds import DEPLOYMENT
 from core.support.errors import Refusal
 
@@ -73,7 +73,7 @@ def test_items_are_compared_by_name_and_images_come_first() -> None:
 def test_the_values_of_secrets_are_equal_or_different_and_never_shown() -> None:
     left = {"kind": "Secret", "metadata": {"name": "s"}, "data": {"same": "YQ==", "changed": "YQ==", "gone": "cXE="}}
     right = {"kind": "Secret", "metadata": {"name": "s"}, "data": {"same": "YQ=="}, "stringData": {"changed": "zz"}}
-    right["metadata"] = {"name": "s", "annotations": {APPLIED: json.dumps({"data": {"gone": "cXE="}})}}
+    right["metadata"] = {"name": "s", "annotations": {LAST_APPLIED: json.dumps({"data": {"gone": "cXE="}})}}
     shown = Sides.of(left, right).described("a", "b")
     assert [one.path for one in shown.fields] == ["data.changed", "data.gone"]
     assert yaml.safe_load(shown.left)["data"]["same"] == yaml.safe_load(shown.right)["data"]["same"]
@@ -84,7 +84,7 @@ def test_an_object_is_compared_with_what_kubectl_applied() -> None:
     manifest = deployment("nginx:1.29")
     del manifest["status"]
     manifest["metadata"]["annotations"] = {}
-    now = deployment("nginx:1.30", annotations={APPLIED: json.dumps(manifest)}, labels={"added": "by the server"})
+    now = deployment("nginx:1.30", annotations={LAST_APPLIED: json.dumps(manifest)}, labels={"added": "by the server"})
     now["spec"] |= {"progressDeadlineSeconds": 600, "strategy": {"type": "RollingUpdate"}}
     now["spec"]["template"]["metadata"]["labels"]["team"] = "a"
     before, after, manager = last_applied(now, WEB)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, cast
 
 from core.kube.client.api import Cluster
-from core.kube.objects.deprecated import DeprecatedApi, describe_users, requested_apis
+from core.kube.objects.deprecated_apis import DeprecatedApi, describe_users, requested_apis
 
 METRICS = """\
 # HELP apiserver_requested_deprecated_apis [STABLE] Gauge of deprecated APIs that have been requested

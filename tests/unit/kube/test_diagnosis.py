@@ -14,20 +14,20 @@ from core.api.live.diagnosis import Finding
 from core.api.objects import ClusterRef, Kind, Target
 from core.kube.diagnosis.facts import Facts
 from core.kube.diagnosis.images import image_fault
-from core.kube.diagnosis.nodes import node_troubles
+from core.kube.diagnosis.nodes import diagnose_node
 from core.kube.diagnosis.objects import Autoscaler, Claim, Job, Namespace, Node, Pod, StorageClass, Workload
-from core.kube.diagnosis.others import (
-    autoscaler_troubles,
-    condition_troubles,
+from core.kube.diagnosis.other_kinds import (
+    diagnose_autoscaler,
+    diagnose_conditions,
+    diagnose_namespace,
     held_by_finalizers,
-    namespace_troubles,
 )
-from core.kube.diagnosis.phrases import listed, one_line, repeated
-from core.kube.diagnosis.pods import pod_troubles
+from core.kube.diagnosis.phrases import join_names, one_line, repeated
+from core.kube.diagnosis.pods import diagnose_pod
 from core.kube.diagnosis.scheduling import read_obstacles, requested
-from core.kube.diagnosis.services import ingress_troubles, service_troubles
-from core.kube.diagnosis.volumes import claim_troubles
-from core.kube.diagnosis.workloads import examples, job_troubles, pod_findings, workload_troubles
+from core.kube.diagnosis.services import diagnose_ingress, diagnose_service
+from core.kube.diagnosis.volumes import diagnose_claim
+from core.kube.diagnosis.workloads import diagnose_job, diagnose_workload, examples, pod_findings
 from core.kube.rows import EventRow, IngressRow, ServiceRow
 from core.kube.tables.kinds import DEPLOYMENT, INGRESS, JOB, NAMESPACE, SERVICE
 
@@ -211,7 +211,7 @@ PODS: Mapping[str, tuple[Pod, Facts, str]] = {
 @pytest.mark.parametrize("name", PODS)
 def test_a_pod_is_explained_in_one_sentence(name: str) -> None:
     found, facts, sentence = PODS[name]
-    assert texts(pod_troubles(found, facts)) == [sentence]
+    assert texts(diagnose_pod(found, facts)) == [sentence]
 
 
 def test_a_healthy_pod_has_no_findings() -> None:
@@ -222,7 +222,7 @@ def test_a_healthy_pod_has_no_findings() -> None:
         spec={"nodeName": "kube-2", "containers": [{"name": "site"}]},
         status={"phase": "Running", "conditions": conditions, "containerStatuses": [status]},
     )
-    assert pod_troubles(healthy, FACTS) == []
+    assert diagnose_pod(healthy, FACTS) == []
 
 
 @pytest.mark.parametrize(
@@ -289,29 +289,29 @@ def test_workloads() -> None:
         },
     ]
     web = row(Workload, spec={"replicas": 3, "paused": True}, status={"conditions": conditions, "updatedReplicas": 1})
-    assert texts(list(workload_troubles(target(DEPLOYMENT), web, FACTS))) == [
+    assert texts(list(diagnose_workload(target(DEPLOYMENT), web, FACTS))) == [
         "no pod of web can be created: it would exceed the quota small (requested: pods=1, limited: pods=5)",
         "the rollout of web is paused, so its last change does not reach all pods",
         "the rollout of web makes no progress for 2 min",
     ]
     failed = {"type": "Failed", "status": "True", "reason": "DeadlineExceeded"}
     job = row(Job, status={"conditions": [failed]})
-    assert texts(list(job_troubles(target(JOB), job, FACTS))) == [
+    assert texts(list(diagnose_job(target(JOB), job, FACTS))) == [
         "web was ended because it ran longer than its deadline"
     ]
 
 
 def test_services_and_ingresses() -> None:
     service = row(ServiceRow, spec={"selector": {"app": "web"}, "ports": [{"port": 80, "targetPort": "http"}]})
-    assert texts(list(service_troubles(target(SERVICE), service, (), FACTS))) == [
+    assert texts(list(diagnose_service(target(SERVICE), service, (), FACTS))) == [
         "web has no backend: no pod has the labels app=web"
     ]
     behind = pod(RUNNING, container={"ports": [{"name": "web", "containerPort": 80}]})
-    assert texts(list(service_troubles(target(SERVICE), service, (behind,), FACTS))) == [
+    assert texts(list(diagnose_service(target(SERVICE), service, (behind,), FACTS))) == [
         "port 80 of web has no backend: no port of its pods is called http (they have web)"
     ]
     ingress = row(IngressRow, status={"loadBalancer": {"ingress": [{"ip": "10.0.0.9"}]}})
-    found = list(ingress_troubles(target(INGRESS), ingress, {"gone": None, "web": service}, (), FACTS))
+    found = list(diagnose_ingress(target(INGRESS), ingress, {"gone": None, "web": service}, (), FACTS))
     assert texts(found) == [
         "web has no backend: its Service gone does not exist",
         "web has no backend: its Service web has no ready pod",
@@ -321,10 +321,10 @@ def test_services_and_ingresses() -> None:
 def test_claims_and_nodes() -> None:
     pending = row(Claim, "data", spec={"storageClassName": "fast"}, status={"phase": "Pending"})
     classes = [row(StorageClass, "slow", provisioner="example.org/disk")]
-    found = list(claim_troubles(pending, replace(FACTS, classes=classes)))
+    found = list(diagnose_claim(pending, replace(FACTS, classes=classes)))
     assert texts(found) == ["claim data has no volume: its StorageClass fast does not exist (there is slow)"]
     ill = node("kube-1", "False", closed=True, DiskPressure="True")
-    found = list(node_troubles(ill, FACTS))
+    found = list(diagnose_node(ill, FACTS))
     assert texts(found) == [
         "node kube-1 is not ready for 2 min: the runtime is down",
         "node kube-1 has little disk space left, so it evicts pods and removes images",
@@ -346,15 +346,16 @@ def test_a_namespace_that_stays_and_an_autoscaler() -> None:
         metadata={"deletionTimestamp": MINUTES_AGO},
         status={"phase": "Terminating", "conditions": conditions},
     )
-    assert texts(list(namespace_troubles(target(NAMESPACE, "old"), old, FACTS))) == [
-        "namespace old has been terminating for 2 min: 3 widgets.example.org left, held by the finalizer example.org/cleanup"
+    assert texts(list(diagnose_namespace(target(NAMESPACE, "old"), old, FACTS))) == [
+        "namespace old has been terminating for 2 min: 3 widgets.example.org left, "
+        "held by the finalizer example.org/cleanup"
     ]
     message = "the HPA was unable to compute the replica count: failed to get cpu utilization"
     inactive = {"type": "ScalingActive", "status": "False", "reason": "FailedGetResourceMetric", "message": message}
     scaler = row(
         Autoscaler, spec={"scaleTargetRef": {"kind": "Deployment", "name": "web"}}, status={"conditions": [inactive]}
     )
-    assert texts(list(autoscaler_troubles(target(SCALER), scaler, FACTS))) == [
+    assert texts(list(diagnose_autoscaler(target(SCALER), scaler, FACTS))) == [
         f"web does not scale Deployment web: {message}"
     ]
 
@@ -369,11 +370,11 @@ def test_any_object_is_explained_by_its_conditions() -> None:
             {"type": "Accepted", "status": "True"},
         ]
     }
-    assert texts(list(condition_troubles(certificate, status, FACTS))) == [
+    assert texts(list(diagnose_conditions(certificate, status, FACTS))) == [
         "web is not ready: the secret does not exist",
         "web is stalled",
     ]
-    assert list(condition_troubles(certificate, {"conditions": "odd"}, FACTS)) == []
+    assert list(diagnose_conditions(certificate, {"conditions": "odd"}, FACTS)) == []
     metadata = {"deletionTimestamp": MINUTES_AGO, "finalizers": ["a", "b"]}
     assert texts(list(held_by_finalizers(certificate, metadata, FACTS))) == [
         "web was deleted 2 min ago, but a and b must release it first"
@@ -381,7 +382,7 @@ def test_any_object_is_explained_by_its_conditions() -> None:
 
 
 def test_phrases() -> None:
-    assert listed(["a", "b", "c", "d"]) == "a, b, c and 1 other"
-    assert listed([]) == ""
+    assert join_names(["a", "b", "c", "d"]) == "a, b, c and 1 other"
+    assert join_names([]) == ""
     assert repeated(1, None, NOW) == ""
     assert len(one_line("x" * 10**6)) == 300

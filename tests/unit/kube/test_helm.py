@@ -15,13 +15,13 @@ import pytest
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import TableQuery
 from core.kube.client.api import Cluster
-from core.kube.helm.applied import applied_objects, objects_listing
+from core.kube.gitops.managed_objects import applied_objects, release_objects_listing
 from core.kube.helm.listing import ReleaseListing
 from core.kube.helm.manifests import identity, live_part, manifest_text, objects_text, read_manifests, release_text
 from core.kube.helm.revisions import read_history, read_revision
 from core.kube.helm.storage import decode_head, decode_release
-from core.kube.helm.values import computed
-from core.kube.listings.tables import Listing
+from core.kube.helm.values import computed_values
+from core.kube.listings.listing import Listing
 from core.kube.objects.discovery import Kinds
 from core.kube.tables.kinds import CONFIG_MAP, SECRET
 from core.support.errors import Trouble
@@ -35,7 +35,7 @@ RECORDED = Path(__file__).parent / "releases"
 
 @pytest.fixture(autouse=True)
 def _no_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("core.kube.listings.tables.FLUSH_SECONDS", 0.001)
+    monkeypatch.setattr("core.kube.listings.listing.FLUSH_SECONDS", 0.001)
 
 
 def recorded(name: str) -> bytes:
@@ -153,7 +153,7 @@ async def test_the_objects_of_a_release_are_one_table(api: FakeApi, cluster: Clu
         return cluster
 
     query = TableQuery((ALPHA,), "release-objects", ("shop",), fields="metadata.name=web3")
-    async with (await objects_listing(query, cluster, Kinds(cluster), opened)).running() as listing:
+    async with (await release_objects_listing(query, cluster, Kinds(cluster), opened)).running() as listing:
 
         def shown() -> dict[tuple[str, str], str]:
             state = next(column for column in listing.shape.columns if column.title == "STATUS")
@@ -173,7 +173,7 @@ async def test_the_objects_of_a_release_are_one_table(api: FakeApi, cluster: Clu
 def test_computed_values_are_those_of_helm() -> None:
     """As `helm get values --all` prints them for the recorded release."""
     release = decode_release(recorded("helm3-v2"), SECRET)
-    assert computed(release.chart.values, release.config) == {
+    assert computed_values(release.chart.values, release.config) == {
         "database": {"host": "db", "password": "hunter3", "port": 5432},
         "greeting": "Ahoy",
         "image": {"repository": "nginx", "tag": "1.29"},
@@ -181,7 +181,7 @@ def test_computed_values_are_those_of_helm() -> None:
         "tolerations": [],
     }
     defaults = {"probe": {"http": 80, "exec": None}, "list": [1, 2], "off": {"a": 1}}
-    assert computed(defaults, {"probe": {"http": None, "tcp": 1}, "list": [3]}) == {
+    assert computed_values(defaults, {"probe": {"http": None, "tcp": 1}, "list": [3]}) == {
         "probe": {"tcp": 1},
         "list": [3],
         "off": {"a": 1},

@@ -11,7 +11,7 @@ import pytest
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import TableChanged, TableQuery
 from core.kube.client.api import Cluster
-from core.kube.listings.tables import Listing
+from core.kube.listings.listing import Listing
 from core.kube.objects.discovery import Kinds, discover
 from core.kube.tables.kinds import POD, SECRET, known_kind
 from core.support.errors import Refusal, Unreachable
@@ -25,7 +25,7 @@ WIDGETS = "/apis/example.org/v1/namespaces/default/widgets"
 
 @pytest.fixture(autouse=True)
 def _no_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("core.kube.listings.tables.FLUSH_SECONDS", 0.001)
+    monkeypatch.setattr("core.kube.listings.listing.FLUSH_SECONDS", 0.001)
     monkeypatch.setattr("core.kube.client.watch._FIRST_PAUSE", 0.001)
 
 

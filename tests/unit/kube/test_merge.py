@@ -7,7 +7,7 @@ from typing import Any
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.kube.objects.merge import align_server_fields, merge_edits
+from core.kube.objects.edit_conflicts import align_server_fields, merge_edits
 
 _VALUES = st.recursive(
     st.integers(0, 3) | st.text("ab", max_size=2),

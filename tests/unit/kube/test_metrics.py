@@ -7,7 +7,7 @@ from contextlib import aclosing
 import pytest
 
 from core.kube.client.api import Cluster
-from core.kube.objects.metrics import POINTS, watch_usage
+from core.kube.metrics import POINTS, watch_usage
 from core.support.quantities import parse_quantity
 from tests.unit.kube.fake_api import FakeApi, Fault
 

@@ -16,7 +16,7 @@ from core.kube.comparison.comparing import Sides
 from core.kube.describe.describing import description
 from core.kube.helm.manifests import manifest_text, notes_text, objects_text, value_secrets
 from core.kube.helm.storage import Release
-from core.kube.objects.editing import APPLIED, to_yaml
+from core.kube.objects.editing import LAST_APPLIED, to_yaml
 from core.support.redact.known import KnownSecrets
 from core.support.redact.objects import hide_secret_data, hide_secrets, secrets_in
 from core.workloads.manifests.objects import DesiredObject, object_change
@@ -28,7 +28,7 @@ CORE = "Zq7xK2mW9"
 
 NAMES = st.sampled_from(["DB_PASSWORD", "MYSQL_PWD", "ENCRYPTION_KEY", "apiToken", "secretKey", "client-secret"])
 AROUND = st.text("ab1;/:@,&=+!é'\" ", max_size=4)
-ANNOTATIONS = st.sampled_from([APPLIED, "kapp.k14s.io/original", "example.org/before"])
+ANNOTATIONS = st.sampled_from([LAST_APPLIED, "kapp.k14s.io/original", "example.org/before"])
 
 
 def encoded(text: str) -> str:

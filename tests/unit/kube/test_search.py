@@ -7,8 +7,8 @@ import pytest
 
 from core.api.objects import ClusterRef
 from core.kube.client.decoding import ColumnDefinition, ServerRow
+from core.kube.search import search_rows
 from core.kube.tables.kinds import POD
-from core.kube.tables.search import search_rows
 
 COLUMNS = [ColumnDefinition("Name"), ColumnDefinition("IP"), ColumnDefinition("Node"), ColumnDefinition("Images")]
 

@@ -14,8 +14,8 @@ from core.kube.client.decoding import TypedRows
 from core.kube.rows import AnyRow
 from core.kube.tables.kinds import CONFIG_MAP, INGRESS, SERVICE, known_kind, typed_kind
 from core.kube.tables.server import server_shape
-from core.kube.trees.building import Grower
-from core.kube.trees.index import Found, Index
+from core.kube.trees.building import TreeBuilder
+from core.kube.trees.index import Index, IndexedObject
 from core.kube.trees.linked import LinkedRows
 from core.kube.trees.listing import WORKLOADS
 
@@ -57,13 +57,13 @@ def _grown(objects: Iterable[Any], *roots: Kind, unlisted: str = "") -> list[Tre
         linked = LinkedRows(typed.row).event(body) if typed else None
         row = linked.row if linked else TypedRows(AnyRow).event(body)
         live = LiveRow(found["metadata"]["uid"], ALPHA, kind, row)
-        index.put(Found(live, linked.references, linked.labels) if linked else Found(live))
+        index.put(IndexedObject(live, linked.references, linked.labels) if linked else IndexedObject(live))
 
     def shape(kind: Kind) -> Any:
         typed = typed_kind(kind)
         return typed.shape if typed else server_shape(kind, ())
 
-    grower = Grower(index, shape, lambda near, kind: kind.kind != unlisted)
+    grower = TreeBuilder(index, shape, lambda near, kind: kind.kind != unlisted)
     return sorted(grower.lines(roots or WORKLOADS, lambda row: True), key=lambda row: row.place)
 
 
@@ -146,9 +146,9 @@ def test_a_removed_object_is_found_nowhere() -> None:
     index = Index()
     row = msgspec.convert(_object("ConfigMap", "a", "owner"), AnyRow)
     live = LiveRow("key", ALPHA, CONFIG_MAP, row)
-    index.put(Found(live))
+    index.put(IndexedObject(live))
     assert index.named(live, CONFIG_MAP, "a") is not None
     index.remove("key")
     assert not index.of_kind(CONFIG_MAP)
     assert index.named(live, CONFIG_MAP, "a") is None
-    assert not index._by_handle
+    assert not index._by_key

@@ -10,9 +10,9 @@ import pytest
 from core.actions.managers import APPLICATION, KUSTOMIZATION
 from core.api.live.releases import RELEASE
 from core.api.objects import ClusterRef, Kind, Target
+from core.kube.authorization.reviews import AccessReviews
+from core.kube.gitops.controllers import request_reconciliation, set_suspension, sync_application
 from core.kube.objects.discovery import Kinds
-from core.kube.operations.gitops import request_reconciliation, set_suspension, sync_application
-from core.kube.rights.reviews import Reviews
 from core.kube.tables.kinds import APPLICATION_SET, DEPLOYMENT
 from core.operations.connections import ClusterClient
 from core.operations.releases.managers import find_managers
@@ -57,7 +57,7 @@ async def client(api: FakeApi, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator
     for group, kinds in CUSTOM.items():
         monkeypatch.setitem(KINDS, group, kinds)
     async with serving(api) as cluster:
-        yield ClusterClient(cluster, Kinds(cluster), Reviews(cluster))
+        yield ClusterClient(cluster, Kinds(cluster), AccessReviews(cluster))
 
 
 def deploy(api: FakeApi, **metadata: Any) -> None:

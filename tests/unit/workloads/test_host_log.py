@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from types import SimpleNamespace
 from typing import Any, cast
 
-from core.kube.logs.lines import LogBack, LogItem, LogLine, LogLost, LogRestarted
+from core.kube.logs.lines import LogItem, LogLine, LogLost, LogRestarted, LogResumed
 from core.support.errors import Unreachable
 from core.workloads.docker.context import DockerHostContext
 from core.workloads.docker.logs import host_log
@@ -83,7 +83,7 @@ async def test_a_lost_connection_is_reported_once_and_reading_resumes() -> None:
     twins = [stamped(1, "a"), stamped(1, "a")]
     host = _Host({"db": [twins, away, away, [*twins, stamped(2, "b")]]})
     found = await _told(host, "b", "db")
-    assert [type(item) for item in found] == [LogLine, LogLine, LogLost, LogBack, LogLine]
+    assert [type(item) for item in found] == [LogLine, LogLine, LogLost, LogResumed, LogLine]
 
 
 async def test_a_restart_note_shows_how_the_previous_run_ended() -> None:

@@ -9,7 +9,7 @@ from aiohttp import web
 
 from core.kube.client.api import Cluster
 from core.kube.client.errors import Busy
-from core.kube.client.servers import fixed
+from core.kube.client.servers import direct_route
 from core.support.errors import Unreachable
 
 
@@ -56,7 +56,7 @@ async def cluster(servers: tuple[Server, Server]) -> AsyncIterator[Cluster]:
         "clusters": [{"name": "c", "cluster": {"server": servers[0].url}}],
         "users": [{"name": "u", "user": {}}],
     }
-    async with Cluster(kubeconfig, servers={server.name: fixed(server.url) for server in servers}) as opened:
+    async with Cluster(kubeconfig, servers={server.name: direct_route(server.url) for server in servers}) as opened:
         yield opened
 
 

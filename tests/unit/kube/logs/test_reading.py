@@ -12,7 +12,7 @@ import pytest
 from core.api.objects import ClusterRef
 from core.kube.client.api import Cluster
 from core.kube.logs.following import follow
-from core.kube.logs.lines import LogBack, LogDeleted, LogItem, LogLine, LogLost, LogRestarted
+from core.kube.logs.lines import LogDeleted, LogItem, LogLine, LogLost, LogRestarted, LogResumed
 from core.kube.logs.merging import Group, container_names
 from core.kube.logs.outages import Outages, now
 from core.kube.logs.reading import history, last_lines, run_of, sources
@@ -35,7 +35,7 @@ def _row(thing: Object) -> PodRow:
 def _text(item: LogItem) -> str:
     if isinstance(item, LogLine):
         return f"{item.pod}: {item.text}"
-    return {LogRestarted: "restarted", LogLost: "lost", LogBack: "back", LogDeleted: "deleted"}[type(item)]
+    return {LogRestarted: "restarted", LogLost: "lost", LogResumed: "back", LogDeleted: "deleted"}[type(item)]
 
 
 async def _until(stream: AsyncIterator[Sequence[LogItem]], last: str) -> list[str]:

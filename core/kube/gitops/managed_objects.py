@@ -10,10 +10,10 @@ from core.api.tables import TableQuery
 from core.kube.client.api import Cluster, Object
 from core.kube.helm.manifests import read_manifests
 from core.kube.helm.revisions import read_revision
-from core.kube.listings.mixed import MixedListing, Named
-from core.kube.listings.tables import Opened
+from core.kube.listings.listing import ClusterOpener
+from core.kube.listings.mixed import MixedListing, NamesByKind
 from core.kube.objects.discovery import Kinds
-from core.kube.objects.editing import read
+from core.kube.objects.editing import read_object
 from core.support.errors import Refusal
 
 _NAME = "metadata.name="
@@ -21,7 +21,9 @@ _MANAGED = "app.kubernetes.io/managed-by=Helm"
 """Helm sets this label on all objects of releases (helm/helm, pkg/action/validate.go `setMetadataVisitor`)."""
 
 
-async def objects_listing(query: TableQuery, cluster: Cluster, kinds: Kinds, open_cluster: Opened) -> MixedListing:
+async def release_objects_listing(
+    query: TableQuery, cluster: Cluster, kinds: Kinds, open_cluster: ClusterOpener
+) -> MixedListing:
     """The table of the objects in the latest revision of a release.
 
     Raises:
@@ -34,7 +36,9 @@ async def objects_listing(query: TableQuery, cluster: Cluster, kinds: Kinds, ope
     return await _listing(query, read_manifests(release.manifest, namespace), _MANAGED, kinds, open_cluster)
 
 
-async def applied_listing(query: TableQuery, cluster: Cluster, kinds: Kinds, open_cluster: Opened) -> MixedListing:
+async def applied_listing(
+    query: TableQuery, cluster: Cluster, kinds: Kinds, open_cluster: ClusterOpener
+) -> MixedListing:
     """The table of the objects that a Kustomization or an Application has applied, by its own status.
 
     Raises:
@@ -44,13 +48,13 @@ async def applied_listing(query: TableQuery, cluster: Cluster, kinds: Kinds, ope
     if len(query.namespaces) != 1 or not name:
         raise Refusal("applied objects: open them from `:releases`, `:kustomizations` or `:applications`")
     kind, namespace = await kinds.find(kind_id), query.namespaces[0]
-    manifest = await read(cluster, Target(query.clusters[0], kind, name, namespace))
+    manifest = await read_object(cluster, Target(query.clusters[0], kind, name, namespace))
     labels = f"{kind.group}/name={name},{kind.group}/namespace={namespace}" if kind.kind == "Kustomization" else ""
     return await _listing(query, applied_objects(manifest), labels, kinds, open_cluster)
 
 
 async def _listing(
-    query: TableQuery, manifests: Iterable[Object], labels: str, kinds: Kinds, open_cluster: Opened
+    query: TableQuery, manifests: Iterable[Object], labels: str, kinds: Kinds, open_cluster: ClusterOpener
 ) -> MixedListing:
     named = named_objects(manifests, await kinds.all())
     return MixedListing(
@@ -87,7 +91,7 @@ def _reference(group: str, version: str, kind: str, namespace: str, name: str) -
     return {"apiVersion": f"{group}/{version}" if group else version, "kind": kind, "metadata": metadata}
 
 
-def named_objects(manifests: Iterable[Object], kinds: Iterable[Kind]) -> Named:
+def named_objects(manifests: Iterable[Object], kinds: Iterable[Kind]) -> NamesByKind:
     """The objects by kind; a kind that the cluster no longer has gets no verbs."""
     served: Mapping[tuple[str, str], Kind] = {(kind.group, kind.kind): kind for kind in kinds}
     names_by_kind: dict[Kind, set[tuple[str, str]]] = {}

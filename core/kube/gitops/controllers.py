@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 from core.api.objects import Target
 from core.kube.client.api import Cluster, Object
-from core.kube.objects.editing import path_of, read
+from core.kube.objects.editing import path_of, read_object
 from core.support.errors import Refusal
 
 _REQUESTED = "reconcile.fluxcd.io/requestedAt"
@@ -26,7 +26,7 @@ async def set_suspension(cluster: Cluster, target: Target, suspend: bool | None 
     Raises:
         Refusal: an Application is not synced automatically, or Argo CD is too old.
     """
-    manifest = await read(cluster, target)
+    manifest = await read_object(cluster, target)
     if target.kind.kind == "Application":
         return await _set_automation(cluster, target, manifest, suspend)
     suspended = not (manifest.get("spec") or {}).get("suspend", False) if suspend is None else suspend
@@ -40,7 +40,7 @@ async def request_reconciliation(cluster: Cluster, target: Target) -> None:
     Raises:
         Refusal: it is suspended, so its controller would ignore the request.
     """
-    if (await read(cluster, target)).get("spec", {}).get("suspend"):
+    if (await read_object(cluster, target)).get("spec", {}).get("suspend"):
         raise Refusal(f"{target} is suspended: resume it first")
     is_set = target.kind.kind == "ApplicationSet"
     note = {_REFRESH_SET: "true"} if is_set else {_REQUESTED: datetime.now(UTC).isoformat()}
@@ -57,7 +57,7 @@ async def sync_application(cluster: Cluster, target: Target, *, prune: bool) -> 
     Raises:
         Refusal: another sync has not ended yet.
     """
-    manifest = await read(cluster, target)
+    manifest = await read_object(cluster, target)
     if manifest.get("operation"):
         raise Refusal(f"another sync of {target} is in progress")
     policy = manifest["spec"].get("syncPolicy") or {}

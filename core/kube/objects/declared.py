@@ -13,7 +13,7 @@ from core.kube.client.api import Cluster, Object
 from core.kube.client.decoding import MetadataRows, TypedRows
 from core.kube.rows import AnyRow
 
-GIVEN = frozenset(
+AUTO_CREATED = frozenset(
     {
         # k8s.io/kubernetes, pkg/controller/certificates/rootcacertpublisher/publisher.go
         ("configmaps", "kube-root-ca.crt"),
@@ -33,7 +33,7 @@ async def declared_names(cluster: Cluster, kind: Kind, namespace: str) -> frozen
         for row in rows
         if not any(owner.controller for owner in row.metadata.owner_references)
     }
-    return frozenset(name for name in names if (kind.id, name) not in GIVEN)
+    return frozenset(name for name in names if (kind.id, name) not in AUTO_CREATED)
 
 
 async def read_objects(cluster: Cluster, kind: Kind, namespace: str, names: Set[str]) -> dict[str, Object]:

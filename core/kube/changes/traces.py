@@ -228,7 +228,7 @@ class _Table(msgspec.Struct, frozen=True, rename="camel"):
     rows: tuple[_Row, ...] | None = None
 
 
-class MetadataRows(TableRows):
+class MetadataTraceRows(TableRows):
     """Only the metadata of objects, so that no value of a Secret or ConfigMap is ever decoded."""
 
     def __init__(self, since: float) -> None:

@@ -19,7 +19,7 @@ EXISTS, MISSING, UNCHECKED = "exists", "missing", "unchecked"
 
 
 @dataclass(frozen=True, slots=True)
-class Said:
+class LineStatus:
     """The status of a line as a word and as a health, a note, and its start time."""
 
     status: str
@@ -28,13 +28,13 @@ class Said:
     began: float | None = None
 
 
-def said_of(live: LiveRow, shape: TableShape) -> Said:
+def line_status(live: LiveRow, shape: TableShape) -> LineStatus:
     """The status of an object's line; `shape` is the table of its kind."""
     metadata, kind = live.row.metadata, live.kind.built_in
     status_text = _STATUS[kind](live.row) if kind in _STATUS else _status(live, shape)
     note = _NOTES[kind](live.row) if kind in _NOTES else ""
     terminating = metadata.deletion_timestamp is not None
-    return Said(
+    return LineStatus(
         "Terminating" if terminating else status_text,
         "busy" if terminating else shape.health(live),
         note,
@@ -42,7 +42,7 @@ def said_of(live: LiveRow, shape: TableShape) -> Said:
     )
 
 
-def containers_of(pod: PodRow) -> Iterator[tuple[str, str, Said]]:
+def containers_of(pod: PodRow) -> Iterator[tuple[str, str, LineStatus]]:
     """The kind, the name and the state of each container, in the order in which they start."""
     spec, status = pod.spec, pod.status
     statuses = (*status.init_container_statuses, *status.container_statuses, *status.ephemeral_container_statuses)
@@ -56,25 +56,25 @@ def containers_of(pod: PodRow) -> Iterator[tuple[str, str, Said]]:
         yield "debug container", container.name, _container_status(container, states, False)
 
 
-def _container_status(container: Container, states: Mapping[str, ContainerStatus], long_running: bool) -> Said:
+def _container_status(container: Container, states: Mapping[str, ContainerStatus], long_running: bool) -> LineStatus:
     """The state of a container; a `long_running` one should be ready, and not end."""
     status = states.get(container.name)
     if status is None:
-        return Said("waiting", "busy", container.image)
+        return LineStatus("waiting", "busy", container.image)
     image = container.image
     count = status.restart_count
     note = f"{image}, {count} restart{'s' if count > 1 else ''}" if count else image
     if (running := status.state.running) is not None:
         ready = status.ready or not long_running
-        return Said(
+        return LineStatus(
             "running" if ready else "not ready", "good" if ready else "warn", note, _seconds(running.started_at)
         )
     if (ended := status.state.terminated) is not None:
         outcome = ended.reason or f"exit code {ended.exit_code}"
-        return Said(outcome, "bad" if ended.exit_code else "done", note, _seconds(ended.started_at))
+        return LineStatus(outcome, "bad" if ended.exit_code else "done", note, _seconds(ended.started_at))
     reason = status.state.waiting.reason if status.state.waiting is not None else ""
     starts = reason in ("", "ContainerCreating", "PodInitializing")
-    return Said(reason or "waiting", "busy" if starts else "bad", note)
+    return LineStatus(reason or "waiting", "busy" if starts else "bad", note)
 
 
 def _status(live: LiveRow, shape: TableShape) -> str:

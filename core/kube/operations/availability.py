@@ -21,7 +21,7 @@ _KINDS = {"ReplicaSet": "replicasets", "StatefulSet": "statefulsets"}
 
 
 @dataclass(frozen=True, slots=True)
-class Lacking:
+class IncompleteWorkloads:
     """Workloads that lack replicas; the pods of those in `unplaced` cannot be scheduled."""
 
     waiting: frozenset[str] = frozenset()
@@ -42,7 +42,7 @@ async def complete_workloads(api: Cluster, pods: Sequence[PodRow]) -> tuple[str,
     return tuple(path for path in workloads if path not in lacking)
 
 
-async def wait_until_complete(api: Cluster, workloads: Collection[str], seconds: float) -> Lacking:
+async def wait_until_complete(api: Cluster, workloads: Collection[str], seconds: float) -> IncompleteWorkloads:
     """Wait until all replicas of the workloads are available, at most `seconds`; returns those still lacking.
 
     It ends earlier if all missing pods are unschedulable.
@@ -52,9 +52,9 @@ async def wait_until_complete(api: Cluster, workloads: Collection[str], seconds:
         waited = time.monotonic() - started
         unplaced = lacking & await _unplaced(api) if waited > UNPLACED_SECONDS else frozenset()
         if lacking == unplaced or waited > seconds:
-            return Lacking(lacking - unplaced, unplaced)
+            return IncompleteWorkloads(lacking - unplaced, unplaced)
         await pauses.wait()
-    return Lacking()
+    return IncompleteWorkloads()
 
 
 async def wait_for_spare(api: Cluster, workload: str, seconds: float) -> bool:

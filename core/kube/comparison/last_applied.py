@@ -8,7 +8,7 @@ from typing import Any
 
 from core.api.objects import Target
 from core.kube.client.api import Object
-from core.kube.objects.editing import APPLIED
+from core.kube.objects.editing import LAST_APPLIED
 from core.support.errors import Refusal
 
 _FREE_FORM_MAPS = frozenset(
@@ -30,7 +30,7 @@ def last_applied(live: Object, target: Target) -> tuple[Object, Object, str]:
         Refusal: the object does not record it.
     """
     metadata = live["metadata"]
-    if text := (metadata.get("annotations") or {}).get(APPLIED):
+    if text := (metadata.get("annotations") or {}).get(LAST_APPLIED):
         manifest: Object = json.loads(text)
         return manifest, _applied_part(live, manifest), "kubectl apply"
     entries = [entry for entry in metadata.get("managedFields") or () if not entry.get("subresource")]

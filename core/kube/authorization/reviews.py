@@ -13,7 +13,7 @@ from core.kube.client.api import Cluster
 from core.support.errors import Trouble
 
 _PATH = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
-KEPT_SECONDS = 300.0
+CACHE_SECONDS = 300.0
 
 
 class _Status(msgspec.Struct, frozen=True):
@@ -25,7 +25,7 @@ class _Review(msgspec.Struct, frozen=True):
     status: _Status = _Status()
 
 
-class Reviews:
+class AccessReviews:
     """The access reviews of a cluster."""
 
     def __init__(self, cluster: Cluster, clock: Callable[[], float] = time.monotonic) -> None:
@@ -36,7 +36,7 @@ class Reviews:
     async def answers(self, rights: Sequence[Right]) -> dict[Right, str | None]:
         """None for each granted right, otherwise the reason; rights whose review fails are left out."""
         now = self._clock()
-        stale = {right for right in rights if right not in self._cache or now - self._cache[right][0] > KEPT_SECONDS}
+        stale = {right for right in rights if right not in self._cache or now - self._cache[right][0] > CACHE_SECONDS}
         await asyncio.gather(*(self._review(right, now) for right in stale))
         return {right: self._cache[right][1] for right in rights if right in self._cache}
 

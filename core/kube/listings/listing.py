@@ -11,23 +11,23 @@ from typing import Any
 
 from core.api.objects import ClusterRef, Kind
 from core.api.tables import LiveRow, SourceState, TableChanged, TableQuery, TableShape
+from core.kube.authorization.namespace_scope import restricted_namespace
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.decoding import RowFormat, TableRows, TypedRows
 from core.kube.client.watch import Added, Deleted, Delta, Lost, Modified, poll_rows, watch_rows
-from core.kube.rights.readable import only_namespace
 from core.kube.rows import identity
 from core.kube.tables.kinds import typed_kind
 from core.kube.tables.server import merged_columns, server_shape
 from core.support.errors import Refusal, Trouble
 
-Opened = Callable[[ClusterRef], Awaitable[Cluster]]
+ClusterOpener = Callable[[ClusterRef], Awaitable[Cluster]]
 """Returns the API of a cluster; a different object than before if its connection settings have changed."""
 
-Witness = Callable[[ClusterRef, Kind, Any, Any], None]
+RowObserver = Callable[[ClusterRef, Kind, Any, Any], None]
 """Receives the old and the new version of each changed object, None if it was deleted; must be quick."""
 
-KindOf = Callable[[ClusterRef], Awaitable[Kind]]
+KindResolver = Callable[[ClusterRef], Awaitable[Kind]]
 """Returns the kind as a cluster serves it, perhaps in another version than others; `Refusal` if it does not."""
 
 FLUSH_SECONDS = 0.1
@@ -59,10 +59,10 @@ class Listing:
         self,
         query: TableQuery,
         kind: Kind,
-        open_cluster: Opened,
-        witness: Witness | None = None,
+        open_cluster: ClusterOpener,
+        witness: RowObserver | None = None,
         *,
-        kind_of: KindOf | None = None,
+        kind_of: KindResolver | None = None,
     ) -> None:
         self.query = query
         self.kind = kind
@@ -191,7 +191,7 @@ class Listing:
         if source.state.namespace or source.state.synced:
             return False
         try:
-            namespace = await only_namespace(cluster, source.kind)
+            namespace = await restricted_namespace(cluster, source.kind)
         except Trouble:
             return False
         if namespace:

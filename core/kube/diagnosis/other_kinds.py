@@ -11,7 +11,7 @@ from core.api.live.diagnosis import ActionLink, Evidence, Finding
 from core.api.objects import Target
 from core.kube.diagnosis.facts import Facts, condition_evidence, condition_of, event_evidence
 from core.kube.diagnosis.objects import Autoscaler, Namespace
-from core.kube.diagnosis.phrases import duration, for_time, listed, one_line, since
+from core.kube.diagnosis.phrases import duration, for_time, join_names, one_line, seconds_since
 from core.kube.rows.status_text import event_time
 from core.kube.tables.kinds import known_kind
 
@@ -30,7 +30,7 @@ _ESSENTIAL = ("Ready", "Available", "Healthy", "Synced", "Succeeded", "Accepted"
 """Types that sum up others, by importance."""
 
 
-def autoscaler_troubles(target: Target, scaler: Autoscaler, facts: Facts) -> Iterator[Finding]:
+def diagnose_autoscaler(target: Target, scaler: Autoscaler, facts: Facts) -> Iterator[Finding]:
     """Why an autoscaler does not scale (kubernetes/pkg/controller/podautoscaler/horizontal.go, `setCondition`)."""
     scale_target = scaler.spec.scale_target_ref
     kind = known_kind(scale_target.built_in)
@@ -52,7 +52,7 @@ def autoscaler_troubles(target: Target, scaler: Autoscaler, facts: Facts) -> Ite
         yield Finding("limit", text, "warn", (condition_evidence(limited),), link, edit)
 
 
-def namespace_troubles(target: Target, namespace: Namespace, facts: Facts) -> Iterator[Finding]:
+def diagnose_namespace(target: Target, namespace: Namespace, facts: Facts) -> Iterator[Finding]:
     """Why a deleted namespace stays (kubernetes/pkg/controller/namespace/deletion/status_condition_utils.go)."""
     if namespace.status.phase != "Terminating":
         return
@@ -78,14 +78,14 @@ def namespace_troubles(target: Target, namespace: Namespace, facts: Facts) -> It
         holders = (
             _FINALIZER.findall(finalizers.message) if finalizers is not None and finalizers.status == "True" else []
         )
-        why = f", held by the finalizer {listed(holders)}" if holders else ""
-        text = f"{prefix}: {listed(remaining) or one_line(content.message)} left{why}"
+        why = f", held by the finalizer {join_names(holders)}" if holders else ""
+        text = f"{prefix}: {join_names(remaining) or one_line(content.message)} left{why}"
         yield Finding("finalizer" if holders else "ending", text, "bad" if holders else "busy", evidence)
     else:
         yield Finding("ending", prefix, "busy", evidence)
 
 
-def condition_troubles(target: Target, status: Any, facts: Facts) -> Iterator[Finding]:
+def diagnose_conditions(target: Target, status: Any, facts: Facts) -> Iterator[Finding]:
     """What the conditions of any object say, by the usual conventions (cli-utils, pkg/kstatus/README.md)."""
     entries = status.get("conditions") if isinstance(status, Mapping) else None
     conditions = (
@@ -115,16 +115,16 @@ def held_by_finalizers(target: Target, metadata: Mapping[str, Any], facts: Facts
     deleted, finalizers = metadata.get("deletionTimestamp"), metadata.get("finalizers") or ()
     if not deleted or not finalizers:
         return
-    lasted = since(datetime.fromisoformat(str(deleted)), facts.now)
+    lasted = seconds_since(datetime.fromisoformat(str(deleted)), facts.now)
     if lasted > _OVERDUE_SECONDS:
-        text = f"{target.name} was deleted {duration(lasted)} ago, but {listed(finalizers)} must release it first"
+        text = f"{target.name} was deleted {duration(lasted)} ago, but {join_names(finalizers)} must release it first"
         yield Finding("finalizer", text, "bad", link=ActionLink("yaml", target), remedies=(ActionLink("edit", target),))
 
 
-def warned(target: Target, facts: Facts) -> Iterator[Finding]:
+def recent_warning(target: Target, facts: Facts) -> Iterator[Finding]:
     """The newest warning about the object, if it is recent."""
     event = next((event for event in facts.events.get(target.uid, ()) if event.type == "Warning"), None)
-    if event is not None and since(event_time(event), facts.now) < _RECENT_SECONDS:
+    if event is not None and seconds_since(event_time(event), facts.now) < _RECENT_SECONDS:
         text = f"{target.name}: {one_line(event.message)}"
         yield Finding("warning", text, "warn", event_evidence(event, facts.cluster), ActionLink("describe", target))
 

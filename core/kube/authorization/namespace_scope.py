@@ -9,7 +9,7 @@ from core.kube.client.paths import collection
 from core.kube.tables.kinds import POD
 
 
-async def only_namespace(cluster: Cluster, kind: Kind = POD) -> str:
+async def restricted_namespace(cluster: Cluster, kind: Kind = POD) -> str:
     """The namespace of the kubeconfig if the user may not list this kind in the whole cluster, otherwise "".
 
     Raises:

@@ -18,7 +18,7 @@ _HASH = "pod-template-hash"
 
 
 @dataclass(frozen=True, slots=True)
-class About:
+class Subject:
     """An object of a cluster, with the workload that it belongs to ("" if none)."""
 
     target: Target
@@ -28,20 +28,22 @@ class About:
         """A change of this object; `part` distinguishes changes within the same second."""
         target = self.target
         key = f"{target.cluster} {target.kind.title} {target.namespace}/{target.name} {change_type} {int(time)} {part}"
-        return Change(key, time, change_type, target.cluster, subject(target), text, target, self.owner, **details)
+        return Change(
+            key, time, change_type, target.cluster, subject_title(target), text, target, self.owner, **details
+        )
 
 
-def subject(target: Target) -> str:
+def subject_title(target: Target) -> str:
     """The object in words: "Deployment web"."""
     return f"{target.kind.title} {target.name}"
 
 
-def about(ref: ClusterRef, kind: Kind, metadata: Metadata) -> About:
+def subject_of(ref: ClusterRef, kind: Kind, metadata: Metadata) -> Subject:
     """The object with this metadata."""
-    return About(Target(ref, kind, metadata.name, metadata.namespace, metadata.uid), workload(metadata))
+    return Subject(Target(ref, kind, metadata.name, metadata.namespace, metadata.uid), owning_workload(metadata))
 
 
-def workload(metadata: Metadata) -> str:
+def owning_workload(metadata: Metadata) -> str:
     """The top-level workload: the Deployment of a pod, whose ReplicaSet is named after it and the template's hash.
 
     kubernetes/pkg/controller/deployment/sync.go, `generateReplicaSetName`.
