@@ -6,16 +6,13 @@
 from __future__ import annotations
 
 import asyncio
-import re
 import sys
 from pathlib import Path
 
+from tests.manual.pictures import screenshot
 from tests.tui.driving import until
 from tui.app import GondolierApp
 from tui.start import connect
-
-_FONT_FACE = re.compile(r"@font-face \{.*?\}\s*", re.DOTALL)
-"""Fonts that the picture would fetch from elsewhere; the reader's own monospace font does as well."""
 
 
 async def draw(environment: str, cluster: str, size: tuple[int, int]) -> str:
@@ -26,7 +23,7 @@ async def draw(environment: str, cluster: str, size: tuple[int, int]) -> str:
         app.main.environments.select((environment, cluster))
         await pilot.pause()
         await until(pilot, lambda: not app.main.refreshing)
-        return _FONT_FACE.sub("", app.export_screenshot(title="Gondolier"))
+        return screenshot(app)
 
 
 def _looked_at(app: GondolierApp, environment: str, cluster: str) -> list[bool]:

@@ -1,32 +1,17 @@
-"""Exports a picture of the console with the test landscape.
-
-`python -m tests.tui.picture OUT.svg [COLUMNSxLINES]` writes the README's picture.
-"""
+"""The scene of the main screen's snapshots."""
 
 from __future__ import annotations
 
-import asyncio
-import re
-import sys
-from collections.abc import Awaitable, Callable
 from dataclasses import replace
-from pathlib import Path
 
 from textual.pilot import Pilot
 
 from core.api.status import ConditionStatus, EnvironmentStatus, NodeStatus
 from core.support.errors import Unreachable
-from tests.tui.driving import settled, until
+from tests.tui.driving import until
 from tests.tui.fakes.backend import FakeBackend
-from tests.tui.fakes.data import NOON, alpha, jobs, lab, landscape, web
+from tests.tui.fakes.data import alpha, jobs, lab, web
 from tui.app import GondolierApp
-from tui.state.context import Context
-from tui.widgets.glyphs import ASCII, UNICODE
-
-_FONT_FACE = re.compile(r"@font-face \{.*?\}\s*", re.DOTALL)
-"""Fonts that the picture would download; the reader's monospace font is sufficient."""
-
-Scene = Callable[[Pilot[None], FakeBackend], Awaitable[None]]
 
 
 async def main_scene(pilot: Pilot[None], fake: FakeBackend) -> None:
@@ -57,27 +42,3 @@ def app_of(pilot: Pilot[None]) -> GondolierApp:
     """The pilot's console."""
     assert isinstance(pilot.app, GondolierApp)
     return pilot.app
-
-
-async def draw(scene: Scene, size: tuple[int, int], theme: str = "lagoon", ascii: bool = False) -> str:
-    """Play a scene and return an SVG of the console."""
-    fake = landscape()
-    context = Context(ASCII if ascii else UNICODE, clock=lambda: NOON + 11)
-    app = GondolierApp(fake.connect, environ={"GONDOLIER_THEME": theme}, context=context)
-    async with app.run_test(size=size) as pilot:
-        await settled(pilot, app, fake)
-        await scene(pilot, fake)
-        await pilot.pause()
-        return _FONT_FACE.sub("", app.export_screenshot(title="Gondolier"))
-
-
-def main() -> None:
-    """Write the picture for the README."""
-    target = Path(sys.argv[1])
-    columns, lines = (sys.argv[2] if len(sys.argv) > 2 else "140x34").split("x")
-    target.write_text(asyncio.run(draw(main_scene, (int(columns), int(lines)))), encoding="utf-8")
-    print(target)
-
-
-if __name__ == "__main__":
-    main()
