@@ -40,7 +40,7 @@ def row_names(text: str) -> list[str]:
 def table_rows(text: str, first_column: str) -> list[list[str]]:
     """The cells of all tables whose first column has this title."""
     tables = re.findall(rf"^\| {re.escape(first_column)} \|.*\n\| ---.*\n((?:\|.*\n)+)", text, re.MULTILINE)
-    return [row.strip("| ").split(" | ") for table in tables for row in table.splitlines()]
+    return [[cell.strip() for cell in re.split(r"(?<!\\)\|", row)[1:-1]] for row in "".join(tables).splitlines()]
 
 
 def links(page: str) -> list[tuple[Path, str]]:

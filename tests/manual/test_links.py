@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.manual.pages import PAGES, ROOT, links, prose
+from tests.manual.pages import PAGES, ROOT, links, prose, table_rows
 
 _PROJECT_PATH = re.compile(r"(?<![\w./-])(?:core|tui|tests|docs|examples|themes|\.ci)/[\w./-]*")
 _PLACEHOLDER = re.compile(r"KIND|NAME")
@@ -40,6 +40,15 @@ def test_the_readme_links_to_every_page() -> None:
 def test_the_architecture_names_every_package_of_core() -> None:
     packages = [path.parent.name for path in ROOT.glob("core/*/__init__.py")]
     assert [name for name in packages if f"`core/{name}`" not in PAGES["docs/architecture.md"]] == []
+
+
+@pytest.mark.parametrize("package", ["core/cluster", "core/environment", "core/kube", "core/model"])
+def test_the_architecture_lists_the_subpackages_of_the_largest(package: str) -> None:
+    listed, parent = set(), ""
+    for first_cell, names, _ in table_rows(PAGES["docs/architecture.md"], "In"):
+        parent = first_cell.strip("`") or parent
+        listed |= set(re.findall(r"`(\w+)`", names)) if parent == package else set()
+    assert listed == {path.parent.name for path in ROOT.glob(f"{package}/*/__init__.py")}
 
 
 def _anchors(file: Path) -> set[str]:
