@@ -45,17 +45,17 @@ async def apply_state(
     changes = diff(desired, facts, artifacts)
     if not changes:
         return []
-    left = changes
+    remaining = changes
     if packages := pending_packages(desired, facts):
         await install(connection, packages, report, artifacts.bundle)
         # Packages install files and start units, so a unit that was to be started may now need a restart.
         facts = await gather(connection, desired)
-        left = diff(desired, facts, artifacts)
+        remaining = diff(desired, facts, artifacts)
     await set_modules(connection, desired, facts, report)
     await set_sysctls(connection, desired, facts, report)
-    await stop_units(connection, left, report)
-    await _apply_files(connection, desired, left, programs, report)
-    await run_units(connection, desired, facts, left, report)
+    await stop_units(connection, remaining, report)
+    await _apply_files(connection, desired, remaining, programs, report)
+    await run_units(connection, desired, facts, remaining, report)
     return changes
 
 
@@ -63,11 +63,15 @@ async def _fetch_programs(
     connection: Connection, desired: DesiredState, facts: Facts, artifacts: Artifacts, report: Report
 ) -> list[Program]:
     """The programs that the machine needs, downloaded to the cache if necessary."""
-    unknown = {(b.artifact, b.version) for b in desired.binaries if artifacts.cached_programs(b, facts.arch) is None}
+    unknown = {
+        (missing_binary.artifact, missing_binary.version)
+        for missing_binary in desired.binaries
+        if artifacts.cached_programs(missing_binary, facts.arch) is None
+    }
     if unknown:
         report(f"{connection.name}: downloading {', '.join(sorted(f'{name} {version}' for name, version in unknown))}")
-    found = await asyncio.gather(*(artifacts.programs(binary, facts.arch) for binary in desired.binaries))
-    return [program for programs in found for program in pending_programs(programs, facts)]
+    programs_by_binary = await asyncio.gather(*(artifacts.programs(binary, facts.arch) for binary in desired.binaries))
+    return [program for programs in programs_by_binary for program in pending_programs(programs, facts)]
 
 
 async def _apply_files(
@@ -77,22 +81,22 @@ async def _apply_files(
     programs: Sequence[Program],
     report: Report,
 ) -> None:
-    chunks = list(_file_pieces(desired, {change.subject for change in changes}))
-    placed = connection.run_file_operations(chunks, timeout=120) if chunks else _nothing()
-    await asyncio.gather(placed, _install_programs(connection, programs, report))
+    chunks = list(_encode_file_changes(desired, {change.subject for change in changes}))
+    file_changes = connection.run_file_operations(chunks, timeout=120) if chunks else _nothing()
+    await asyncio.gather(file_changes, _install_programs(connection, programs, report))
     for change in changes:
         if change.subject.startswith(("directory ", "file ")):
-            report(f"{connection.name}: {_PAST.get(change.action, change.action)} {change.subject}")
+            report(f"{connection.name}: {_PAST_TENSE.get(change.action, change.action)} {change.subject}")
 
 
 async def _nothing() -> None:
     """Does nothing."""
 
 
-_PAST = {"create": "created", "update": "updated", "delete": "removed"}
+_PAST_TENSE = {"create": "created", "update": "updated", "delete": "removed"}
 
 
-def _file_pieces(desired: DesiredState, subjects: set[str]) -> Iterator[bytes]:
+def _encode_file_changes(desired: DesiredState, subjects: set[str]) -> Iterator[bytes]:
     for directory in desired.directories:
         if f"directory {directory.path}" in subjects:
             yield from encode_directory(directory)
@@ -109,13 +113,13 @@ async def _install_programs(connection: Connection, programs: Sequence[Program],
     chunks = [
         chunk
         for program in programs
-        for chunk in encode_copy(program.path, f"{CACHE_ON_MACHINE}/{program.place}", program.sha256, PROGRAM_MODE)
+        for chunk in encode_copy(program.path, f"{CACHE_ON_MACHINE}/{program.cache_path}", program.sha256, PROGRAM_MODE)
     ]
     missing = missing_copies(await connection.run_file_operations(chunks, timeout=600))
     uploads = [program for program in programs if program.path in missing]
     await asyncio.gather(
-        *(connection.upload(item.local, item.path, PROGRAM_MODE, sha256=item.sha256) for item in uploads)
+        *(connection.upload(upload.local, upload.path, PROGRAM_MODE, sha256=upload.sha256) for upload in uploads)
     )
     for program in programs:
-        way = "uploaded" if program.path in missing else "copied"
-        report(f"{connection.name}: {way} {program.path} ({program.size / 1e6:.0f} MB)")
+        method = "uploaded" if program.path in missing else "copied"
+        report(f"{connection.name}: {method} {program.path} ({program.size / 1e6:.0f} MB)")

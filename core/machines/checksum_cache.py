@@ -1,4 +1,4 @@
-"""Remembers the checksums of a machine's large files, which a deployment looks at several times."""
+"""Caches the checksums of a machine's large files, which a deployment probes several times."""
 
 from __future__ import annotations
 
@@ -6,31 +6,35 @@ from dataclasses import replace
 
 from core.machines.observed import Facts, PathFact
 
-_LARGE = 1024 * 1024
-_SETTLED = 0.02
-"""Seconds that a file must have been left alone: writes within one tick of the kernel's clock get the same ctime."""
+_MIN_SIZE = 1024 * 1024
+_MIN_AGE = 0.02
+"""Seconds that a file must be unchanged: writes within one tick of the kernel's clock get the same ctime."""
 
 
 class ChecksumCache:
-    """A checksum holds as long as its file's ctime, which every write sets and no program can choose (inode(7))."""
+    """A checksum is valid while its file's ctime is: every write sets it, and no program can (inode(7))."""
 
     def __init__(self) -> None:
-        self._seen: dict[str, PathFact] = {}
+        self._cached: dict[str, PathFact] = {}
 
     def __contains__(self, path: object) -> bool:
-        return path in self._seen
+        return path in self._cached
 
     def complete(self, facts: Facts) -> Facts | None:
-        """The facts with the checksums that were not asked for; None if one of those files has changed since."""
-        bare = {path: fact for path, fact in facts.paths.items() if fact.kind == "file" and not fact.sha256}
-        asked = {path: replace(fact, sha256=self._seen[path].sha256) for path, fact in bare.items() if path in self}
-        if changed := [path for path, fact in asked.items() if fact != self._seen[path]]:
+        """The facts with cached checksums filled in; None if one of those files has changed since."""
+        without_checksum = {path: fact for path, fact in facts.paths.items() if fact.kind == "file" and not fact.sha256}
+        filled_in = {
+            path: replace(fact, sha256=self._cached[path].sha256)
+            for path, fact in without_checksum.items()
+            if path in self
+        }
+        if changed := [path for path, fact in filled_in.items() if fact != self._cached[path]]:
             for path in changed:
-                del self._seen[path]
+                del self._cached[path]
             return None
-        self._seen |= {path: fact for path, fact in facts.paths.items() if _is_worth_keeping(fact, facts.clock)}
-        return replace(facts, paths={**facts.paths, **asked})
+        self._cached |= {path: fact for path, fact in facts.paths.items() if _is_cacheable(fact, facts.clock)}
+        return replace(facts, paths={**facts.paths, **filled_in})
 
 
-def _is_worth_keeping(fact: PathFact, clock: float) -> bool:
-    return bool(fact.sha256) and fact.size > _LARGE and clock - fact.changed > _SETTLED
+def _is_cacheable(fact: PathFact, clock: float) -> bool:
+    return bool(fact.sha256) and fact.size > _MIN_SIZE and clock - fact.changed > _MIN_AGE

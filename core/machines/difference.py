@@ -22,7 +22,7 @@ def diff(desired: DesiredState, facts: Facts, artifacts: Artifacts) -> list[Chan
     A program whose artifact is not cached counts as different, because its checksum is not known yet.
     """
     desired = desired.without_preserved(facts.paths)
-    found = [
+    changes = [
         *_package_changes(desired, facts),
         *_module_changes(desired, facts),
         *_sysctl_changes(desired, facts),
@@ -31,9 +31,9 @@ def diff(desired: DesiredState, facts: Facts, artifacts: Artifacts) -> list[Chan
         *(change for file in desired.files for change in file_change(file, facts)),
         *(Change("delete", f"file {path}") for path in desired.absent if path in facts.paths),
     ]
-    changed = frozenset(change.subject.partition(" ")[2] for change in found if change.subject.startswith(_WRITTEN))
+    changed = frozenset(change.subject.partition(" ")[2] for change in changes if change.subject.startswith(_WRITTEN))
     units = (unit_change(unit, facts, changed) for unit in desired.units)
-    return [*found, *(change for change in units if change)]
+    return [*changes, *(change for change in units if change)]
 
 
 _WRITTEN = ("directory ", "program ", "file ")
@@ -44,14 +44,16 @@ def pending_sysctls(desired: DesiredState, facts: Facts) -> dict[str, str]:
     return {
         key: value
         for key, value in desired.sysctls.items()
-        if not (_holds(value, facts.sysctls.get(key), facts.boot_sysctls.get(key)) or _is_enough(key, value, facts))
+        if not (
+            _is_satisfied(value, facts.sysctls.get(key), facts.boot_sysctls.get(key)) or _is_enough(key, value, facts)
+        )
     }
 
 
 def pending_modules(desired: DesiredState, facts: Facts) -> list[str]:
     """Kernel modules that are not loaded, now or after the next boot."""
-    there = facts.modules & facts.boot_modules
-    return [name for name in desired.modules if name not in there]
+    loaded = facts.modules & facts.boot_modules
+    return [name for name in desired.modules if name not in loaded]
 
 
 def pending_packages(desired: DesiredState, facts: Facts) -> list[str]:
@@ -67,12 +69,19 @@ def pending_programs(programs: tuple[Program, ...], facts: Facts) -> list[Progra
 def directory_change(directory: Directory, facts: Facts) -> list[Change]:
     """The change that a directory needs, or an empty list."""
     fact = facts.paths.get(directory.path)
-    wanted = _rights(directory.mode, directory.owner)
+    permissions = _describe_permissions(directory.mode, directory.owner)
     if fact is None:
-        return [Change("create", f"directory {directory.path}", after=wanted)]
+        return [Change("create", f"directory {directory.path}", after=permissions)]
     if fact.kind == "directory" and fact.mode == directory.mode and fact.belongs_to(directory.owner):
         return []
-    return [Change("update", f"directory {directory.path}", before=_found_rights(fact, "directory"), after=wanted)]
+    return [
+        Change(
+            "update",
+            f"directory {directory.path}",
+            before=_describe_actual_permissions(fact, "directory"),
+            after=permissions,
+        )
+    ]
 
 
 def file_change(file: File, facts: Facts) -> list[Change]:
@@ -86,11 +95,16 @@ def file_change(file: File, facts: Facts) -> list[Change]:
         # A file that is no longer secret still holds its secret.
         was_secret = fact.kind == "file" and fact.mode == 0o600 != file.mode
         return [
-            Change("update", subject, before=HIDDEN if was_secret else _found_text(fact), after=_text(file.content))
+            Change(
+                "update",
+                subject,
+                before=HIDDEN if was_secret else _describe_actual_content(fact),
+                after=_text(file.content),
+            )
         ]
     if fact.mode == file.mode and fact.belongs_to(file.owner):
         return []
-    before, after = _found_rights(fact, "file"), _rights(file.mode, file.owner)
+    before, after = _describe_actual_permissions(fact, "file"), _describe_permissions(file.mode, file.owner)
     return [Change("update", subject, before=before, after=after, secret=file.secret)]
 
 
@@ -105,7 +119,7 @@ def _module_changes(desired: DesiredState, facts: Facts) -> Iterator[Change]:
 def _sysctl_changes(desired: DesiredState, facts: Facts) -> Iterator[Change]:
     for key, value in pending_sysctls(desired, facts).items():
         fact = facts.sysctls.get(key)
-        if fact is not None and fact.value == _words(value):
+        if fact is not None and fact.value == _normalize(value):
             yield Change("update", f"sysctl {key}", before=f"{value} until the next boot", after=value)
         else:
             yield Change("update", f"sysctl {key}", before=fact.value if fact else "", after=value)
@@ -120,24 +134,24 @@ def _is_enough(key: str, value: str, facts: Facts) -> bool:
     return key in _LIMITS and fact is not None and (not fact.writable or int(fact.value) > int(value))
 
 
-def _holds(value: str, fact: SysctlFact | None, kept: str | None) -> bool:
+def _is_satisfied(value: str, fact: SysctlFact | None, boot_value: str | None) -> bool:
     if fact is None:
         return False
     if not fact.writable and _at_least(fact.value, value):
         return True
-    return fact.value == _words(value) == kept
+    return fact.value == _normalize(value) == boot_value
 
 
-def _at_least(found: str, wanted: str) -> bool:
-    if found == _words(wanted):
+def _at_least(actual: str, desired: str) -> bool:
+    if actual == _normalize(desired):
         return True
     try:
-        return int(found) >= int(wanted)
+        return int(actual) >= int(desired)
     except ValueError:
         return False
 
 
-def _words(value: str) -> str:
+def _normalize(value: str) -> str:
     return " ".join(value.split())
 
 
@@ -167,15 +181,19 @@ def _is_program(program: Program, fact: PathFact | None) -> bool:
     )
 
 
-def _rights(mode: int, owner: str) -> str:
+def _describe_permissions(mode: int, owner: str) -> str:
     return f"mode {mode:04o}, owner {owner}"
 
 
-def _found_rights(fact: PathFact, wanted: str) -> str:
-    return _rights(fact.mode, f"{fact.owner}:{fact.group}") if fact.kind == wanted else f"a {fact.kind}"
+def _describe_actual_permissions(fact: PathFact, expected_kind: str) -> str:
+    return (
+        _describe_permissions(fact.mode, f"{fact.owner}:{fact.group}")
+        if fact.kind == expected_kind
+        else f"a {fact.kind}"
+    )
 
 
-def _found_text(fact: PathFact) -> str:
+def _describe_actual_content(fact: PathFact) -> str:
     if fact.kind != "file":
         return f"(a {fact.kind})"
     return f"({fact.size} bytes)" if fact.content is None else _text(fact.content)

@@ -1,7 +1,7 @@
 """Directory trees on machines, streamed as tar in bounded memory and verified by a digest.
 
-Owners are kept as numbers, with modes, times, links, holes, ACLs and extended attributes. A tree gets its name only
-when it is complete and on the disk, and never replaces one that has content.
+Numeric owners, modes, times, links, holes, ACLs and extended attributes are preserved. A tree is renamed into place
+only when it is complete and synced, and never replaces one that has content.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from core.support.errors import Transient, Trouble
 TREE_TIMEOUT = 24 * 3600.0
 """Seconds that one operation on a tree may take; a dead connection is noticed long before."""
 
-_SCRIPT = script("tree.sh")
+_TREE_SCRIPT = script("tree.sh")
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,12 +36,12 @@ class Tree:
     @property
     def stamped(self) -> int:
         """The time with which its stamp begins, in nanoseconds since the epoch; 0 without one."""
-        first_word = self.stamp.partition(" ")[0]
-        return int(first_word) if first_word.isdecimal() else 0
+        timestamp = self.stamp.partition(" ")[0]
+        return int(timestamp) if timestamp.isdecimal() else 0
 
 
 def new_stamp(*copies: Tree) -> str:
-    """The present time as a stamp; later than those of these copies even if a clock was wrong."""
+    """The current time as a stamp; later than the stamps of these copies, even if a clock was wrong."""
     return str(max([time.time_ns(), *(copy.stamped + 1 for copy in copies)]))
 
 
@@ -68,7 +68,7 @@ async def tree_digest(connection: Connection, directory: str) -> str:
 
 
 async def read_tree(connection: Connection, directory: str) -> AsyncGenerator[bytes, None]:
-    """Yield a tree as pieces of a tar archive. Raises `Trouble` at the end if a file changed while it was read."""
+    """Yield a tree as chunks of a tar archive. Raises `Trouble` at the end if a file changed while it was read."""
     try:
         async with aclosing(connection.receive(_command("pack", directory))) as chunks:
             async for chunk in chunks:
@@ -89,7 +89,7 @@ async def write_tree(connection: Connection, directory: str, chunks: Chunks, dig
         if await tree_digest(connection, f"{parent}/.{name}.incoming") != digest:
             raise Trouble(f"the copy of {directory} differs from its original", where=connection.name)
     except Trouble:
-        # The first error says more, and the next attempt begins with the same removal.
+        # The first error is more useful, and the next attempt begins with the same removal.
         with suppress(Trouble):
             await discard_incoming(connection, directory)
         raise
@@ -97,7 +97,7 @@ async def write_tree(connection: Connection, directory: str, chunks: Chunks, dig
 
 
 async def unpack_tree(connection: Connection, directory: str, chunks: Chunks) -> None:
-    """Unpack an archive that is known to be whole as `.NAME.incoming` beside a directory, for `place_tree`."""
+    """Unpack a verified archive as `.NAME.incoming` beside a directory, for `place_tree`."""
     try:
         await _run(connection, "unpack", directory, chunks=chunks)
     except Trouble:
@@ -107,11 +107,11 @@ async def unpack_tree(connection: Connection, directory: str, chunks: Chunks) ->
 
 
 async def place_tree(connection: Connection, directory: str, stamp: str) -> str:
-    """Give an unpacked tree its name; returns the same as `write_tree`."""
+    """Rename an unpacked tree into place; returns the same as `write_tree`."""
     return (await _run(connection, "place", directory, stamp=stamp)).strip()
 
 
-async def copy_tree(source: Connection, directory: str, target: Connection, to: str, stamp: str) -> str:
+async def copy_tree(source: Connection, directory: str, target: Connection, target_directory: str, stamp: str) -> str:
     """Copy a tree from one machine to another, through this one; see `write_tree`.
 
     Raises:
@@ -122,7 +122,7 @@ async def copy_tree(source: Connection, directory: str, target: Connection, to: 
         raise Transient(what, where=source.name, fix="stop that container")
     digest = await tree_digest(source, directory)
     async with aclosing(read_tree(source, directory)) as chunks:
-        return await write_tree(target, to, chunks, digest, stamp)
+        return await write_tree(target, target_directory, chunks, digest, stamp)
 
 
 async def discard_incoming(connection: Connection, directory: str) -> None:
@@ -141,7 +141,7 @@ async def remove_tree(connection: Connection, directory: str) -> None:
 
 
 async def create_tree(connection: Connection, directory: str, stamp: str) -> None:
-    """Make sure that a directory exists in which every user may write; a new parent is root's alone."""
+    """Ensure that a world-writable directory exists; a new parent is accessible only to root."""
     await _run(connection, "create", directory, stamp=stamp)
 
 
@@ -158,13 +158,13 @@ async def _run(
     chunks: Chunks = (),
     timeout: float = TREE_TIMEOUT,
 ) -> str:
-    done = await connection.feed(_command(function, *directories, stamp=stamp), chunks, timeout=timeout)
-    if done.status:
-        fix = "free up disk space" if "No space left" in done.stderr else ""
+    completed = await connection.feed(_command(function, *directories, stamp=stamp), chunks, timeout=timeout)
+    if completed.status:
+        fix = "free up disk space" if "No space left" in completed.stderr else ""
         raise Trouble(
-            f"{function} of {directories[0]} failed: {last_lines(done.stderr, 3)}", where=connection.name, fix=fix
+            f"{function} of {directories[0]} failed: {last_lines(completed.stderr, 3)}", where=connection.name, fix=fix
         )
-    return done.stdout
+    return completed.stdout
 
 
 def _command(function: str, *directories: str, stamp: str = "") -> str:
@@ -172,4 +172,4 @@ def _command(function: str, *directories: str, stamp: str = "") -> str:
         path = PurePosixPath(directory)
         if str(path) != directory or not path.is_absolute() or len(path.parts) < 3 or ".." in path.parts:
             raise Trouble(f"{directory!r} is not the directory of a volume", fix="use a plain absolute path")
-    return f"{_SCRIPT}\n{shlex.join([function, *directories, *([stamp] if stamp else [])])}"
+    return f"{_TREE_SCRIPT}\n{shlex.join([function, *directories, *([stamp] if stamp else [])])}"

@@ -37,10 +37,10 @@ async def gather_host(connection: Connection) -> HostFacts:
         Trouble: the output is not that of a Linux machine.
         Unreachable: the connection was lost.
     """
-    seen = await _requests(connection).answer(None)
-    if seen.host is None:
+    gathered = await _requests(connection).answer(None)
+    if gathered.host is None:
         raise _unexpected_output(connection, ValueError("the facts about the host are missing"))
-    return seen.host
+    return gathered.host
 
 
 def _requests(connection: Connection) -> BatchedRequests[DesiredState | None, GatheredFacts]:
@@ -49,24 +49,26 @@ def _requests(connection: Connection) -> BatchedRequests[DesiredState | None, Ga
     return connection.fact_requests
 
 
-async def _gather(connection: Connection, known: ChecksumCache, states: Sequence[DesiredState | None]) -> GatheredFacts:
+async def _gather(
+    connection: Connection, checksums: ChecksumCache, states: Sequence[DesiredState | None]
+) -> GatheredFacts:
     """Run one request for all desired states; None asks for the facts about the machine itself."""
     desired = combine([state for state in states if state is not None])
     host = None in states
-    answer = await _run_script(connection, "\n".join([*requests(desired, known), *(["host"] if host else [])]))
+    output = await _run_script(connection, "\n".join([*requests(desired, checksums), *(["host"] if host else [])]))
     try:
-        state, machine = known.complete(parse_facts(desired, answer)), parse_host_facts(answer) if host else None
+        state, machine = checksums.complete(parse_facts(desired, output)), parse_host_facts(output) if host else None
     except (ValueError, KeyError) as error:
         raise _unexpected_output(connection, error) from error
-    return await _gather(connection, known, states) if state is None else GatheredFacts(state, machine)
+    return await _gather(connection, checksums, states) if state is None else GatheredFacts(state, machine)
 
 
 async def _run_script(connection: Connection, request: str) -> str:
-    done = await connection.feed(_FACTS, [f"{request}\n".encode()], timeout=120)
-    if done.status:
-        said = last_lines(done.stderr, 3)
-        raise Trouble(f"its facts cannot be read (status {done.status}): {said}", where=connection.name)
-    return done.stdout
+    completed = await connection.feed(_FACTS, [f"{request}\n".encode()], timeout=120)
+    if completed.status:
+        error_output = last_lines(completed.stderr, 3)
+        raise Trouble(f"its facts cannot be read (status {completed.status}): {error_output}", where=connection.name)
+    return completed.stdout
 
 
 def _unexpected_output(connection: Connection, error: Exception) -> Trouble:

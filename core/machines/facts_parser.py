@@ -22,9 +22,9 @@ _SHOWN_SIZE = 64 * 1024
 Rows = Mapping[str, Sequence[Sequence[str]]]
 
 
-def requests(desired: DesiredState, summed: Container[str] = ()) -> Iterator[str]:
-    """The requests for a desired state, one per line; the checksums of the paths in `summed` are not asked for."""
-    yield from (f"{'entry' if path in summed else 'path'} {path}" for path in sorted(_paths(desired)))
+def requests(desired: DesiredState, cached: Container[str] = ()) -> Iterator[str]:
+    """The requests for a desired state, one per line; the checksums of the paths in `cached` are not requested."""
+    yield from (f"{'entry' if path in cached else 'path'} {path}" for path in sorted(_paths(desired)))
     yield from (f"tree {binary.path}" for binary in desired.binaries if binary.member.endswith("/"))
     for file in desired.files:
         if not file.secret and len(file.content) <= _SHOWN_SIZE:
@@ -55,14 +55,14 @@ def module_name(name: str) -> str:
     return name.replace("-", "_")
 
 
-def parse_facts(desired: DesiredState, answer: str) -> Facts:
+def parse_facts(desired: DesiredState, output: str) -> Facts:
     """Parse the facts in the script's output.
 
     Raises:
         ValueError: the output is malformed.
     """
-    rows, blocks = _split_output(answer)
-    values = {path: SysctlFact(" ".join(value.split()), yes == "yes") for path, yes, value in rows["sysctl"]}
+    rows, blocks = _split_output(output)
+    values = {path: SysctlFact(" ".join(value.split()), writable == "yes") for path, writable, value in rows["sysctl"]}
     loaded = {name for (name,) in rows["module"]}
     return Facts(
         paths=_path_facts(rows),
@@ -77,55 +77,55 @@ def parse_facts(desired: DesiredState, answer: str) -> Facts:
     )
 
 
-def parse_host_facts(answer: str) -> HostFacts:
+def parse_host_facts(output: str) -> HostFacts:
     """Parse the facts about the machine itself in the script's output.
 
     Raises:
         ValueError: the output is malformed.
     """
-    rows, _ = _split_output(answer)
-    said = {key: value for key, value in rows["host"] if key not in ("nameserver", "address")}
+    rows, _ = _split_output(output)
+    host = {key: value for key, value in rows["host"] if key not in ("nameserver", "address")}
     return HostFacts(
         arch=rows["arch"][0][0],
-        kernel=said["kernel"],
-        hostname=said["hostname"],
-        os=said.get("os.PRETTY_NAME", "unknown"),
-        os_id=said.get("os.ID", ""),
-        os_version=said.get("os.VERSION_ID", ""),
-        machine_id=said["machine-id"],
-        boot_id=said["boot-id"],
-        uptime=float(said["uptime"]),
+        kernel=host["kernel"],
+        hostname=host["hostname"],
+        os=host.get("os.PRETTY_NAME", "unknown"),
+        os_id=host.get("os.ID", ""),
+        os_version=host.get("os.VERSION_ID", ""),
+        machine_id=host["machine-id"],
+        boot_id=host["boot-id"],
+        uptime=float(host["uptime"]),
         clock=float(rows["clock"][0][0]),
-        processors=int(said["processors"]),
-        memory=int(said["memory"]) * 1024,
-        free_root=int(said["free./"]) * 1024,
-        free_var_lib=int(said["free./var/lib"]) * 1024,
-        cgroup_v1=said["cgroup"] != "cgroup2fs",
+        processors=int(host["processors"]),
+        memory=int(host["memory"]) * 1024,
+        free_root=int(host["free./"]) * 1024,
+        free_var_lib=int(host["free./var/lib"]) * 1024,
+        cgroup_v1=host["cgroup"] != "cgroup2fs",
         nameservers=tuple(value for key, value in rows["host"] if key == "nameserver"),
-        machine=_machine(said.get("machine", "")),
-        mtu=int(said.get("mtu", "0")),
+        machine=_machine(host.get("machine", "")),
+        mtu=int(host.get("mtu", "0")),
         addresses=tuple(value for key, value in rows["host"] if key == "address"),
-        mark=base64.b64decode(said.get("mark", "")),
-        authority=base64.b64decode(said.get("authority", "")),
-        hosts="hosts" in said,
-        network_manager="network-manager" in said,
-        unreserved="unreserved" in said,
-        resolv_conf=said.get("resolv.conf", RESOLV_CONF),
+        mark=base64.b64decode(host.get("mark", "")),
+        authority=base64.b64decode(host.get("authority", "")),
+        hosts="hosts" in host,
+        network_manager="network-manager" in host,
+        unreserved="unreserved" in host,
+        resolv_conf=host.get("resolv.conf", RESOLV_CONF),
     )
 
 
 def _machine(encoded: str) -> dict[str, Any]:
-    found = json.loads(base64.b64decode(encoded) or b"{}")
-    if not isinstance(found, dict):
+    settings = json.loads(base64.b64decode(encoded) or b"{}")
+    if not isinstance(settings, dict):
         raise ValueError("/etc/gondolier/machine.json does not contain a JSON object")
-    return found
+    return settings
 
 
-def _split_output(answer: str) -> tuple[defaultdict[str, list[list[str]]], list[dict[str, str]]]:
+def _split_output(output: str) -> tuple[defaultdict[str, list[list[str]]], list[dict[str, str]]]:
     """The rows by their first field (checksums under "sum"), and systemd's blocks of properties."""
-    head, _, units = answer.partition("\nunits\n")
+    tables, _, units = output.partition("\nunits\n")
     rows: defaultdict[str, list[list[str]]] = defaultdict(list)
-    for line in head.splitlines():
+    for line in tables.splitlines():
         if "\t" in line:
             name, *fields = line.split("\t")
             rows[name].append(fields)
@@ -145,9 +145,9 @@ def _property(line: str) -> tuple[str, str]:
 def _path_facts(rows: Rows) -> dict[str, PathFact]:
     sums = {path: digest for digest, path in rows["sum"]}
     contents = {path: base64.b64decode(encoded) for path, encoded in rows["content"]}
-    found = {}
+    facts = {}
     for kind, mode, owner, group, size, changed, path in rows["path"]:
-        found[path] = PathFact(
+        facts[path] = PathFact(
             _KINDS.get(kind, "other"),
             int(mode, 8),
             owner,
@@ -157,7 +157,7 @@ def _path_facts(rows: Rows) -> dict[str, PathFact]:
             sums.get(path, ""),
             contents.get(path),
         )
-    return found
+    return facts
 
 
 def _unit_fact(block: Mapping[str, str]) -> UnitFact:

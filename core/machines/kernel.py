@@ -43,12 +43,12 @@ async def set_sysctls(connection: Connection, desired: DesiredState, facts: Fact
     settings = "".join(f"{sysctl_path(key)} {value}\n" for key, value in pending.items())
     async with connection.exclusive:
         # Read the file again: another step may have changed it since the facts were gathered.
-        done, kept = await asyncio.gather(
+        completed, boot_file = await asyncio.gather(
             connection.run(_SET, stdin=settings, check=False), connection.read(SYSCTL_FILE)
         )
-        if done.status:
-            raise Trouble(f"the kernel rejected a setting: {last_lines(done.stderr, 2)}", where=connection.name)
-        await _keep_sysctls(connection, kept, pending)
+        if completed.status:
+            raise Trouble(f"the kernel rejected a setting: {last_lines(completed.stderr, 2)}", where=connection.name)
+        await _persist_sysctls(connection, boot_file, pending)
     report(f"{connection.name}: set {', '.join(f'{key} = {value}' for key, value in pending.items())}")
 
 
@@ -63,27 +63,27 @@ async def set_modules(connection: Connection, desired: DesiredState, facts: Fact
         return
     missing = "".join(f"{name}\n" for name in pending if name not in facts.modules)
     async with connection.exclusive:
-        done, kept = await asyncio.gather(
+        completed, boot_file = await asyncio.gather(
             connection.run(_LOAD, stdin=missing, check=False), connection.read(MODULES_FILE)
         )
-        if done.status:
-            what = f"a kernel module cannot be loaded: {last_lines(done.stderr, 2)}"
+        if completed.status:
+            what = f"a kernel module cannot be loaded: {last_lines(completed.stderr, 2)}"
             raise Trouble(what, where=connection.name, fix="use a kernel that provides it")
-        await _keep_modules(connection, kept, pending)
+        await _persist_modules(connection, boot_file, pending)
     report(f"{connection.name}: loaded {', '.join(pending)}")
 
 
-async def _keep_sysctls(connection: Connection, file: bytes | None, pending: Mapping[str, str]) -> None:
+async def _persist_sysctls(connection: Connection, file: bytes | None, pending: Mapping[str, str]) -> None:
     lines = (file or b"").decode().splitlines()
-    kept = dict(_split_setting(line) for line in lines if "=" in line)
-    text = "".join(f"{key} = {value}\n" for key, value in sorted({**kept, **pending}.items()))
+    existing = dict(_split_setting(line) for line in lines if "=" in line)
+    text = "".join(f"{key} = {value}\n" for key, value in sorted({**existing, **pending}.items()))
     await connection.put(File(SYSCTL_FILE, (_HEADER + text).encode()))
 
 
-async def _keep_modules(connection: Connection, file: bytes | None, pending: list[str]) -> None:
+async def _persist_modules(connection: Connection, file: bytes | None, pending: list[str]) -> None:
     lines = (file or b"").decode().splitlines()
-    kept = {line for line in lines if line and not line.startswith("#")}
-    text = "".join(f"{name}\n" for name in sorted(kept | set(pending)))
+    existing = {line for line in lines if line and not line.startswith("#")}
+    text = "".join(f"{name}\n" for name in sorted(existing | set(pending)))
     await connection.put(File(MODULES_FILE, (_HEADER + text).encode()))
 
 

@@ -42,22 +42,22 @@ async def install(connection: Connection, names: Sequence[str], report: Report, 
     command = f"setsid --wait sh -c {shlex.quote(_PACKAGES)} packages {LOCK_TIMEOUT}"
     source = bundled_repository(connection, names, bundle) if bundle and bundle.index.system else nullcontext("")
     async with connection.exclusive, source as variables:
-        done = await connection.feed(variables + command, [" ".join(names).encode()], timeout=900)
-    if done.status:
-        raise _apt_failure(connection.name, names, done)
+        completed = await connection.feed(variables + command, [" ".join(names).encode()], timeout=900)
+    if completed.status:
+        raise _apt_failure(connection.name, names, completed)
     report(f"{connection.name}: installed {', '.join(names)}")
 
 
-_PASSING = ("Could not get lock", "Unable to lock", "Temporary failure", "Failed to fetch")
+_TRANSIENT_ERRORS = ("Could not get lock", "Unable to lock", "Temporary failure", "Failed to fetch")
 
 
-def _apt_failure(machine: str, names: Sequence[str], done: Completed) -> Trouble:
-    said = last_lines(done.stderr, 4)
-    what = f"{', '.join(names)} cannot be installed: {said}"
-    if any(words in done.stderr for words in _PASSING):
+def _apt_failure(machine: str, names: Sequence[str], completed: Completed) -> Trouble:
+    error_output = last_lines(completed.stderr, 4)
+    what = f"{', '.join(names)} cannot be installed: {error_output}"
+    if any(fragment in completed.stderr for fragment in _TRANSIENT_ERRORS):
         return Transient(
             what, where=machine, fix="check which process holds apt's lock, and whether the package sources respond"
         )
-    if "No space left" in done.stderr:
+    if "No space left" in completed.stderr:
         return Trouble(what, where=machine, fix="free up disk space on the machine")
     return Trouble(what, where=machine, fix="check the machine's package sources in /etc/apt")

@@ -76,10 +76,10 @@ class DesiredState:
     preserved: frozenset[str] = frozenset()
 
     def without_preserved(self, existing: Container[str]) -> DesiredState:
-        """The state without the programs and files that stay as they are on a machine with these paths."""
-        staying = {path for path in self.preserved if path in existing}
-        binaries = tuple(binary for binary in self.binaries if binary.path not in staying)
-        return replace(self, binaries=binaries, files=tuple(file for file in self.files if file.path not in staying))
+        """The state without the preserved programs and files that exist on a machine with these paths."""
+        unchanged = {path for path in self.preserved if path in existing}
+        binaries = tuple(binary for binary in self.binaries if binary.path not in unchanged)
+        return replace(self, binaries=binaries, files=tuple(file for file in self.files if file.path not in unchanged))
 
 
 def stopped_units(*names: str) -> DesiredState:
@@ -104,8 +104,8 @@ def combine(states: Sequence[DesiredState]) -> DesiredState:
 
 def _units(units: Iterable[Unit]) -> Iterable[Unit]:
     """Each unit once, with the `reads` of all its occurrences."""
-    found: dict[str, Unit] = {}
+    by_name: dict[str, Unit] = {}
     for unit in units:
-        known = found.get(unit.name)
-        found[unit.name] = replace(known, reads=(*known.reads, *unit.reads)) if known else unit
-    return found.values()
+        earlier = by_name.get(unit.name)
+        by_name[unit.name] = replace(earlier, reads=(*earlier.reads, *unit.reads)) if earlier else unit
+    return by_name.values()

@@ -15,7 +15,7 @@ from core.machines.ssh.connection import Connection
 from core.machines.ssh.connections import Connections
 from core.machines.state import DesiredState
 
-_FRESH = 1.0
+_FACTS_MAX_AGE = 1.0
 """Seconds for which a probe's facts are used again, by the apply that follows it."""
 
 Verify = Callable[[Connection, Report], Awaitable[None]]
@@ -53,7 +53,7 @@ def machine_step(
 
     latest: tuple[float, DesiredState, Facts] | None = None
 
-    async def look(state: DesiredState) -> Facts:
+    async def gather_facts(state: DesiredState) -> Facts:
         nonlocal latest
         facts = await gather(await machines.get(machine), state)
         latest = time.monotonic(), state, facts
@@ -66,13 +66,13 @@ def machine_step(
             return [Change("create", title, after=unknown.details)]
         if not exists():
             return diff(state, Facts.absent(), artifacts)
-        return diff(state, await look(state), artifacts)
+        return diff(state, await gather_facts(state), artifacts)
 
     async def apply(changes: Sequence[Change], report: Report) -> None:
         state = desired()
         connection = await machines.get(machine)
-        known = latest is not None and time.monotonic() - latest[0] < _FRESH and latest[1] == state
-        facts = latest[2] if latest is not None and known else await look(state)
+        is_fresh = latest is not None and time.monotonic() - latest[0] < _FACTS_MAX_AGE and latest[1] == state
+        facts = latest[2] if latest is not None and is_fresh else await gather_facts(state)
         await apply_state(connection, state, facts, artifacts, report)
         if verify is not None:
             await verify(connection, report)

@@ -34,8 +34,8 @@ async def stop_units(connection: Connection, changes: Sequence[Change], report: 
     names = _units_to(changes, "stop")
     if not names:
         return
-    shown, _ = await _systemctl(connection, [f"stop {' '.join(names)}", f"show {' '.join(names)}"])
-    for block in shown:
+    properties, _ = await _systemctl(connection, [f"stop {' '.join(names)}", f"show {' '.join(names)}"])
+    for block in properties:
         if block.get("ActiveState") not in ("inactive", "failed"):
             raise Trouble(
                 f"{block.get('Id')} did not stop: its state is {block.get('ActiveState')}", where=connection.name
@@ -55,12 +55,12 @@ async def run_units(
     commands = [*unit_commands(desired, facts, changes), *_command("show", [unit.name for unit in units])]
     if not commands:
         return
-    shown, said = await _systemctl(connection, commands)
-    for unit, block in zip(units, shown, strict=True):
+    properties, error_output = await _systemctl(connection, commands)
+    for unit, block in zip(units, properties, strict=True):
         if unit.running and block.get("ActiveState") not in RUNNING:
             raise await _unit_failure(connection, unit.name, block)
         if needs_enabling(unit, UnitFact(enabled=block.get("UnitFileState", ""))):
-            raise Trouble(f"{unit.name} cannot be enabled: {last_lines(said, 2)}", where=connection.name)
+            raise Trouble(f"{unit.name} cannot be enabled: {last_lines(error_output, 2)}", where=connection.name)
     for verb in ("restart", "start"):
         if names := _units_to(changes, verb):
             report(f"{connection.name}: {verb}ed {', '.join(names)}")
@@ -70,7 +70,7 @@ def unit_commands(desired: DesiredState, facts: Facts, changes: Sequence[Change]
     """The arguments for systemctl, in order: "VERB UNIT…". Pure."""
     units = _changed_units(desired, changes)
     by_name = {unit.name: unit for unit in units}
-    # Both would reload systemd's files by themselves, each time all of them.
+    # Without --no-reload, each of them would reload all unit files.
     switched = [
         *_command("disable --no-reload", [unit.name for unit in units if needs_disabling(unit, _fact(unit, facts))]),
         *_command("enable --no-reload", [unit.name for unit in units if needs_enabling(unit, _fact(unit, facts))]),
@@ -90,8 +90,8 @@ def _changed_units(desired: DesiredState, changes: Sequence[Change]) -> list[Uni
 
 
 def _reload_needed(units: Sequence[Unit], facts: Facts, changes: Sequence[Change]) -> bool:
-    written = any(change.subject.startswith(_UNIT_FOLDERS) for change in changes)
-    return written or any(_fact(unit, facts).needs_reload for unit in units)
+    unit_file_changed = any(change.subject.startswith(_UNIT_FOLDERS) for change in changes)
+    return unit_file_changed or any(_fact(unit, facts).needs_reload for unit in units)
 
 
 def _command(verb: str, names: Sequence[str]) -> Iterator[str]:
@@ -114,11 +114,11 @@ def _fact(unit: Unit, facts: Facts) -> UnitFact:
 async def _systemctl(connection: Connection, commands: Sequence[str]) -> tuple[Blocks, str]:
     """Run systemctl commands; return the properties that `show` prints, and the error output."""
     text = "".join(f"{command}\n" for command in commands)
-    done = await connection.feed(_UNITS, [text.encode()], timeout=START_TIMEOUT)
-    if done.status:
-        raise Trouble(f"systemctl failed: {last_lines(done.stderr, 3)}", where=connection.name)
-    blocks = [block for block in done.stdout.strip().split("\n\n") if block]
-    return [dict(_property(line) for line in block.splitlines()) for block in blocks], done.stderr
+    completed = await connection.feed(_UNITS, [text.encode()], timeout=START_TIMEOUT)
+    if completed.status:
+        raise Trouble(f"systemctl failed: {last_lines(completed.stderr, 3)}", where=connection.name)
+    blocks = [block for block in completed.stdout.strip().split("\n\n") if block]
+    return [dict(_property(line) for line in block.splitlines()) for block in blocks], completed.stderr
 
 
 def _property(line: str) -> tuple[str, str]:
@@ -132,7 +132,7 @@ async def _unit_failure(connection: Connection, name: str, block: dict[str, str]
         return Trouble(f"{name} cannot be started: its unit file is {block.get('LoadState')}", where=connection.name)
     command = f"journalctl -u {shlex.quote(name)} -n {JOURNAL_LINES} --no-pager -o cat"
     journal = (await connection.run(command, check=False)).stdout
-    said = "\n".join(line for line in journal.splitlines() if line.strip())
+    journal_text = "\n".join(line for line in journal.splitlines() if line.strip())
     state = f"{state}, result {block.get('Result')}"
-    what = f"{name} does not keep running: its state is {state}. Its last journal lines:\n{said}"
+    what = f"{name} does not keep running: its state is {state}. Its last journal lines:\n{journal_text}"
     return Trouble(what, where=connection.name, fix=f"see `journalctl -u {name}` on the machine")

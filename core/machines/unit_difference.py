@@ -17,7 +17,7 @@ _NEEDS_ENABLING = ("disabled", "", "masked", "masked-runtime", "enabled-runtime"
 RUNNING = ("active", "reloading")
 """States of a running unit."""
 
-_AT_REST = ("inactive", "failed")
+_STOPPED = ("inactive", "failed")
 
 _UP = ("active", "activating", "reloading")
 """States of a unit that may have read its files already."""
@@ -35,7 +35,7 @@ def unit_change(unit: Unit, facts: Facts, changed: Collection[str]) -> Change | 
 
 
 def _action(unit: Unit, fact: UnitFact, facts: Facts, changed: Collection[str]) -> Action | None:
-    if not unit.running and fact.active not in _AT_REST:
+    if not unit.running and fact.active not in _STOPPED:
         return "stop"
     if unit.running and fact.active in _UP and stale_reads(unit, fact, facts, changed):
         return "restart"
@@ -58,7 +58,7 @@ def stale_reads(unit: Unit, fact: UnitFact, facts: Facts, changed: Collection[st
         path
         for path in unit.reads
         if path in changed
-        or any(written.startswith(f"{path}/") for written in changed)
+        or any(changed_path.startswith(f"{path}/") for changed_path in changed)
         or (since is not None and _is_later(path, since, facts))
     ]
 
@@ -86,8 +86,8 @@ def _describe_state(fact: UnitFact) -> str:
 
 def _describe_target(unit: Unit, fact: UnitFact, facts: Facts, changed: Collection[str]) -> str:
     state = "active" if unit.running else "inactive"
-    words = f"{state}, {'enabled' if unit.enabled else 'disabled'}"
+    description = f"{state}, {'enabled' if unit.enabled else 'disabled'}"
     stale = stale_reads(unit, fact, facts, changed) if unit.running and fact.active in _UP else []
     if stale:
-        return f"{words}, {'reloaded' if unit.reload else 'restarted'} for {', '.join(stale)}"
-    return f"{words}, daemon-reload for its changed unit file" if fact.needs_reload else words
+        return f"{description}, {'reloaded' if unit.reload else 'restarted'} for {', '.join(stale)}"
+    return f"{description}, daemon-reload for its changed unit file" if fact.needs_reload else description

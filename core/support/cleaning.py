@@ -1,4 +1,4 @@
-"""Cleans text of others for terminals, files and spreadsheets: no other module decides which characters are safe."""
+"""Sanitizes untrusted text for terminals, files and spreadsheets; no other module decides which characters are safe."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def clean_line(text: str) -> str:
 
 
 def clean_cell(text: str) -> str:
-    """A cell of a tab-separated file; an apostrophe keeps a spreadsheet from taking it for a formula or a quotation."""
+    """A cell of a tab-separated file; an apostrophe stops spreadsheets from parsing it as a formula or a quote."""
     cell = clean_line(text).strip()
     return f"'{cell}" if cell.startswith((*_FORMULA, '"')) and not _NUMBER.fullmatch(cell) else cell
 
@@ -40,7 +40,7 @@ def without_escapes(text: str) -> str:
 
 
 def without_controls(text: str) -> str:
-    """A line that is laid out already, without the control characters that are left in it."""
+    """A line that is already laid out, without its remaining control characters."""
     return _CONTROLS.sub("", text)
 
 

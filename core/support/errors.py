@@ -19,9 +19,9 @@ class Trouble(Exception):
         self.fix = fix
 
     def __str__(self) -> str:
-        place = f"{self.where}: " if self.where else ""
+        prefix = f"{self.where}: " if self.where else ""
         advice = f" – {self.fix}" if self.fix else ""
-        return f"{place}{self.what}{advice}"
+        return f"{prefix}{self.what}{advice}"
 
 
 class Transient(Trouble):

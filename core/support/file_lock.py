@@ -9,7 +9,7 @@ from collections.abc import AsyncGenerator, Callable
 from contextlib import asynccontextmanager
 from pathlib import Path
 
-_PAUSE = 0.1
+_POLL_INTERVAL = 0.1
 
 
 @asynccontextmanager
@@ -26,11 +26,11 @@ async def lock_file(
     """
     path.parent.mkdir(parents=True, exist_ok=True)
     reported = False
-    while (descriptor := _taken(path, mode)) is None:
+    while (descriptor := _try_lock_path(path, mode)) is None:
         if not reported:
             waiting()
             reported = True
-        await asyncio.sleep(_PAUSE)
+        await asyncio.sleep(_POLL_INTERVAL)
     try:
         yield descriptor
     finally:
@@ -46,7 +46,7 @@ def try_lock(descriptor: int) -> bool:
     return True
 
 
-def _taken(path: Path, mode: int) -> int | None:
+def _try_lock_path(path: Path, mode: int) -> int | None:
     """Lock the file at `path`. Returns None if it is locked, or was removed by its holder in the meantime."""
     descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, mode)
     try:

@@ -17,11 +17,11 @@ NAMES = {
     "core.containers": "core.workloads",
     "core.containers.library": "core.catalogue.classes",
 }
-"""Former module names, with the modules that provide their public names."""
+"""Legacy module names, with the modules that provide their public names."""
 
 
-class _FormerModules:
-    """Creates a module with a former name when it is first imported.
+class _LegacyModuleFinder:
+    """Creates a module with a legacy name when it is first imported.
 
     The base classes of finders are optional, and their module would delay the start
     (docs.python.org/3/library/importlib.html, `importlib.abc`).
@@ -33,14 +33,14 @@ class _FormerModules:
         return ModuleSpec(fullname, cast("Loader", self), is_package=True) if fullname in NAMES else None
 
     def create_module(self, spec: ModuleSpec) -> None:
-        """Leave it to Python."""
+        """Use Python's default module creation."""
 
     def exec_module(self, module: ModuleType) -> None:
-        today = importlib.import_module(NAMES[module.__name__])
-        names = getattr(today, "__all__", ())
-        module.__dict__.update({name: getattr(today, name) for name in names}, __all__=names, __doc__=today.__doc__)
+        current = importlib.import_module(NAMES[module.__name__])
+        names = getattr(current, "__all__", ())
+        module.__dict__.update({name: getattr(current, name) for name in names}, __all__=names, __doc__=current.__doc__)
 
 
 def install_finder() -> None:
-    """Make the former names importable."""
-    sys.meta_path.append(_FormerModules())
+    """Make the legacy names importable."""
+    sys.meta_path.append(_LegacyModuleFinder())

@@ -1,4 +1,4 @@
-"""What differs between operating systems, in one place, so that tests can replace the answers."""
+"""Detects whether the system has a whole loopback network, in one place, so that tests can override it."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ def has_loopback_network() -> bool:
     """Whether programs can listen on every address of 127.0.0.0/8, as on Linux; macOS has only 127.0.0.1."""
     if os.environ.get(VARIABLE) == "one":
         return False
-    with socket.socket() as tried:
+    with socket.socket() as probe:
         try:
-            tried.bind(("127.255.255.253", 0))
+            probe.bind(("127.255.255.253", 0))
         except OSError:
             return False
     return True

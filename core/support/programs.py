@@ -42,11 +42,11 @@ async def run(*command: str, stdin: str | None = None, check: bool = True, timeo
     except TimeoutError as error:
         raise Transient(f"`{_shorten(command)}` did not finish within {timeout:.0f} s", where="this machine") from error
     finally:
-        await _end(process)
-    done = Completed(process.returncode or 0, out.decode(errors="replace"), err.decode(errors="replace"))
-    if check and done.status:
-        raise failure(command, done)
-    return done
+        await _kill_if_running(process)
+    completed = Completed(process.returncode or 0, out.decode(errors="replace"), err.decode(errors="replace"))
+    if check and completed.status:
+        raise failure(command, completed)
+    return completed
 
 
 async def lines(
@@ -71,16 +71,16 @@ async def lines(
             yield line
         status = await process.wait()
     finally:
-        await _end(process)
+        await _kill_if_running(process)
     if status:
         raise failure(command, Completed(status, "", "\n".join(tail)))
 
 
-def failure(command: Collection[str], done: Completed) -> Trouble:
+def failure(command: Collection[str], completed: Completed) -> Trouble:
     """The error for a failed program, with the last lines of its output."""
-    said = [line for line in (done.stderr or done.stdout).splitlines() if line.strip()][-6:]
-    words = ": " + " / ".join(said) if said else ""
-    return Trouble(f"`{_shorten(command)}` failed with status {done.status}{words}", where="this machine")
+    last_lines = [line for line in (completed.stderr or completed.stdout).splitlines() if line.strip()][-6:]
+    details = ": " + " / ".join(last_lines) if last_lines else ""
+    return Trouble(f"`{_shorten(command)}` failed with status {completed.status}{details}", where="this machine")
 
 
 async def _start(command: tuple[str, ...], with_input: bool) -> asyncio.subprocess.Process:
@@ -110,7 +110,7 @@ async def _start_piped(
         raise _not_installed(command[0]) from error
 
 
-async def _end(process: asyncio.subprocess.Process) -> None:
+async def _kill_if_running(process: asyncio.subprocess.Process) -> None:
     """Kill the program if it is still running, for example because the caller was cancelled."""
     if process.returncode is None:
         process.kill()

@@ -1,4 +1,4 @@
-"""Work directories beside their results; what a killed process leaves is removed by the next one that works there."""
+"""Temporary directories next to their results; the next process removes those that a killed one left behind."""
 
 from __future__ import annotations
 
@@ -23,10 +23,10 @@ def scratch_directory(parent: Path) -> Iterator[Path]:
     """
     for lock in parent.glob(f"{_PREFIX}*/{_LOCK}"):
         _remove_if_abandoned(lock)
-    with tempfile.TemporaryDirectory(prefix=_PREFIX, dir=parent) as name, Path(name, "new").open("wb") as held:
-        # The lock gets its name when it is held, and never on a file system without locks.
+    with tempfile.TemporaryDirectory(prefix=_PREFIX, dir=parent) as name, Path(name, "new").open("wb") as lock_handle:
+        # The lock file is renamed only once it is locked, so never on a file system without locks.
         with suppress(OSError):
-            if try_lock(held.fileno()):
+            if try_lock(lock_handle.fileno()):
                 Path(name, "new").rename(Path(name, _LOCK))
         work = Path(name, "work")
         work.mkdir()
@@ -34,12 +34,12 @@ def scratch_directory(parent: Path) -> Iterator[Path]:
 
 
 def is_scratch(path: Path) -> bool:
-    """Whether a path leads through a work directory."""
+    """Whether a path is inside a scratch directory."""
     return any(part.startswith(_PREFIX) for part in path.parts)
 
 
 def _remove_if_abandoned(lock: Path) -> None:
-    """Another user's directory, and one that has just been removed, cannot be opened."""
+    """Remove a directory whose lock is free; skip those of other users and those that just vanished."""
     with suppress(OSError), lock.open("r+b") as file:
         if try_lock(file.fileno()):
             shutil.rmtree(lock.parent)

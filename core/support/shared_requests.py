@@ -16,8 +16,8 @@ class BatchedRequests(Generic[Question, Answer]):
     Unlike with a cache, no answer is older than the call. A request is cancelled if no caller waits for it any longer.
     """
 
-    def __init__(self, ask: Callable[[Sequence[Question]], Awaitable[Answer]]) -> None:
-        self._ask = ask
+    def __init__(self, send: Callable[[Sequence[Question]], Awaitable[Answer]]) -> None:
+        self._send = send
         self._running: asyncio.Task[Answer] | None = None
         self._next: _Request[Question, Answer] | None = None
 
@@ -25,7 +25,7 @@ class BatchedRequests(Generic[Question, Answer]):
         """The answer to a request that includes this question and was sent after the call; raises its exception."""
         if self._next is None:
             self._next = _Request()
-            self._next.task = asyncio.create_task(self._when_free(self._next, self._running))
+            self._next.task = asyncio.create_task(self._send_after(self._next, self._running))
             self._next.task.add_done_callback(_ignore_error)
         request = self._next
         request.questions.append(question)
@@ -42,11 +42,11 @@ class BatchedRequests(Generic[Question, Answer]):
             if self._next is request:
                 self._next = None
 
-    async def _when_free(self, request: _Request[Question, Answer], before: asyncio.Task[Answer] | None) -> Answer:
+    async def _send_after(self, request: _Request[Question, Answer], before: asyncio.Task[Answer] | None) -> Answer:
         if before is not None:
             await asyncio.wait([before])
         self._running, self._next = request.task, None
-        return await self._ask(request.questions)
+        return await self._send(request.questions)
 
 
 class _Request(Generic[Question, Answer]):
@@ -62,12 +62,12 @@ class _Request(Generic[Question, Answer]):
 class SharedRequest(Generic[Answer]):
     """`BatchedRequests` for a request without questions."""
 
-    def __init__(self, ask: Callable[[], Awaitable[Answer]]) -> None:
-        self._collected: BatchedRequests[None, Answer] = BatchedRequests(lambda _: ask())
+    def __init__(self, send: Callable[[], Awaitable[Answer]]) -> None:
+        self._batches: BatchedRequests[None, Answer] = BatchedRequests(lambda _: send())
 
     async def answer(self) -> Answer:
         """The answer to a request that was sent after the call; raises its exception."""
-        return await self._collected.answer(None)
+        return await self._batches.answer(None)
 
 
 def _ignore_error(task: asyncio.Task[Answer]) -> None:

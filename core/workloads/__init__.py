@@ -1,4 +1,4 @@
-"""Deploys what users declare: pods and raw manifests in clusters, containers on Docker hosts.
+"""Deploys the user's applications: pods and raw manifests in clusters, containers on Docker hosts.
 
-The modules here hold what these share, such as variables and credentials.
+The modules here are shared by these three; nothing in this package creates machines or clusters.
 """

@@ -1,6 +1,6 @@
-"""A generated credential belongs to the data that it opens: it follows a claim to whichever application has it.
+"""Generated credentials belong to the data that they protect, and follow a claim to the application that mounts it.
 
-A database takes its password from a variable only when it creates its files.
+A database reads its password from a variable only when it initializes its data directory.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from core.model.schema.env_values import GeneratedValue
 from core.store.vault import MarkedSecret, Vault
 
 PreviousDocuments = Callable[[], Iterable[Declaration]]
-"""The expanded documents of former deployments, the most likely to describe the data first."""
+"""The expanded documents of earlier deployments; the one most likely to describe the data comes first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,53 +25,55 @@ class Credential:
 
     vault: Vault
     declaration: Declaration
-    former: PreviousDocuments
-    holder: ApplicationHost
+    previous_documents: PreviousDocuments
+    host: ApplicationHost
     application: Application
     variable: str
 
     def find(self) -> MarkedSecret | None:
         """The credential of the application's data, or else its own; None if there is none yet."""
-        own = self.vault.find(self.holder.name, self.application.name, self.variable)
-        of_data = [secret for claim in self._claims() if (secret := self._of_claim(claim))]
-        return own if own in of_data or not of_data else of_data[0]
+        application_secret = self.vault.find(self.host.name, self.application.name, self.variable)
+        claim_secrets = [secret for claim in self._claims() if (secret := self._claim_credential(claim))]
+        return application_secret if application_secret in claim_secrets or not claim_secrets else claim_secrets[0]
 
-    def make(self, desired: GeneratedValue) -> MarkedSecret:
+    def get_or_generate(self, spec: GeneratedValue) -> MarkedSecret:
         """The credential, generated if there is none, and stored for the application's claims."""
-        secret = self.find() or self.vault.make(self.holder.name, self.application.name, self.variable, desired)
+        secret = self.find() or self.vault.make(self.host.name, self.application.name, self.variable, spec)
         for claim in self._claims():
-            self.vault.keep_for_claim(scope_id(self.holder), claim, self.variable, secret)
+            self.vault.keep_for_claim(scope_id(self.host), claim, self.variable, secret)
         return secret
 
     def _claims(self) -> list[str]:
-        """Its writable claims, without those for which another application generates a variable of the same name."""
-        scope = scope_id(self.holder)
+        """The application's writable claims, except those for which another one generates the same variable."""
+        scope = scope_id(self.host)
         return [
             claim
             for claim in sorted(self.application.writable_claims)
-            if sum(scope_id(holder) == scope for holder, _ in self._users(self.declaration, claim)) <= 1
+            if sum(scope_id(host) == scope for host, _ in self._claim_users(self.declaration, claim)) <= 1
         ]
 
-    def _of_claim(self, claim: str) -> MarkedSecret | None:
-        stored = self.vault.find_for_claim(scope_id(self.holder), claim, self.variable)
-        return stored or next(filter(None, self._of_former_users(claim)), None)
+    def _claim_credential(self, claim: str) -> MarkedSecret | None:
+        stored = self.vault.find_for_claim(scope_id(self.host), claim, self.variable)
+        return stored or next(filter(None, self._previous_credentials(claim)), None)
 
-    def _of_former_users(self, claim: str) -> Iterator[MarkedSecret | None]:
-        """For a claim that was deployed before credentials were stored for claims, or whose host had another name."""
-        for document in self.former():
-            for holder, application in self._users(document, claim):
-                if self._is_same_place(holder):
-                    yield self.vault.find_for_claim(scope_id(holder), claim, self.variable)
-                    yield self.vault.find(holder.name, application.name, self.variable)
+    def _previous_credentials(self, claim: str) -> Iterator[MarkedSecret | None]:
+        """Candidates for a claim that predates per-claim credentials, or whose host was renamed."""
+        for document in self.previous_documents():
+            for host, application in self._claim_users(document, claim):
+                if self._is_same_scope(host):
+                    yield self.vault.find_for_claim(scope_id(host), claim, self.variable)
+                    yield self.vault.find(host.name, application.name, self.variable)
 
-    def _is_same_place(self, former: ApplicationHost) -> bool:
-        if isinstance(former, DockerStandaloneHost) and former.name not in application_hosts(self.declaration):
-            return isinstance(self.holder, DockerStandaloneHost)
-        return scope_id(former) == scope_id(self.holder)
+    def _is_same_scope(self, previous_host: ApplicationHost) -> bool:
+        if isinstance(previous_host, DockerStandaloneHost) and previous_host.name not in application_hosts(
+            self.declaration
+        ):
+            return isinstance(self.host, DockerStandaloneHost)
+        return scope_id(previous_host) == scope_id(self.host)
 
-    def _users(self, document: Declaration, claim: str) -> Iterator[tuple[ApplicationHost, Application]]:
-        for holder in application_hosts(document).values():
-            for application in holder.applications:
+    def _claim_users(self, document: Declaration, claim: str) -> Iterator[tuple[ApplicationHost, Application]]:
+        for host in application_hosts(document).values():
+            for application in host.applications:
                 generates = isinstance(application.env.get(self.variable), GeneratedValue)
                 if generates and claim in application.writable_claims:
-                    yield holder, application
+                    yield host, application

@@ -13,9 +13,9 @@ def endpoints_step_id(unit: Unit) -> str:
     return "/".join((*(part for part in unit if part), "endpoints"))
 
 
-def endpoint_lines(found: Iterable[Endpoint]) -> str:
+def endpoint_lines(endpoints: Iterable[Endpoint]) -> str:
     """Endpoints as lines for a diff, sorted."""
-    return "\n".join(sorted(map(_line, found)))
+    return "\n".join(sorted(map(_line, endpoints)))
 
 
 def _line(endpoint: Endpoint) -> str:

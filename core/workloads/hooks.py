@@ -21,11 +21,11 @@ from core.store.vault import MarkedSecret, mask_secrets
 from core.support.errors import Trouble
 from core.workloads.variables import Resolver, Value, ValueSources
 
-Call = Callable[[Installation], Awaitable[None]]
+Hook = Callable[[Installation], Awaitable[None]]
 
 
-class ContainerPart(Protocol):
-    """The part that creates the container, as far as hooks need it."""
+class ContainerReconciler(Protocol):
+    """The reconciler that creates the container; hooks only need its probe."""
 
     async def probe(self) -> Sequence[Change]: ...
 
@@ -39,11 +39,11 @@ class Hooks:
     """
 
     sources: ValueSources
-    holder: ApplicationHost
+    owner: ApplicationHost
     application: Application
-    made: DockerApplication
+    implementation: DockerApplication
     host: DockerContainerHost
-    part: ContainerPart
+    container: ContainerReconciler
     started: bool = field(default=False)
     finished: bool = field(default=False)
 
@@ -57,7 +57,7 @@ class Hooks:
 
     async def start(self, _: Sequence[Change], report: Report) -> None:
         """Call the first hook."""
-        await self._call("installation_started", self.made.installation_started, report)
+        await self._call("installation_started", self.implementation.installation_started, report)
         self.started = True
 
     async def probe_finish(self) -> Sequence[Change]:
@@ -70,13 +70,13 @@ class Hooks:
 
     async def finish(self, _: Sequence[Change], report: Report) -> None:
         """Call the second hook, and store the digest of the declaration."""
-        await self._call("installation_finished", self.made.installation_finished, report)
+        await self._call("installation_finished", self.implementation.installation_finished, report)
         self.sources.save_hook_digest(self._key, declaration_digest(self.application, self._values(generate=True)))
         self.finished = True
 
     @property
     def _key(self) -> str:
-        return f"{self.holder.name}/{self.application.name}"
+        return f"{self.owner.name}/{self.application.name}"
 
     async def _is_due(self) -> bool:
         try:
@@ -85,39 +85,39 @@ class Hooks:
             return True
         if self.sources.last_hook_digest(self._key) != digest:
             return True
-        return any(change.action == "create" for change in await self.part.probe())
+        return any(change.action == "create" for change in await self.container.probe())
 
     def _values(self, *, generate: bool) -> dict[str, Value]:
-        return Resolver(self.sources, self.holder, generate=generate).of(self.application)
+        return Resolver(self.sources, self.owner, generate=generate).of(self.application)
 
-    async def _call(self, name: str, call: Call, report: Report) -> None:
-        resolver = Resolver(self.sources, self.holder, generate=True)
+    async def _call(self, name: str, hook: Hook, report: Report) -> None:
+        resolver = Resolver(self.sources, self.owner, generate=True)
         values = resolver.of(self.application)
         installation = Installation(self.host, self.application, values, report, resolver.reached)
         try:
-            await call(installation)
+            await hook(installation)
         except Trouble:
             raise
         except Exception as error:
             # Third-party code can raise anything; the message may contain a secret.
             reason = mask_secrets(f"{type(error).__name__}: {error}", values.values())
-            what = f"application {self.application.name}: {type(self.made).__name__}.{name} failed: {reason}"
+            what = f"application {self.application.name}: {type(self.implementation).__name__}.{name} failed: {reason}"
             fix = f"fix the package that provides {self.application.catalogue}"
-            raise Trouble(what, where=self.holder.name, fix=fix) from error
+            raise Trouble(what, where=self.owner.name, fix=fix) from error
 
 
 def find_hooks(
     sources: ValueSources,
-    holder: ApplicationHost,
+    owner: ApplicationHost,
     application: Application,
     host: DockerContainerHost,
-    part: ContainerPart,
+    container: ContainerReconciler,
 ) -> Hooks | None:
     """The hooks of an application whose class implements any, otherwise None."""
     entry = library().entries.get(application.catalogue or "")
     if not isinstance(entry, ClassEntry) or not _has_hooks(entry.application_class()):
         return None
-    return Hooks(sources, holder, application, entry.application_class()(), host, part)
+    return Hooks(sources, owner, application, entry.application_class()(), host, container)
 
 
 def declaration_digest(application: Application, values: Mapping[str, Value]) -> str:
@@ -127,9 +127,9 @@ def declaration_digest(application: Application, values: Mapping[str, Value]) ->
     return hashlib.sha256(msgspec.json.encode(content, order="sorted")).hexdigest()[:16]
 
 
-def _has_hooks(made_by: type[DockerApplication]) -> bool:
+def _has_hooks(application_class: type[DockerApplication]) -> bool:
     names = ("installation_started", "installation_finished")
-    return any(getattr(made_by, name) is not getattr(DockerApplication, name) for name in names)
+    return any(getattr(application_class, name) is not getattr(DockerApplication, name) for name in names)
 
 
 def start_step(hooks: Hooks, target: str, requires: frozenset[str]) -> Step:
@@ -143,7 +143,7 @@ def finish_step(hooks: Hooks, target: str, requires: frozenset[str]) -> Step:
 
 
 def _step(hooks: Hooks, phase: str, target: str, requires: frozenset[str]) -> Step:
-    component, application = hooks.holder.name, hooks.application
-    identity = f"{component}/{application.name}/{phase}"
+    component, application = hooks.owner.name, hooks.application
+    step_id = f"{component}/{application.name}/{phase}"
     title = f"{application.catalogue}: installation of {application.name} {phase}"
-    return Step(identity, component, target, phase, title, hooks.probe_finish, hooks.finish, requires)
+    return Step(step_id, component, target, phase, title, hooks.probe_finish, hooks.finish, requires)

@@ -65,7 +65,7 @@ class ManagedCluster:
     async def delete_replication_controller(self, name: str) -> str:
         """Delete a ReplicationController that was created here, and wait until its pods are gone."""
         cluster = await self._open_cluster()
-        live = await self._find_own(cluster, "ReplicationController", name)
+        live = await self._find_managed(cluster, "ReplicationController", name)
         if live is None:
             return f"ReplicationController {name} does not exist"
         await remove_workload(cluster, "ReplicationController", NAMESPACE, name, live["metadata"]["uid"])
@@ -76,7 +76,7 @@ class ManagedCluster:
         if size < 0:
             raise Refusal(f"{name} cannot have {size} replicas", where=self.site.name)
         cluster = await self._open_cluster()
-        live = await self._find_own(cluster, "ReplicationController", name)
+        live = await self._find_managed(cluster, "ReplicationController", name)
         if live is None:
             raise Refusal(f"ReplicationController {name} does not exist", where=self.site.name)
         uid = live["metadata"]["uid"]
@@ -90,9 +90,9 @@ class ManagedCluster:
         if not selector:
             raise Refusal("no labels given; this would delete all pods", where=self.site.name)
         cluster = await self._open_cluster()
-        found = await cluster.list(paths.pods(NAMESPACE), PodRow, labels=selector)
-        names = sorted(row.metadata.name for row in found)
-        deletions = (cluster.delete(paths.pod(NAMESPACE, pod.metadata.name), uid=pod.metadata.uid) for pod in found)
+        pods = await cluster.list(paths.pods(NAMESPACE), PodRow, labels=selector)
+        names = sorted(row.metadata.name for row in pods)
+        deletions = (cluster.delete(paths.pod(NAMESPACE, pod.metadata.name), uid=pod.metadata.uid) for pod in pods)
         await asyncio.gather(*deletions)
         return f"{len(names)} pods deleted: {', '.join(names)}" if names else f"no pod has the labels {selector}"
 
@@ -112,20 +112,20 @@ class ManagedCluster:
     async def delete_services(self, pod: str, application: str) -> str:
         """Delete the services of one application of a pod, but not those of its other applications."""
         cluster = await self._open_cluster()
-        marks = paths.selector(SOLE_TENANT.labels(pod) | {APPLICATION: application})
-        found = await cluster.list(paths.services(NAMESPACE), ServiceRow, labels=marks)
-        names = sorted(row.metadata.name for row in found)
-        for row in found:
+        selector = paths.selector(SOLE_TENANT.labels(pod) | {APPLICATION: application})
+        services = await cluster.list(paths.services(NAMESPACE), ServiceRow, labels=selector)
+        names = sorted(row.metadata.name for row in services)
+        for row in services:
             await cluster.delete(self.site.path("v1", "services", row.metadata.name), uid=row.metadata.uid)
-        kept = [endpoint for endpoint in self.site.recorded(pod) if endpoint.application != application]
-        self.site.record(pod, kept)
+        remaining = [endpoint for endpoint in self.site.recorded(pod) if endpoint.application != application]
+        self.site.record(pod, remaining)
         return f"service {', '.join(names)} deleted" if names else f"{pod}/{application} has no service"
 
     async def endpoints(self, pod: str, application: str = "") -> Sequence[Endpoint]:
         """The current endpoints of a declared pod's applications, or of one of them."""
         declared = self._find_pod(pod, application)
-        found = pod_endpoints(declared, await self.site.services(), self.site.gateways())
-        return [endpoint for endpoint in found if application in ("", endpoint.application)]
+        endpoints = pod_endpoints(declared, await self.site.services(), self.site.gateways())
+        return [endpoint for endpoint in endpoints if application in ("", endpoint.application)]
 
     async def restart_containers(self, pod: str, report: Report) -> str:
         """Restart the application containers of every replica of a declared pod; the pods keep their names."""
@@ -138,7 +138,7 @@ class ManagedCluster:
         body = _validate(kind, definition, self.site.name)
         name = body["metadata"]["name"]
         cluster = await self._open_cluster()
-        live = await self._find_own(cluster, kind, name)
+        live = await self._find_managed(cluster, kind, name)
         if live is not None and kind == "Pod":
             # Most fields of a pod are immutable, so it is replaced.
             await remove_workload(cluster, kind, NAMESPACE, name, live["metadata"]["uid"])
@@ -157,7 +157,7 @@ class ManagedCluster:
             what = f"ReplicationController {name} does not have {size} ready replicas after {self.patience:.0f} s"
             raise Trouble(what, where=self.site.name, fix="check the status of its pods") from None
 
-    async def _find_own(self, cluster: Cluster, kind: str, name: str) -> Object | None:
+    async def _find_managed(self, cluster: Cluster, kind: str, name: str) -> Object | None:
         """The live object, or None. Raises `Refusal` if it was not created here."""
         live = await cluster.get(workload_path(kind, NAMESPACE, name))
         if live is not None and not _created_here(labels_of(live)):
@@ -166,12 +166,12 @@ class ManagedCluster:
         return live
 
     def _find_pod(self, name: str, application: str = "") -> KubernetesPod:
-        found = next((pod for pod in self.site.pods if pod.name == name), None)
-        if found is None:
+        declared_pod = next((pod for pod in self.site.pods if pod.name == name), None)
+        if declared_pod is None:
             raise Refusal(f"the document has no pod {name}", where=self.site.name)
-        if application and application not in (declared.name for declared in found.applications):
+        if application and application not in (declared.name for declared in declared_pod.applications):
             raise Refusal(f"pod {name} has no application {application}", where=self.site.name)
-        return found
+        return declared_pod
 
     async def _open_cluster(self) -> Cluster:
         if not self.site.exists():
@@ -180,8 +180,8 @@ class ManagedCluster:
         return await self.site.cluster()
 
 
-def _created_here(marks: Labels) -> bool:
-    return SOLE_TENANT.owns(marks) and marks.get(MANIFEST) == BY_HAND
+def _created_here(labels: Labels) -> bool:
+    return SOLE_TENANT.owns(labels) and labels.get(MANIFEST) == BY_HAND
 
 
 def _has_size(row: ReplicationControllerRow, size: int) -> bool:
@@ -197,9 +197,10 @@ def _validate(kind: str, definition: Object, where: str) -> Object:
         Refusal: the definition has another kind or namespace, or is invalid; the message names the fields.
     """
     component = KubernetesManifest(name="by-hand", cluster=where, manifests=(definition,))
-    if found := list(manifest_contradictions(component, ())):
+    if contradictions := list(manifest_contradictions(component, ())):
         problems = "; ".join(
-            f"{'.'.join(map(str, one.path[2:]))}: {one.found}; allowed: {one.allowed}" for one in found
+            f"{'.'.join(map(str, contradiction.path[2:]))}: {contradiction.found}; allowed: {contradiction.allowed}"
+            for contradiction in contradictions
         )
         raise Refusal(f"invalid definition: {problems}", where=where)
     metadata = definition["metadata"]

@@ -1,4 +1,4 @@
-"""Applies a few steps one after another, outside a run."""
+"""The protocol that the steps of workloads implement, and a way to apply a few steps outside a run."""
 
 from __future__ import annotations
 

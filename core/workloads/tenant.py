@@ -1,4 +1,4 @@
-"""Where an environment's objects are in a cluster, and the labels by which they are known as its own."""
+"""An environment as a tenant of a cluster: its namespace, and the labels that identify its objects."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ BY_HAND = "by.hand"
 """The value of that label for objects created through the Python interface; no component can have this name."""
 
 ENVIRONMENT = "gondolier.io/environment"
-"""Label of all objects of an environment in a cluster that others use, too."""
+"""Label of all objects of an environment in a shared cluster."""
 
 SCOPE = "gondolier.io/scope"
 """Label of the objects that publish ports in a cluster without gateways."""
@@ -31,23 +31,23 @@ OwnershipCheck = Callable[[Labels], bool]
 
 @dataclass(frozen=True, slots=True)
 class Tenant:
-    """The namespace of an environment's objects, and the labels that make them its own.
+    """The namespace of an environment's objects, and their ownership labels.
 
-    A cluster that Gondolier created belongs to one environment, whose objects need no further label. In a cluster that
-    others use, too, `environment` is the value of a label that distinguishes them from those of other environments.
+    A cluster that Gondolier created belongs to one environment, whose objects need no extra label. In a shared cluster,
+    `environment` is the label value that separates them from the objects of other environments.
     """
 
     namespace: str = "default"
     environment: str = ""
 
     @classmethod
-    def of(cls, namespace: str, marks: Labels) -> Tenant:
-        """The place that an object's labels name."""
-        return cls(namespace, marks.get(ENVIRONMENT, ""))
+    def of(cls, namespace: str, labels: Labels) -> Tenant:
+        """The tenant that an object's labels refer to."""
+        return cls(namespace, labels.get(ENVIRONMENT, ""))
 
     @property
     def is_shared(self) -> bool:
-        """Whether others use the cluster, too."""
+        """Whether the cluster is shared with others."""
         return bool(self.environment)
 
     @property
@@ -76,22 +76,22 @@ class Tenant:
         """The label selector of a component's objects."""
         return selector(self.labels(component))
 
-    def owns(self, marks: Labels) -> bool:
+    def owns(self, labels: Labels) -> bool:
         """Whether an object was created for this environment, for any component."""
-        return marks.get(MANAGED_BY) == MANAGER and marks.get(ENVIRONMENT, "") == self.environment
+        return labels.get(MANAGED_BY) == MANAGER and labels.get(ENVIRONMENT, "") == self.environment
 
-    def owns_by_manifest(self, marks: Labels) -> bool:
+    def owns_by_manifest(self, labels: Labels) -> bool:
         """Whether an object was created for any KubernetesManifest of this environment."""
-        return self.owns(marks) and marks.get(MANIFEST, BY_HAND) != BY_HAND
+        return self.owns(labels) and labels.get(MANIFEST, BY_HAND) != BY_HAND
 
     def owned_by(self, component: str) -> OwnershipCheck:
         """A check whether an object was created for this component."""
-        return lambda marks: self.owns(marks) and marks.get(ID) == component
+        return lambda labels: self.owns(labels) and labels.get(ID) == component
 
     def owned_by_manifest(self, component: str) -> OwnershipCheck:
         """A check whether an object was created for this KubernetesManifest."""
-        return lambda marks: self.owned_by(component)(marks) and marks.get(MANIFEST) == component
+        return lambda labels: self.owned_by(component)(labels) and labels.get(MANIFEST) == component
 
 
 SOLE_TENANT = Tenant()
-"""The place in a cluster that belongs to its environment."""
+"""The tenant of a cluster that belongs to a single environment."""

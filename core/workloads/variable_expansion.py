@@ -1,4 +1,4 @@
-"""`$(NAME)` in a document's texts stands for a variable of the container; every other `$` arrives as written.
+"""Expands `$(NAME)` references to a container's variables; every other `$` is passed through unchanged.
 
 A kubelet expands the references itself, and reads `$$` as `$` (kubernetes, third_party/forked/golang/expansion), so
 texts are escaped for it. Docker expands nothing, so it gets the result.
@@ -15,15 +15,15 @@ from core.workloads.variables import Value
 _REFERENCE = re.compile(r"\$\(([A-Za-z0-9_.-]+)\)")
 _OTHER_DOLLAR = re.compile(r"\$(?!\([A-Za-z0-9_.-]+\))")
 _ESCAPE_NEEDED = re.compile(r"\$(?:\$|[^\x00-\x7f])")
-"""A kubelet's escape, and a `$` before a letter of several bytes, which older ones garble (`tryReadVariableName` in
+"""A kubelet's escape, and a `$` before a multi-byte character, which older ones garble (`tryReadVariableName` in
 1.33; an existing cluster may be that old)."""
 
 _MISREAD = re.compile(rf"{_ESCAPE_NEEDED.pattern}|\$\([^)]*\$")
-"""What a kubelet reads in another way: the same, and a `$` within what it takes for a reference."""
+"""Text that a kubelet would misread: the above, and a `$` inside something that it parses as a reference."""
 
 
 def sort_by_dependency(values: Mapping[str, Value]) -> dict[str, Value]:
-    """The variables by name, but each after those that it refers to: a kubelet expands only earlier ones."""
+    """The variables by name, but each after those that it references: a kubelet expands only earlier ones."""
     ordered: dict[str, Value] = {}
     seen: set[str] = set()
 
@@ -31,8 +31,8 @@ def sort_by_dependency(values: Mapping[str, Value]) -> dict[str, Value]:
         if name in values and name not in seen:
             seen.add(name)
             value = values[name]
-            for needed in _REFERENCE.findall(value) if isinstance(value, str) else ():
-                add(needed)
+            for referenced in _REFERENCE.findall(value) if isinstance(value, str) else ():
+                add(referenced)
             ordered[name] = value
 
     for name in sorted(values):
@@ -41,29 +41,29 @@ def sort_by_dependency(values: Mapping[str, Value]) -> dict[str, Value]:
 
 
 def escape_for_kubelet(text: str) -> str:
-    """A variable's value or an argument; it changes only if it must, so that other pods are not restarted.
+    """Escape a value or an argument, but only where necessary, so that other pods are not restarted.
 
     All references stay: a kubelet expands those that it knows, the variables of Services too, and leaves the others.
     """
     return _OTHER_DOLLAR.sub("$$", text) if _MISREAD.search(text) else text
 
 
-def expand_probe_argument(word: str, values: Mapping[str, Value]) -> str:
-    """A word of a probe's command, already expanded.
+def expand_probe_argument(argument: str, values: Mapping[str, Value]) -> str:
+    """An argument of a probe's command, expanded in advance.
 
-    There, a kubelet would put in values as the manifest has them, and nothing for secrets
+    In probes, a kubelet substitutes only literal values from the manifest, and nothing for secrets
     (kubernetes, pkg/kubelet/container/helpers.go, `ExpandContainerCommandOnlyStatic`).
     """
-    text = expand_non_secret(word, expand_variables(values))
+    text = expand_non_secret(argument, expand_variables(values))
     return text.replace("$", "$$") if _ESCAPE_NEEDED.search(text) or referenced_variables(text, values) else text
 
 
 def expand_variables(values: Mapping[str, Value]) -> dict[str, Value]:
     """The values that the container gets; one that contains a secret is a secret."""
-    done: dict[str, Value] = {}
+    expanded: dict[str, Value] = {}
     for name, value in sort_by_dependency(values).items():
-        done[name] = _expand(value, done) if isinstance(value, str) else value
-    return done
+        expanded[name] = _expand(value, expanded) if isinstance(value, str) else value
+    return expanded
 
 
 def expand_non_secret(text: str, values: Mapping[str, Value]) -> str:

@@ -50,9 +50,9 @@ class Resolver:
         Refusal: a secret is not where the document says.
     """
 
-    def __init__(self, sources: ValueSources, holder: ApplicationHost, *, generate: bool) -> None:
+    def __init__(self, sources: ValueSources, host: ApplicationHost, *, generate: bool) -> None:
         self._sources = sources
-        self._holder = holder
+        self._host = host
         self._generate = generate
         if generate:
             sources.vault.prepare()
@@ -63,67 +63,65 @@ class Resolver:
 
     def of(self, application: Application) -> dict[str, Value]:
         """The values of one application, by variable."""
-        return {name: self._value(self._holder, application, name) for name in sorted(application.env)}
+        return {name: self._value(self._host, application, name) for name in sorted(application.env)}
 
     def reached(self, value: ConnectionValue) -> tuple[str, int]:
         """The address and port of a connection's target, as seen from the component's containers."""
-        return self._nearest(self._holder, *self._target(self._holder, value), value)
+        return self._nearest(self._host, *self._target(self._host, value), value)
 
-    def _value(self, holder: ApplicationHost, application: Application, name: str) -> Value:
+    def _value(self, host: ApplicationHost, application: Application, name: str) -> Value:
         value: EnvValue = application.env[name]
         match value:
             case SecretValue():
                 return self._sources.vault.read(value)
             case GeneratedValue():
-                return self._generated(holder, application, name, value)
+                return self._generated(host, application, name, value)
             case SharedValue():
-                return self._value(*self._target(holder, value), value.variable)
+                return self._value(*self._target(host, value), value.variable)
             case ConnectionValue():
-                return self._connection(holder, application, name, value)
+                return self._connection(host, application, name, value)
         return value
 
     def _generated(
-        self, holder: ApplicationHost, application: Application, name: str, value: GeneratedValue
+        self, host: ApplicationHost, application: Application, name: str, value: GeneratedValue
     ) -> MarkedSecret:
         sources = self._sources
-        credential = Credential(
-            sources.vault, sources.declaration, sources.previous_documents, holder, application, name
-        )
-        return credential.make(value) if self._generate else credential.find() or NOT_GENERATED
+        credential = Credential(sources.vault, sources.declaration, sources.previous_documents, host, application, name)
+        return credential.get_or_generate(value) if self._generate else credential.find() or NOT_GENERATED
 
-    def _connection(self, holder: ApplicationHost, application: Application, name: str, value: ConnectionValue) -> str:
-        owner, target = self._target(holder, value)
+    def _connection(self, host: ApplicationHost, application: Application, name: str, value: ConnectionValue) -> str:
+        owner, target = self._target(host, value)
         return format_endpoint(
-            value, *self._nearest(holder, owner, target, value, f"{holder.name}/{application.name}/{name}")
+            value, *self._nearest(host, owner, target, value, f"{host.name}/{application.name}/{name}")
         )
 
     def _nearest(
         self,
-        holder: ApplicationHost,
+        host: ApplicationHost,
         owner: ApplicationHost,
         target: Application,
         value: ConnectionValue,
         key: str = "",
     ) -> tuple[str, int]:
         """The nearest endpoint; with a `key`, the previously used one is preferred if it is equally near."""
-        if owner.name == holder.name and isinstance(holder, KubernetesPod):
+        if owner.name == host.name and isinstance(host, KubernetesPod):
             return LOOPBACK, value.port
-        known = [endpoint for endpoint in self._sources.recorded(owner.name) if endpoint.application == target.name]
-        kept = self._sources.last_address(key) if key else None
-        found = nearest(known, required_scope(holder, owner), value.port, value.protocol, kept=kept)
-        if found is None:
+        endpoints = [endpoint for endpoint in self._sources.recorded(owner.name) if endpoint.application == target.name]
+        last_address = self._sources.last_address(key) if key else None
+        chosen = nearest(endpoints, required_scope(host, owner), value.port, value.protocol, kept=last_address)
+        if chosen is None:
             raise Unknown(f"the address of {owner.name}/{target.name}")
-        if self._generate and key and kept != found.place:
-            self._sources.save_address(key, found.place)
-        return found.address, found.port
+        if self._generate and key and last_address != chosen.place:
+            self._sources.save_address(key, chosen.place)
+        return chosen.address, chosen.port
 
     def _target(
-        self, holder: ApplicationHost, value: ConnectionValue | SharedValue
+        self, host: ApplicationHost, value: ConnectionValue | SharedValue
     ) -> tuple[ApplicationHost, Application]:
-        found = find_target(self._sources.declaration, holder, value)
-        if found is None:
-            raise Unknown(f"application {value.component or holder.name}/{value.application}")
-        return found
+        target = find_target(self._sources.declaration, host, value)
+        if target is None:
+            raise Unknown(f"application {value.component or host.name}/{value.application}")
+        return target
 
 
 def format_endpoint(value: ConnectionValue, address: str, port: int) -> str:

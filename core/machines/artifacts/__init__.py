@@ -1,4 +1,7 @@
-"""Artifacts: published releases of programs, downloaded once, verified, and kept in a cache."""
+"""Published releases of programs: downloaded once, verified, and cached on the operator's computer.
+
+Nothing here connects to a machine; `apply_state` installs the cached files.
+"""
 
 from __future__ import annotations
 

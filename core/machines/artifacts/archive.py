@@ -46,9 +46,9 @@ def _extract(artifact: Path, folder: Path, release: Release) -> None:
 def _list_members(folder: Path, release: Release) -> dict[str, Member]:
     members = {}
     for path in sorted(path for path in folder.rglob("*") if path.is_file() and not path.is_symlink()):
-        inside = path.relative_to(folder).as_posix()
-        check_architecture(path, release.arch, f"{inside} of {release}")
-        name = PurePosixPath(*PurePosixPath(inside).parts[release.source.strip :]).as_posix()
-        place = f"{release.path}{MEMBERS}/{inside}"
-        members[name] = Member(place, path.stat().st_size, file_digest(path))
+        relative_path = path.relative_to(folder).as_posix()
+        check_architecture(path, release.arch, f"{relative_path} of {release}")
+        name = PurePosixPath(*PurePosixPath(relative_path).parts[release.source.strip :]).as_posix()
+        cache_path = f"{release.path}{MEMBERS}/{relative_path}"
+        members[name] = Member(cache_path, path.stat().st_size, file_digest(path))
     return members

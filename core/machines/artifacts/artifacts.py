@@ -25,13 +25,13 @@ MIRROR_VARIABLE = "GONDOLIER_MIRROR"
 class Program:
     """A file of an artifact to be installed on a machine.
 
-    `path` is its path on the machine, `local` its path on this computer, and `place` its path relative to the cache,
-    which a machine may have mounted.
+    `path` is its path on the machine, `local` its path on this computer, and `cache_path` its path relative to the
+    cache, which a machine may have mounted.
     """
 
     path: str
     local: Path
-    place: str
+    cache_path: str
     size: int
     sha256: str
 
@@ -45,7 +45,7 @@ class Artifacts:
     """Downloads, verifies and caches artifacts.
 
     `mirrors` are base URLs (file, http, https) that store releases by original host name. They are tried in order,
-    then the publisher; with a `bundle`, nothing else is asked. An artifact that cannot be verified is never used.
+    then the publisher; with a `bundle`, it is the only source. An artifact that cannot be verified is never used.
     """
 
     def __init__(
@@ -102,10 +102,10 @@ class Artifacts:
         await self._downloads.close()
 
     def _entry(self, release: Release) -> Entry | None:
-        known = self._entries.get(release.path) or read_entry(self.cache, release.path)
-        if known is not None:
-            self._entries[release.path] = known
-        return known
+        entry = self._entries.get(release.path) or read_entry(self.cache, release.path)
+        if entry is not None:
+            self._entries[release.path] = entry
+        return entry
 
     def _programs(self, binary: Binary, release: Release, entry: Entry) -> tuple[Program, ...]:
         return tuple(
@@ -143,17 +143,17 @@ class Artifacts:
         expected = release.pin or await self._published_checksum(url, release)
         part = self.cache / f"{release.path}.part"
         await self._download_part(url, part, release, expected)
-        return await self._keep(part, release, url)
+        return await self._add_to_cache(part, release, url)
 
     async def _extract(self, bundle: Bundle, release: Release) -> Entry:
         member, part = program_member(release.path), self.cache / f"{release.path}.part"
         if release.pin not in ("", bundle.digest(member)):
             raise Refusal(f"{release} in the bundle does not match its pin", where=str(bundle.path))
         await asyncio.to_thread(bundle.extract, member, part)
-        return await self._keep(part, release, str(bundle.path))
+        return await self._add_to_cache(part, release, str(bundle.path))
 
-    async def _keep(self, part: Path, release: Release, url: str) -> Entry:
-        """Take a verified file into the cache."""
+    async def _add_to_cache(self, part: Path, release: Release, url: str) -> Entry:
+        """Move a verified file into the cache."""
         members = await asyncio.to_thread(unpack, self.cache, release, part)
         digest = await asyncio.to_thread(file_digest, part)
         entry = Entry(digest, part.stat().st_size, url, members)
@@ -169,10 +169,10 @@ class Artifacts:
                 what, fix=f"pin its sha256 for {release.name} {release.version} {release.arch} in the settings"
             )
         sums = f"{url.rpartition('/')[0]}/{release.sums}"
-        found = find_checksum(await self._downloads.text(sums), release.file)
-        if found is None:
+        checksum = find_checksum(await self._downloads.text(sums), release.file)
+        if checksum is None:
             raise Refusal(f"{sums} does not list a checksum for {release.file}")
-        return found
+        return checksum
 
     async def _download_part(self, url: str, part: Path, release: Release, expected: str) -> None:
         resumed = await self._downloads.file(url, part)
@@ -181,10 +181,10 @@ class Artifacts:
             # The partial download may have come from another source.
             part.unlink()
             await self._downloads.file(url, part)
-        found = await asyncio.to_thread(file_digest, part, kind)
-        if found != expected:
+        actual = await asyncio.to_thread(file_digest, part, kind)
+        if actual != expected:
             part.unlink()
-            raise Refusal(f"{url}: {kind} mismatch: expected {expected}, found {found}")
+            raise Refusal(f"{url}: {kind} mismatch: expected {expected}, found {actual}")
 
     def _folder(self, release: Release) -> Path:
         return (self.cache / release.path).parent
@@ -192,19 +192,21 @@ class Artifacts:
 
 def _select_members(binary: Binary, release: Release, members: Mapping[str, Member]) -> list[tuple[str, Member]]:
     """The members that belong to a binary, with their paths on the machine."""
-    wanted = binary.member
-    if wanted.endswith("/"):
+    pattern = binary.member
+    if pattern.endswith("/"):
         base = binary.path.rstrip("/")
-        found = [(f"{base}/{name[len(wanted) :]}", m) for name, m in members.items() if name.startswith(wanted)]
+        selected = [
+            (f"{base}/{name[len(pattern) :]}", member) for name, member in members.items() if name.startswith(pattern)
+        ]
     else:
-        only = len(members) == 1 and not wanted
-        found = [(binary.path, m) for name, m in members.items() if only or name == wanted]
-    if not found:
+        is_single_program = len(members) == 1 and not pattern
+        selected = [(binary.path, member) for name, member in members.items() if is_single_program or name == pattern]
+    if not selected:
         raise Trouble(
-            f"{release} does not contain {wanted or 'a single program'}",
+            f"{release} does not contain {pattern or 'a single program'}",
             fix=f"it contains {', '.join(sorted(members))}",
         )
-    return found
+    return selected
 
 
 def _download_error(release: Release, failures: Sequence[Trouble]) -> Trouble:

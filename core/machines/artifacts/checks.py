@@ -17,9 +17,9 @@ _MACHINES = {62: "amd64", 183: "arm64", 3: "386", 40: "arm", 243: "riscv64", 21:
 
 def find_checksum(text: str, file: str) -> str | None:
     """Find a file's checksum in the published text: on its own, or on a line with the file's name."""
-    words = text.split()
-    if len(words) == 1 and _HEXADECIMAL.fullmatch(words[0]):
-        return words[0].lower()
+    fields = text.split()
+    if len(fields) == 1 and _HEXADECIMAL.fullmatch(fields[0]):
+        return fields[0].lower()
     for line in text.splitlines():
         digest, _, name = line.strip().partition(" ")
         if name.strip().lstrip("*").removeprefix("./") == file and _HEXADECIMAL.fullmatch(digest):
@@ -44,8 +44,10 @@ def program_architecture(path: Path) -> str | None:
     return _MACHINES.get(machine, f"machine {machine}")
 
 
-def check_architecture(path: Path, arch: str, what: str) -> None:
+def check_architecture(path: Path, arch: str, subject: str) -> None:
     """Raise `Refusal` if the file is a program for another architecture."""
-    found = program_architecture(path)
-    if found not in (None, arch):
-        raise Refusal(f"{what} is built for {found}, not for {arch}", fix="use a source that provides it for {arch}")
+    actual = program_architecture(path)
+    if actual not in (None, arch):
+        raise Refusal(
+            f"{subject} is built for {actual}, not for {arch}", fix=f"use a source that provides it for {arch}"
+        )

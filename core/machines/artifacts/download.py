@@ -72,15 +72,15 @@ class Downloads:
             raise Transient(f"{url}: {_describe(error)}") from error
 
     async def _complete(self, url: str, part: Path) -> bool:
-        resumed, last = False, ""
+        resumed, last_error = False, ""
         for attempt in range(_ATTEMPTS):
             await asyncio.sleep(_PAUSE * attempt)
             before = _size(part)
-            last = await self._attempt(url, part)
-            if not last:
+            last_error = await self._attempt(url, part)
+            if not last_error:
                 return resumed or before > 0
             resumed = resumed or before > 0
-        raise Transient(f"{url}: {last}")
+        raise Transient(f"{url}: {last_error}")
 
     async def _attempt(self, url: str, part: Path) -> str:
         """Send one request; return the error that interrupted it, or "" if the file is complete."""
@@ -162,7 +162,9 @@ def _append(stream: BinaryIO, chunk: bytes, part: Path) -> None:
     try:
         stream.write(chunk)
     except OSError as error:
-        raise Trouble(f"{part} cannot be written: {error.strerror}", where="this machine", fix="make room") from error
+        raise Trouble(
+            f"{part} cannot be written: {error.strerror}", where="this machine", fix="free up disk space"
+        ) from error
 
 
 def _size(path: Path) -> int:

@@ -40,11 +40,11 @@ def read_entry(cache: Path, path: str) -> Entry | None:
     artifact = cache / path
     try:
         entry = msgspec.json.decode((cache / f"{path}{SUFFIX}").read_bytes(), type=Entry)
-        whole = artifact.stat().st_size == entry.size
+        is_complete = artifact.stat().st_size == entry.size
         members = all((cache / member.place).stat().st_size == member.size for member in entry.members.values())
     except (OSError, msgspec.DecodeError):
         return None
-    return entry if whole and members else None
+    return entry if is_complete and members else None
 
 
 def write_entry(cache: Path, path: str, entry: Entry) -> None:

@@ -67,7 +67,7 @@ class Release:
 
 @dataclass(frozen=True, slots=True)
 class Removal:
-    """Something that a minor version takes away, and the page that says so."""
+    """A feature that a minor version removes, and the page that documents it."""
 
     what: str
     source: str
@@ -77,8 +77,8 @@ class Removal:
 class VersionTable:
     """Compatible releases by Kubernetes minor version, and sources by artifact.
 
-    `pins` are sha256 checksums by (name, version, arch); they take precedence over published ones. `removals` say what
-    each minor takes away from users.
+    `pins` are sha256 checksums by (name, version, arch); they take precedence over published ones. `removals` list
+    what each minor version removes.
     """
 
     minors: Mapping[str, Mapping[str, str]]
@@ -100,8 +100,8 @@ class VersionTable:
 
     def artifacts(self, versions: Mapping[str, str]) -> list[tuple[str, str]]:
         """All artifacts that machines with these component versions may need, with their versions."""
-        found = ((name, versions.get(_versioned_as(name), "")) for name in self.sources)
-        return [(name, version) for name, version in found if version]
+        candidates = ((name, versions.get(_versioned_as(name), "")) for name in self.sources)
+        return [(name, version) for name, version in candidates if version]
 
     def release(self, name: str, version: str, arch: str) -> Release:
         """The published file of an artifact for a machine's architecture, under either of its names.
@@ -113,8 +113,10 @@ class VersionTable:
             raise Refusal(f"unknown artifact {name}", fix=f"use one of {', '.join(self.sources)}")
         if arch not in ARCHITECTURES:
             raise Refusal(f"{name} is not published for {arch}", fix="use x86_64 or aarch64 machines")
-        own = ARCHITECTURES[arch]
-        return Release(name, version, own, self.sources[name], self.pins.get((name, version, own), ""))
+        published_arch = ARCHITECTURES[arch]
+        return Release(
+            name, version, published_arch, self.sources[name], self.pins.get((name, version, published_arch), "")
+        )
 
 
 def _versioned_as(artifact: str) -> str:
@@ -125,7 +127,7 @@ def _versioned_as(artifact: str) -> str:
 def parse_table(text: str, pins: Mapping[tuple[str, str, str], str] | None = None) -> VersionTable:
     """Parse a table in the format of versions.yaml, with additional pins."""
     document = yaml.load(text, Loader=_LOADER)
-    own = {
+    table_pins = {
         (name, version, arch): digest
         for name, versions in document.get("pins", {}).items()
         for version, architectures in versions.items()
@@ -133,9 +135,10 @@ def parse_table(text: str, pins: Mapping[tuple[str, str, str], str] | None = Non
     }
     sources = {name: Source(**fields) for name, fields in document["artifacts"].items()}
     removals = {
-        minor: tuple(Removal(**removal) for removal in found) for minor, found in document.get("removals", {}).items()
+        minor: tuple(Removal(**removal) for removal in entries)
+        for minor, entries in document.get("removals", {}).items()
     }
-    return VersionTable(document["kubernetes"], sources, {**own, **(pins or {})}, removals)
+    return VersionTable(document["kubernetes"], sources, {**table_pins, **(pins or {})}, removals)
 
 
 @cache

@@ -1,9 +1,8 @@
-"""Newer version tables: a file of a later release, accepted by its SHA-256 and kept in the home directory.
+"""Version table updates: a later release's file, accepted by its SHA-256 and stored in the home directory.
 
-A table says which versions belong together, nothing else. Where programs are published and how they are verified stays
-with this program, and so does what a new minor version needs. A wrong table could therefore only select other releases
-of the same publishers, and a digest from the page that offers the table is enough to trust it: there is no signing key
-that could be lost or stolen.
+A table only lists compatible versions. Download locations, verification and support for new minor versions stay in this
+program. A wrong table could therefore only select other releases from the same publishers, so a digest from the page
+that offers it is enough to trust it: there is no signing key to lose or steal.
 """
 
 from __future__ import annotations
@@ -46,10 +45,10 @@ def effective_table(home: Path) -> VersionTable:
 
 
 def accept_update(home: Path, content: bytes, digest: str) -> None:
-    """Keep a table in the home directory if it has the SHA-256 that the user was told.
+    """Store a table in the home directory if it has the expected SHA-256.
 
     Raises:
-        Refusal: it has another one, or none was named.
+        Refusal: the digest differs, or none was given.
     """
     if not digest:
         raise Refusal("this table is not verified", fix="add --sha256 with the digest that its publisher states")
@@ -58,18 +57,18 @@ def accept_update(home: Path, content: bytes, digest: str) -> None:
     write_private(home / FILE, content)
 
 
-def list_newer(known: VersionTable, content: bytes) -> list[NewerVersion]:
-    """What a table would bring.
+def list_newer(current: VersionTable, content: bytes) -> list[NewerVersion]:
+    """The newer versions that a table contains.
 
     Raises:
         Refusal: it is damaged, or older than the known one.
     """
-    update = read_update(content, known)
+    update = read_update(content, current)
     changes = [
-        NewerVersion(minor, name, known.minors[minor][name], version)
+        NewerVersion(minor, name, current.minors[minor][name], version)
         for minor, row in update.minors.items()
         for name, version in row.items()
-        if version != known.minors[minor][name]
+        if version != current.minors[minor][name]
     ]
     for change in changes:
         if version_order(change.after) < version_order(change.before):
@@ -78,52 +77,52 @@ def list_newer(known: VersionTable, content: bytes) -> list[NewerVersion]:
     return changes
 
 
-def read_update(content: bytes, known: VersionTable) -> VersionTable:
+def read_update(content: bytes, current: VersionTable) -> VersionTable:
     """The rows of a table for the minor versions that this program supports, and their removals.
 
     Raises:
-        Refusal: it is no version table, or incomplete.
+        Refusal: it is not a version table, or incomplete.
     """
     if len(content) > MAX_BYTES:
-        raise Refusal("this is no version table: it is too long")
+        raise Refusal("not a version table: it is too long")
     try:
-        found = yaml.safe_load(content)
+        document = yaml.safe_load(content)
     except (yaml.YAMLError, UnicodeDecodeError, RecursionError) as error:
-        raise Refusal(f"this is no version table: {str(error).splitlines()[0]}") from None
-    listed = found.get("kubernetes") if isinstance(found, dict) else None
-    if not isinstance(listed, dict):
-        raise Refusal("this is no version table: it has no `kubernetes`")
-    rows = {minor: _row(minor, row, known.minors[minor]) for minor, row in listed.items() if minor in known.minors}
-    return replace(known, minors=rows, removals=dict(_removals(found.get("removals"), rows)))
+        raise Refusal(f"not a version table: {str(error).splitlines()[0]}") from None
+    minors = document.get("kubernetes") if isinstance(document, dict) else None
+    if not isinstance(minors, dict):
+        raise Refusal("not a version table: it has no `kubernetes`")
+    rows = {minor: _row(minor, row, current.minors[minor]) for minor, row in minors.items() if minor in current.minors}
+    return replace(current, minors=rows, removals=dict(_removals(document.get("removals"), rows)))
 
 
-def _row(minor: str, row: Any, known: Mapping[str, str]) -> dict[str, str]:
-    if not isinstance(row, dict) or not known.keys() <= row.keys():
-        raise Refusal(f"the table is incomplete: Kubernetes {minor} needs {', '.join(known)}")
-    for name in known:
+def _row(minor: str, row: Any, current: Mapping[str, str]) -> dict[str, str]:
+    if not isinstance(row, dict) or not current.keys() <= row.keys():
+        raise Refusal(f"the table is incomplete: Kubernetes {minor} needs {', '.join(current)}")
+    for name in current:
         if not isinstance(row[name], str) or not _VERSION.fullmatch(row[name]):
             raise Refusal(f"the table has no valid version of {name} for Kubernetes {minor}: {row[name]!r}")
     if minor_of(row["kubernetes"]) != minor:
         raise Refusal(f"the table has Kubernetes {row['kubernetes']} for {minor}")
-    return {name: row[name] for name in known}
+    return {name: row[name] for name in current}
 
 
-def _removals(found: Any, rows: Mapping[str, object]) -> Iterator[tuple[str, tuple[Removal, ...]]]:
+def _removals(section: Any, rows: Mapping[str, object]) -> Iterator[tuple[str, tuple[Removal, ...]]]:
     """The removals of the rows' minors; a table without them is accepted."""
-    for minor, listed in found.items() if isinstance(found, dict) else ():
+    for minor, entries in section.items() if isinstance(section, dict) else ():
         if minor in rows:
             try:
-                yield minor, tuple(Removal(str(one["what"]), str(one["source"])) for one in listed)
+                yield minor, tuple(Removal(str(removal["what"]), str(removal["source"])) for removal in entries)
             except (TypeError, KeyError):
                 raise Refusal(f"the table's removals for Kubernetes {minor} are not valid") from None
 
 
-def _merged(known: VersionTable, update: VersionTable) -> VersionTable:
+def _merged(current: VersionTable, update: VersionTable) -> VersionTable:
     """The newest version of each component in both tables: a later program may have a newer table built in."""
     minors = {
         minor: {
             name: max(version, update.minors.get(minor, row)[name], key=version_order) for name, version in row.items()
         }
-        for minor, row in known.minors.items()
+        for minor, row in current.minors.items()
     }
-    return replace(known, minors=minors, removals={**known.removals, **update.removals})
+    return replace(current, minors=minors, removals={**current.removals, **update.removals})

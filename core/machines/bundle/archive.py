@@ -20,14 +20,14 @@ INDEX = "gondolier-bundle.json"
 Engine = Literal["containerd", "docker"]
 
 _CHUNK = 1 << 18
-_MOST_INDEX_BYTES = 10_000_000
-_AGAIN = "copy it again, or make a new one with `gondolier bundle`"
+_MAX_INDEX_BYTES = 10_000_000
+_COPY_AGAIN = "copy it again, or make a new one with `gondolier bundle`"
 
 
 class Index(msgspec.Struct, frozen=True):
-    """What a bundle holds. `system` is that of its packages, as "debian 12", empty if it has none.
+    """The contents of a bundle; `system` is the distribution of its packages ("debian 12"), empty without any.
 
-    `further` are images that the document does not name, for all nodes. `members` maps names to their SHA-256.
+    `further` are extra images that the document does not name, for all nodes. `members` maps names to their SHA-256.
     """
 
     arch: str
@@ -69,16 +69,16 @@ def write_bundle(target: BinaryIO, index: Index, files: Mapping[str, Path]) -> N
 
 
 class Bundle:
-    """Reads a bundle, not before something of it is needed. Every method raises `Refusal` if it is damaged."""
+    """Reads a bundle lazily; every method raises `Refusal` if it is damaged."""
 
     def __init__(self, path: Path) -> None:
         self.path = path
 
     @cached_property
     def index(self) -> Index:
-        with self._opened() as archive:
-            if INDEX not in archive.namelist() or archive.getinfo(INDEX).file_size > _MOST_INDEX_BYTES:
-                raise self._refusal("this is no bundle of Gondolier", "make one with `gondolier bundle`")
+        with self._open() as archive:
+            if INDEX not in archive.namelist() or archive.getinfo(INDEX).file_size > _MAX_INDEX_BYTES:
+                raise self._refusal("not a Gondolier bundle", "make one with `gondolier bundle`")
             try:
                 return msgspec.json.decode(archive.read(INDEX), type=Index)
             except msgspec.DecodeError as error:
@@ -90,36 +90,36 @@ class Bundle:
         return self.index.members[member]
 
     def chunks(self, member: str) -> Iterator[bytes]:
-        """A member's content; the last piece comes only if all of it is right."""
-        expected, found, held = self.digest(member), hashlib.sha256(), b""
-        with self._opened() as archive, archive.open(member) as stream:
+        """A member's content; the last chunk is withheld until the checksum has been verified."""
+        expected, actual, previous_chunk = self.digest(member), hashlib.sha256(), b""
+        with self._open() as archive, archive.open(member) as stream:
             while chunk := stream.read(_CHUNK):
-                found.update(chunk)
-                yield held
-                held = chunk
-        if found.hexdigest() != expected:
-            raise self._refusal(f"the bundle is damaged: {member} has another SHA-256 than its index says")
-        yield held
+                actual.update(chunk)
+                yield previous_chunk
+                previous_chunk = chunk
+        if actual.hexdigest() != expected:
+            raise self._refusal(f"the bundle is damaged: {member} does not match the SHA-256 in its index")
+        yield previous_chunk
 
     def extract(self, member: str, target: Path) -> None:
         with target.open("wb") as stream:
             stream.writelines(self.chunks(member))
 
     def verify(self, cache: Path) -> None:
-        """Check every member, unless the cache remembers that this very file was checked."""
+        """Check every member, unless the cache records that this exact file has been checked."""
         members, status = self.index.members, self.path.stat()
         identity = msgspec.json.encode([members, status.st_ino, status.st_size, status.st_ctime_ns])
-        mark = cache / "bundles" / hashlib.sha256(identity).hexdigest()
-        if mark.exists():
+        marker = cache / "bundles" / hashlib.sha256(identity).hexdigest()
+        if marker.exists():
             return
         for member in members:
             for _ in self.chunks(member):
                 pass
-        mark.parent.mkdir(parents=True, exist_ok=True)
-        mark.touch()
+        marker.parent.mkdir(parents=True, exist_ok=True)
+        marker.touch()
 
     @contextmanager
-    def _opened(self) -> Iterator[ZipFile]:
+    def _open(self) -> Iterator[ZipFile]:
         try:
             with ZipFile(self.path) as archive:
                 yield archive
@@ -127,7 +127,7 @@ class Bundle:
             fix = "copy it there, or correct `bundle` in the document"
             raise self._refusal(f"the bundle cannot be read: {error.strerror}", fix) from None
         except (BadZipFile, KeyError, EOFError, NotImplementedError, zlib.error) as error:
-            raise self._refusal(f"the bundle is damaged, or this is none: {error}") from None
+            raise self._refusal(f"the bundle is damaged, or not a bundle: {error}") from None
 
-    def _refusal(self, what: str, fix: str = _AGAIN) -> Refusal:
+    def _refusal(self, what: str, fix: str = _COPY_AGAIN) -> Refusal:
         return Refusal(what, where=str(self.path), fix=fix)

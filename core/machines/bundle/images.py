@@ -18,12 +18,12 @@ from core.support.errors import Trouble
 from core.support.programs import run
 
 _TRANSPORTS: dict[Engine, str] = {"containerd": "oci-archive", "docker": "docker-archive"}
-_PATIENCE = 3600.0
+_TIMEOUT = 3600.0
 
 
 @dataclass(frozen=True, slots=True)
 class ImageSource:
-    """A place that may have an image. `login` is "user:password"; without one, skopeo uses the user's own logins."""
+    """A registry that may have an image; `login` is "user:password", or empty for the user's own logins."""
 
     image: str
     plain_http: bool = False
@@ -45,18 +45,18 @@ async def copy_image(image: str, sources: list[ImageSource], engine: Engine, arc
         target.unlink(missing_ok=True)
         options = _options(source, target.with_suffix(".settings"))
         copy = ("copy", "--quiet", *options, f"docker://{source.image}", f"{_TRANSPORTS[engine]}:{target}:{image}")
-        done = await run(
-            "skopeo", "--override-os=linux", f"--override-arch={arch}", *copy, check=False, timeout=_PATIENCE
+        completed = await run(
+            "skopeo", "--override-os=linux", f"--override-arch={arch}", *copy, check=False, timeout=_TIMEOUT
         )
-        if not done.status:
+        if not completed.status:
             return
-        failures.append(f"{source.image}: {last_lines(done.stderr, 1).rpartition('msg=')[2]}")
+        failures.append(f"{source.image}: {last_lines(completed.stderr, 1).rpartition('msg=')[2]}")
     fix = "check the image's name; for a private registry, set `registry.credentials` or use `skopeo login`"
     raise Trouble(f"cannot download the image {'; '.join(failures)}", fix=fix)
 
 
 def _options(source: ImageSource, folder: Path) -> Iterator[str]:
-    """A password goes into a file, since everybody can see arguments."""
+    """The options for a source; the password goes into a file, because arguments are visible to all users."""
     folder.mkdir(exist_ok=True)
     if source.plain_http:
         yield "--src-tls-verify=false"

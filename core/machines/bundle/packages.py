@@ -16,7 +16,7 @@ from core.machines.bundle.archive import PACKAGE_LIST, package_member
 from core.support.errors import Refusal
 from core.support.programs import run
 
-_PATIENCE = 3600.0
+_TIMEOUT = 3600.0
 
 
 def local_system() -> str:
@@ -31,10 +31,12 @@ def local_system() -> str:
 async def download_packages(names: Collection[str], arch: str, folder: Path) -> dict[str, Path]:
     """The files of a repository with these packages, by their member in a bundle. Raises `Trouble` if apt fails."""
     apt = _private_apt(folder, arch)
-    await run(*apt, "update", "--error-on=any", timeout=_PATIENCE)
-    await run(*apt, "install", "--yes", "--download-only", "--no-install-recommends", *names, timeout=_PATIENCE)
+    await run(*apt, "update", "--error-on=any", timeout=_TIMEOUT)
+    await run(*apt, "install", "--yes", "--download-only", "--no-install-recommends", *names, timeout=_TIMEOUT)
     files = {file.name.partition("_")[0]: file for file in sorted((folder / "archives").glob("*.deb"))}
-    (folder / "Packages").write_text("\n".join([await _record(*one) for one in files.items()]), encoding="utf-8")
+    (folder / "Packages").write_text(
+        "\n".join([await _record(*package) for package in files.items()]), encoding="utf-8"
+    )
     return {package_member(name): file for name, file in files.items()} | {PACKAGE_LIST: folder / "Packages"}
 
 
@@ -53,7 +55,7 @@ def _private_apt(folder: Path, arch: str) -> list[str]:
         "Acquire::Languages": "none",
         "Debug::NoLocking": "true",
     }
-    # The hooks of this computer are about its own packages.
+    # This computer's hooks only apply to its own packages.
     hooks = ("APT::Update::Pre-Invoke", "APT::Update::Post-Invoke", "APT::Update::Post-Invoke-Success")
     lines = [*(f'{name} "{value}";' for name, value in settings.items()), *(f"#clear {hook};" for hook in hooks)]
     (folder / "apt.conf").write_text("\n".join(lines) + "\n", encoding="utf-8")

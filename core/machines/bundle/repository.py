@@ -39,7 +39,7 @@ def check_system(bundle: Bundle, machine: str, system: str) -> None:
 
 @asynccontextmanager
 async def bundled_repository(connection: Connection, names: Sequence[str], bundle: Bundle) -> AsyncIterator[str]:
-    """Gives the variables, to put before a command, with which apt knows no other source; its own stay as they are."""
+    """Yield the variables that make a command's apt use only the bundle; the machine's sources are unchanged."""
     facts = await gather_host(connection)
     check_system(bundle, connection.name, f"{facts.os_id} {facts.os_version}")
     await connection.put(
@@ -47,21 +47,20 @@ async def bundled_repository(connection: Connection, names: Sequence[str], bundl
         File(f"{_FOLDER}/sources.list", _SOURCES.encode()),
         File(f"{_FOLDER}/Packages", b"".join(bundle.chunks(PACKAGE_LIST))),
     )
-    for name in await _lacking(connection, names):
+    for name in await _missing_packages(connection, names):
         await connection.put(File(f"{_FOLDER}/{name}.deb", b"".join(bundle.chunks(package_member(name)))), timeout=600)
     yield _ENVIRONMENT
     await connection.run_file_operations(encode_removal(_FOLDER))
 
 
-async def _lacking(connection: Connection, names: Sequence[str]) -> list[str]:
+async def _missing_packages(connection: Connection, names: Sequence[str]) -> list[str]:
     """The packages that apt would install or upgrade for these: the lines `Inst` of apt-get(8), `--simulate`."""
     simulate = f"apt-get -q --simulate --no-install-recommends install {shlex.join(names)}"
     # An interrupted dpkg refuses everything until it is finished.
     command = f"export {_ENVIRONMENT}; mkdir -p {_FOLDER}/lists/partial; dpkg --configure -a; apt-get -q update"
-    done = await connection.run(f"{command} && {simulate}", check=False, timeout=300)
-    if done.status:
-        what = f"{', '.join(names)} cannot be installed from the bundle: {last_lines(done.stdout + done.stderr, 4)}"
-        raise Trouble(
-            what, where=connection.name, fix="make a new bundle: the machine's packages may be newer than its"
-        )
-    return [line.split()[1].partition(":")[0] for line in done.stdout.splitlines() if line.startswith("Inst ")]
+    completed = await connection.run(f"{command} && {simulate}", check=False, timeout=300)
+    if completed.status:
+        what = f"{', '.join(names)} cannot be installed from the bundle: {last_lines(completed.stdout + completed.stderr, 4)}"
+        fix = "make a new bundle: the machine's packages may be newer than the bundle's"
+        raise Trouble(what, where=connection.name, fix=fix)
+    return [line.split()[1].partition(":")[0] for line in completed.stdout.splitlines() if line.startswith("Inst ")]

@@ -1,4 +1,7 @@
-"""POSIX shell scripts that run on machines. They read variable data from standard input, never from arguments."""
+"""POSIX shell scripts that run on machines.
+
+They read variable data from standard input, never from arguments.
+"""
 
 from __future__ import annotations
 

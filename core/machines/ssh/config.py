@@ -20,10 +20,10 @@ class SshHost:
 
 
 def resolve_login(declared: Login) -> SshHost:
-    """Where a declared machine answers, and who logs in there.
+    """The address, port and user with which to log in to a declared machine.
 
     Raises:
-        Refusal: ~/.ssh/config, which is to say it, cannot be read.
+        Refusal: it uses ~/.ssh/config, which cannot be read.
     """
     if declared.ssh_config:
         return resolve_host(declared.address, declared.port, declared.user)
@@ -45,11 +45,11 @@ def resolve_host(host: str, port: int | None, user: str | None) -> SshHost:
 
 
 @lru_cache(maxsize=1024)
-def _read(host: str, port: int | None, user: str | None, changed: int) -> SshHost:
-    """Every use of a connection calls this, so the file is only read again if its mtime has `changed`."""
+def _read(host: str, port: int | None, user: str | None, mtime: int) -> SshHost:
+    """Every use of a connection calls this, so the file is only read again if `mtime` changes."""
     from core.machines.ssh.library import asyncssh
 
-    said = asyncssh.SSHClientConnectionOptions(
+    options = asyncssh.SSHClientConnectionOptions(
         host=host, port=port or (), username=user or (), config=(), client_keys=None, known_hosts=None
     )
-    return SshHost(said.host, said.port, said.username)
+    return SshHost(options.host, options.port, options.username)

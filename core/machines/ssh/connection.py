@@ -52,7 +52,7 @@ REFUSAL_PAUSE = 5.0
 and blocks the source address above fifteen (`PerSourcePenalties` in https://man.openbsd.org/sshd_config).
 """
 
-_FIRST_PAUSE, _LONGEST_PAUSE = 0.1, 1.0
+_FIRST_PAUSE, _MAX_PAUSE = 0.1, 1.0
 """Seconds between two checks whether SSH responds."""
 
 _SESSION_ATTEMPTS = 8
@@ -77,19 +77,19 @@ class Connection:
     the machine. `fact_requests` collects pending requests for facts, see `core.machines.facts`.
     """
 
-    def __init__(self, access: Access, jump: Connection | None = None, gates: SharedLimits | None = None) -> None:
+    def __init__(self, access: Access, jump: Connection | None = None, limits: SharedLimits | None = None) -> None:
         self.access = access
         self.exclusive = asyncio.Lock()
         self.fact_requests: BatchedRequests[DesiredState | None, GatheredFacts] | None = None
         self._jump = jump
-        self._gates = gates or SharedLimits()
+        self._limits = limits or SharedLimits()
         self._channels = asyncio.Semaphore(_CHANNELS)
         self._connecting = asyncio.Lock()
         self._link: SSHClientConnection | None = None
         self._sockets: dict[str, tuple[SSHClientConnection, Path]] = {}
         self._ports: dict[tuple[str, int], tuple[SSHClientConnection, int]] = {}
         self._forwarding = asyncio.Lock()
-        self._folder: Path | None = None
+        self._directory: Path | None = None
         self._refused: tuple[float, LoginRefused] | None = None
 
     @property
@@ -111,13 +111,13 @@ class Connection:
             Refusal: the machine refuses the login.
         """
         content = stdin.encode() if isinstance(stdin, str) else stdin
-        done = await self.feed(command, [content] if content else [], timeout=timeout)
-        if check and done.status:
-            raise command_error(self.name, command, done)
-        return done
+        completed = await self.feed(command, [content] if content else [], timeout=timeout)
+        if check and completed.status:
+            raise command_error(self.name, command, completed)
+        return completed
 
     async def feed(self, command: str, chunks: Chunks, *, timeout: float = 60) -> Completed:
-        """Run a command with the pieces as its input, which are read while they are sent; any exit status is returned.
+        """Run a command with the chunks as its input, which are read while they are sent; any exit status is returned.
 
         Raises:
             Unreachable: the connection was lost or the timeout expired.
@@ -159,7 +159,7 @@ class Connection:
                     raise Trouble(f"`{shorten_command(command)}`: {trouble.what}", where=self.name) from None
 
     async def receive(self, command: str) -> AsyncGenerator[bytes, None]:
-        """Yield a command's output in pieces, as they arrive. Raises `Trouble` if it failed, `Unreachable` if lost."""
+        """Yield a command's output in chunks, as they arrive. Raises `Trouble` if it failed, `Unreachable` if lost."""
         from core.machines.ssh import transport
 
         script = command.encode()
@@ -185,10 +185,10 @@ class Connection:
             Trouble: an operation failed; the operations before it were applied.
             Unreachable: the connection was lost or the timeout expired.
         """
-        done = await self.feed(FILE_OPERATIONS_SCRIPT, chunks, timeout=timeout)
-        if done.status:
-            raise file_operation_error(self.name, done)
-        return done.stdout
+        completed = await self.feed(FILE_OPERATIONS_SCRIPT, chunks, timeout=timeout)
+        if completed.status:
+            raise file_operation_error(self.name, completed)
+        return completed.stdout
 
     async def read(self, path: str) -> bytes | None:
         """A file's content, or None if it does not exist.
@@ -197,14 +197,14 @@ class Connection:
             Trouble: the file cannot be read.
         """
         quoted = shlex.quote(path)
-        done = await self.run(f"if [ -e {quoted} ]; then base64 -w0 < {quoted}; else echo absent-; fi")
+        completed = await self.run(f"if [ -e {quoted} ]; then base64 -w0 < {quoted}; else echo absent-; fi")
         # "-" does not occur in base64.
-        if done.stdout.strip() == "absent-":
+        if completed.stdout.strip() == "absent-":
             return None
         try:
-            return base64.b64decode(done.stdout, validate=True)
+            return base64.b64decode(completed.stdout, validate=True)
         except binascii.Error as error:
-            what = f"{path} cannot be read: the machine returned `{shorten_command(done.stdout)}`"
+            what = f"{path} cannot be read: the machine returned `{shorten_command(completed.stdout)}`"
             raise Trouble(what, where=self.name) from error
 
     async def upload(
@@ -219,7 +219,7 @@ class Connection:
             Trouble: the file cannot be written, or its checksum differs.
             Unreachable: the connection was lost or the timeout expired.
         """
-        async with self._gates.uploads:
+        async with self._limits.uploads:
             chunks = await asyncio.to_thread(encode_upload, local, remote, mode, sha256)
             await self.run_file_operations(chunks, timeout=timeout)
 
@@ -233,9 +233,9 @@ class Connection:
 
         async with self._forwarding:
             link = await self._session()
-            known = self._sockets.get(remote_path)
-            if known is None or known[0] is not link:
-                path = known[1] if known else self._private_directory() / f"{len(self._sockets)}.sock"
+            forwarded = self._sockets.get(remote_path)
+            if forwarded is None or forwarded[0] is not link:
+                path = forwarded[1] if forwarded else self._private_directory() / f"{len(self._sockets)}.sock"
                 async with self._translate_errors(f"forwarding {remote_path}"):
                     await transport.listen(link, path, remote_path)
                 self._sockets[remote_path] = link, path
@@ -252,10 +252,10 @@ class Connection:
 
         async with self._forwarding:
             link = await self._session()
-            known = self._ports.get((host, port))
-            if known is None or known[0] is not link:
+            forwarded = self._ports.get((host, port))
+            if forwarded is None or forwarded[0] is not link:
                 async with self._translate_errors(f"forwarding port {port}"):
-                    local = await transport.listen_port(link, known[1] if known else 0, host, port)
+                    local = await transport.listen_port(link, forwarded[1] if forwarded else 0, host, port)
                 self._ports[host, port] = link, local
             return self._ports[host, port][1]
 
@@ -290,8 +290,8 @@ class Connection:
             WrongHostKey: immediately, regardless of the deadline.
             Unreachable, LoginRefused: the most specific error when the deadline expires.
         """
-        last: Trouble = Unreachable("no SSH connection was attempted", where=self.name)
-        backoff = Backoff(_FIRST_PAUSE, _LONGEST_PAUSE)
+        last_error: Trouble = Unreachable("no SSH connection was attempted", where=self.name)
+        backoff = Backoff(_FIRST_PAUSE, _MAX_PAUSE)
         try:
             async with asyncio.timeout(deadline):
                 while True:
@@ -299,14 +299,14 @@ class Connection:
                         await self._session(_PROBE_TIMEOUT)
                         return
                     except LoginRefused as trouble:
-                        last = trouble
+                        last_error = trouble
                     except Unreachable as trouble:
                         # sshd stops responding after several refused logins: the refusal is the cause.
-                        last = last if isinstance(last, LoginRefused) else trouble
+                        last_error = last_error if isinstance(last_error, LoginRefused) else trouble
                     await backoff.wait()
         except TimeoutError:
-            what = f"{last.what} (waited {deadline:.0f} s)"
-            raise type(last)(what, where=last.where, fix=last.fix) from last
+            what = f"{last_error.what} (waited {deadline:.0f} s)"
+            raise type(last_error)(what, where=last_error.where, fix=last_error.fix) from last_error
 
     async def close(self) -> None:
         """Close the connection and everything forwarded over it."""
@@ -318,9 +318,9 @@ class Connection:
                     await link.wait_closed()
             except TimeoutError:
                 link.abort()
-        if self._folder is not None:
-            shutil.rmtree(self._folder, ignore_errors=True)
-            self._folder = None
+        if self._directory is not None:
+            shutil.rmtree(self._directory, ignore_errors=True)
+            self._directory = None
             self._sockets.clear()
 
     async def _start(self, script: bytes) -> Process:
@@ -347,7 +347,7 @@ class Connection:
         async with self._connecting:
             if self._link is None or self._link.is_closed():
                 tunnel = await self._jump._session() if self._jump else None
-                async with self._gates.handshakes:
+                async with self._limits.handshakes:
                     self._link = await self._dial(tunnel, connect_timeout)
             return self._link
 
@@ -368,11 +368,11 @@ class Connection:
     def _raise_recent_refusal(self, pause: float | None = None) -> None:
         """Raise the last refusal again if it is younger than `pause` seconds, by default `REFUSAL_PAUSE`."""
         if self._refused and time.monotonic() < self._refused[0] + (REFUSAL_PAUSE if pause is None else pause):
-            known = self._refused[1]
-            raise LoginRefused(known.what, where=known.where, fix=known.fix)
+            refusal = self._refused[1]
+            raise LoginRefused(refusal.what, where=refusal.where, fix=refusal.fix)
 
     @asynccontextmanager
-    async def _translate_errors(self, doing: str) -> AsyncGenerator[None, None]:
+    async def _translate_errors(self, activity: str) -> AsyncGenerator[None, None]:
         """Translate the errors of a lost connection and of a login without a shell; others pass unchanged."""
         from core.machines.ssh import transport
         from core.machines.ssh.login_errors import error_reason
@@ -381,23 +381,23 @@ class Connection:
             yield
         except TimeoutError:
             raise
-        except CommandNotStarted as other:
-            refused = login_refusal(self.name, self.access.user, other.said)
-            if login_shell.WRONG_PASSWORD in other.said.stderr:
+        except CommandNotStarted as not_started:
+            refused = login_refusal(self.name, self.access.user, not_started.output)
+            if login_shell.WRONG_PASSWORD in not_started.output.stderr:
                 # Some machines lock the user after three wrong passwords (pam_faillock(8)).
                 self._refused = time.monotonic(), refused
             raise refused from None
         except transport.CONNECTION_ERRORS as error:
-            what = f"the connection was lost during {doing}: {error_reason(error)}"
+            what = f"the connection was lost during {activity}: {error_reason(error)}"
             raise Unreachable(what, where=self.name) from error
 
     @property
     def _password(self) -> bytes | None:
         """The password for sudo, or None if there is none."""
-        given = None if self.access.user == "root" else self.access.sudo_password
-        return None if given is None else given.encode()
+        password = None if self.access.user == "root" else self.access.sudo_password
+        return None if password is None else password.encode()
 
     def _private_directory(self) -> Path:
-        if self._folder is None:
-            self._folder = Path(tempfile.mkdtemp(prefix="gondolier-"))
-        return self._folder
+        if self._directory is None:
+            self._directory = Path(tempfile.mkdtemp(prefix="gondolier-"))
+        return self._directory

@@ -18,7 +18,7 @@ class Connections:
 
     def __init__(self, access: Callable[[str], Access]) -> None:
         self._access = access
-        self._gates = SharedLimits()
+        self._limits = SharedLimits()
         self._connections: dict[str, Connection] = {}
 
     async def get(self, name: str) -> Connection:
@@ -26,26 +26,26 @@ class Connections:
         return await self._connect(self._access(name))
 
     async def to(self, access: Access) -> Connection:
-        """The connection to a machine that has no name of its own any more."""
+        """The connection to a machine that can no longer be looked up by name."""
         return await self._connect(access)
 
     async def drop(self, name: str) -> None:
         """Close the connection to this machine, if any."""
-        kept = self._connections.pop(name, None)
-        if kept is not None:
-            await kept.close()
+        connection = self._connections.pop(name, None)
+        if connection is not None:
+            await connection.close()
 
     async def close(self) -> None:
         """Close all connections."""
-        kept, self._connections = self._connections, {}
-        await asyncio.gather(*(connection.close() for connection in kept.values()))
+        open_connections, self._connections = self._connections, {}
+        await asyncio.gather(*(connection.close() for connection in open_connections.values()))
 
     async def _connect(self, access: Access) -> Connection:
         jump = await self._connect(access.jump) if access.jump else None
-        kept = self._connections.get(access.name)
-        if kept is not None and kept.access == access:
-            return kept
-        new = self._connections[access.name] = Connection(access, jump, self._gates)
-        if kept is not None:
-            await kept.close()
-        return new
+        existing = self._connections.get(access.name)
+        if existing is not None and existing.access == access:
+            return existing
+        connection = self._connections[access.name] = Connection(access, jump, self._limits)
+        if existing is not None:
+            await existing.close()
+        return connection

@@ -8,25 +8,25 @@ from core.machines.ssh import login_shell
 from core.support.errors import Refusal, Trouble, Unreachable
 from core.support.programs import Completed
 
-_SHOWN = 200
+_MAX_COMMAND_LENGTH = 200
 """Maximum number of a command's characters in an error message."""
 
 _ADVICE = re.compile(r'Please login as the user "([^"]+)"')
 """The message of cloud images when root logs in (DISABLE_USER_OPTS in cloud-init's cloudinit/ssh_util.py)."""
 
-_PASSWORD = (
+_PASSWORD_FIX = (
     "set `sudo_password` to where the password of {user} is stored, or allow {user} to use sudo without a password"
 )
-_RIGHTS = "allow {user} to run every command: `{user} ALL=(ALL:ALL) ALL` in /etc/sudoers.d/{user}"
+_SUDOERS_FIX = "allow {user} to run every command: `{user} ALL=(ALL:ALL) ALL` in /etc/sudoers.d/{user}"
 
-_SUDO = {
+_SUDO_FIXES = {
     login_shell.WRONG_PASSWORD: "correct the password that `sudo_password` refers to",
     "must have a tty": "add `Defaults:{user} !requiretty` to /etc/sudoers.d/{user}",
-    "is not in the sudoers file": _RIGHTS,
-    "is not allowed to": _RIGHTS,
-    "afraid I can't do that": _RIGHTS,
-    "password is required": _PASSWORD,
-    "authentication is required": _PASSWORD,
+    "is not in the sudoers file": _SUDOERS_FIX,
+    "is not allowed to": _SUDOERS_FIX,
+    "afraid I can't do that": _SUDOERS_FIX,
+    "password is required": _PASSWORD_FIX,
+    "authentication is required": _PASSWORD_FIX,
     "No such file or directory": "install sudo on the machine, or log in as root",
     "sudo": "allow {user} to use sudo, or log in as root",
 }
@@ -36,7 +36,7 @@ src/common/error.rs of sudo-rs, and from env if sudo is not installed.
 
 
 class WrongHostKey(Refusal):
-    """The machine presented another host key than the pinned one."""
+    """The machine's host key differs from the pinned one."""
 
 
 class ConnectionRejected(Unreachable):
@@ -50,36 +50,36 @@ class LoginRefused(Refusal):
 class CommandNotStarted(Exception):
     """The command did not start: the login printed a notice, has no shell, or sudo refused."""
 
-    def __init__(self, said: Completed) -> None:
-        super().__init__(said.stderr or said.stdout)
-        self.said = said
+    def __init__(self, output: Completed) -> None:
+        super().__init__(output.stderr or output.stdout)
+        self.output = output
 
 
-def login_refusal(machine: str, user: str, said: Completed) -> LoginRefused:
+def login_refusal(machine: str, user: str, output: Completed) -> LoginRefused:
     """The error for a login without a root shell, with the machine's own output."""
-    heard = f"{said.stdout}\n{said.stderr}"
-    words = last_lines(heard, 5) or f"it exited with status {said.status} and no output"
-    for sign, cure in _SUDO.items() if user != "root" else ():
-        if sign in heard:
-            what = f"{user} cannot become root with sudo: {words}"
-            return LoginRefused(what, where=machine, fix=cure.format(user=user))
-    advised = _ADVICE.search(heard)
+    text = f"{output.stdout}\n{output.stderr}"
+    details = last_lines(text, 5) or f"it exited with status {output.status} and no output"
+    for fragment, remedy in _SUDO_FIXES.items() if user != "root" else ():
+        if fragment in text:
+            what = f"{user} cannot become root with sudo: {details}"
+            return LoginRefused(what, where=machine, fix=remedy.format(user=user))
+    advised = _ADVICE.search(text)
     fix = f"set `user: {advised[1]}`" if advised else "log in as a user with a shell and permission to use sudo"
-    return LoginRefused(f"{user} can log in, but gets no shell: {words}", where=machine, fix=fix)
+    return LoginRefused(f"{user} can log in, but gets no shell: {details}", where=machine, fix=fix)
 
 
-def command_error(machine: str, command: str, done: Completed) -> Trouble:
+def command_error(machine: str, command: str, completed: Completed) -> Trouble:
     """The error for a failed command, with the last lines of its output."""
-    said = last_lines(done.stderr or done.stdout, 5)
-    words = f": {said}" if said else ""
-    return Trouble(f"`{shorten_command(command)}` failed with status {done.status}{words}", where=machine)
+    output = last_lines(completed.stderr or completed.stdout, 5)
+    details = f": {output}" if output else ""
+    return Trouble(f"`{shorten_command(command)}` failed with status {completed.status}{details}", where=machine)
 
 
 def shorten_command(command: str) -> str:
     """A command as shown in error messages; our scripts are shown by their first line, a descriptive comment."""
     if command.startswith("# "):
         return command.partition("\n")[0].removeprefix("# ")
-    return command if len(command) <= _SHOWN else command[: _SHOWN - 1] + "…"
+    return command if len(command) <= _MAX_COMMAND_LENGTH else command[: _MAX_COMMAND_LENGTH - 1] + "…"
 
 
 def last_lines(text: str, count: int) -> str:

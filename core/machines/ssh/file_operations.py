@@ -53,7 +53,7 @@ def encode_copy(path: str, source: str, digest: str, mode: int = 0o755) -> Itera
 
 
 def encode_files(files: Iterable[File]) -> Iterator[bytes]:
-    """Write files, each path once and as it was named last: the script has one draft for a path."""
+    """Write files; the last entry for a path wins, because the script has one temporary file per path."""
     for file in {file.path: file for file in files}.values():
         yield from encode_file(file)
 
@@ -77,21 +77,23 @@ def _digest(local: Path) -> str:
         return hashlib.file_digest(stream, "sha256").hexdigest()
 
 
-def missing_copies(answer: str) -> set[str]:
+def missing_copies(output: str) -> set[str]:
     """Paths that the script could not copy because their source is missing on the machine."""
-    return {line.partition("\t")[2] for line in answer.splitlines() if line.startswith("missing\t")}
+    return {line.partition("\t")[2] for line in output.splitlines() if line.startswith("missing\t")}
 
 
-def file_operation_error(machine: str, done: Completed) -> Trouble:
+def file_operation_error(machine: str, completed: Completed) -> Trouble:
     """The error for a failed script, with the path and, if the disk is full, its usage."""
-    marked = dict(line.split("\t", 1) for line in done.stderr.splitlines() if line.startswith(("failed\t", "usage\t")))
-    said = [line for line in done.stderr.splitlines() if not line.startswith(("failed\t", "usage\t"))]
+    marked = dict(
+        line.split("\t", 1) for line in completed.stderr.splitlines() if line.startswith(("failed\t", "usage\t"))
+    )
+    messages = [line for line in completed.stderr.splitlines() if not line.startswith(("failed\t", "usage\t"))]
     path, usage = marked.get("failed", "a file"), marked.get("usage", "").split()
-    if any("No space left" in line for line in said) and len(usage) >= 6:
-        room = f"{usage[4]} of {usage[1]} used on {usage[5]}, {usage[3]} free"
-        what = f"{path} cannot be written: no space left on the device ({room})"
+    if any("No space left" in line for line in messages) and len(usage) >= 6:
+        disk_usage = f"{usage[4]} of {usage[1]} used on {usage[5]}, {usage[3]} free"
+        what = f"{path} cannot be written: no space left on the device ({disk_usage})"
         return Trouble(what, where=machine, fix="free up disk space")
-    return Trouble(f"cannot change {path}: {last_lines(chr(10).join(said), 3)}", where=machine)
+    return Trouble(f"cannot change {path}: {last_lines(chr(10).join(messages), 3)}", where=machine)
 
 
 def _upload(local: Path, header: bytes) -> Iterator[bytes]:

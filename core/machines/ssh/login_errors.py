@@ -23,18 +23,18 @@ class LoginObserver(asyncssh.SSHClient):
     the error message.
     """
 
-    shown: asyncssh.SSHKey | None = None
+    presented_key: asyncssh.SSHKey | None = None
     link: asyncssh.SSHClientConnection | None = None
 
     def connection_made(self, conn: asyncssh.SSHClientConnection) -> None:
         self.link = conn
 
     def validate_host_public_key(self, host: str, addr: str, port: int, key: asyncssh.SSHKey) -> bool:
-        self.shown = key
+        self.presented_key = key
         return False
 
     @property
-    def cut_off(self) -> bool:
+    def was_cut_off(self) -> bool:
         """Whether the connection was closed before the machine sent its SSH version."""
         return self.link is not None and self.link.get_extra_info("server_version") is None
 
@@ -47,8 +47,8 @@ def translate_login_error(
         what = f"cannot connect as configured in ~/.ssh/config: {error_reason(error)}"
         return LoginRefused(what, where=access.name, fix=f"make sure that `ssh {access.ssh_config}` works")
     if isinstance(error, asyncssh.HostKeyNotVerifiable):
-        found = _fingerprint(observer.shown) if observer.shown else "a certificate"
-        what = f"{access.address} presented another host key: expected {_fingerprint(pinned)}, found {found}"
+        presented = _fingerprint(observer.presented_key) if observer.presented_key else "a certificate"
+        what = f"{access.address} presented a different host key: expected {_fingerprint(pinned)}, found {presented}"
         return WrongHostKey(what, where=access.name, fix=PIN_FIX)
     if isinstance(error, asyncssh.PermissionDenied) or _TOO_MANY in error_reason(error):
         return _login_refused(access, error)
@@ -76,7 +76,7 @@ def _login_refused(access: Access, error: BaseException) -> LoginRefused:
 
 
 def _connection_error(access: Access, error: BaseException, observer: LoginObserver) -> Trouble:
-    place = f"{access.address} port {access.port}"
+    endpoint = f"{access.address} port {access.port}"
     if access.ssh_config and (isinstance(error, ValueError) or getattr(error, "filename", None)):
         fix = "correct it, or set its values in the document"
         return Refusal(f"its entry in ~/.ssh/config is not valid: {error}", where=access.name, fix=fix)
@@ -87,15 +87,15 @@ def _connection_error(access: Access, error: BaseException, observer: LoginObser
         what = f"cannot resolve {access.address}: {error.strerror}"
         return Unreachable(what, where=access.name, fix="correct the name, or use the machine's IP address")
     if isinstance(error, TimeoutError):
-        what = f"{place} did not respond in time"
+        what = f"{endpoint} did not respond in time"
     elif isinstance(error, ConnectionRefusedError):
-        what = f"{place} refuses connections"
-    elif observer.cut_off:
+        what = f"{endpoint} refuses connections"
+    elif observer.was_cut_off:
         return ConnectionRejected(
-            f"{place} closes connections before the login: {error_reason(error)}", where=access.name, fix=_PENALTY
+            f"{endpoint} closes connections before the login: {error_reason(error)}", where=access.name, fix=_PENALTY
         )
     else:
-        what = f"no SSH at {place}: {error_reason(error)}"
+        what = f"no SSH at {endpoint}: {error_reason(error)}"
     return Unreachable(what, where=access.name, fix="check that the machine runs and its sshd listens")
 
 

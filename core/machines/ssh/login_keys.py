@@ -26,8 +26,8 @@ _UNREADABLE = (ValueError, re.error)
 a regular expression.
 """
 
-_OPENING = Lock()
-_imported = lru_cache(maxsize=16)(asyncssh.import_private_key)
+_DECRYPTING = Lock()
+_import_private_key = lru_cache(maxsize=16)(asyncssh.import_private_key)
 
 
 class PassphraseNeeded(Refusal):
@@ -43,8 +43,8 @@ async def login_keys(access: Access) -> AsyncGenerator[Sequence[LoginKey]]:
         Refusal: no key can be used.
     """
     async with asyncssh.SSHAgentClient(os.environ.get(_SOCKET, "")) as agent:
-        own = [] if access.login_key is None else [await _file_key(access, access.login_key, agent)]
-        yield [*own, *(await _agent_keys(access, agent) if access.agent else ())]
+        file_keys = [] if access.login_key is None else [await _file_key(access, access.login_key, agent)]
+        yield [*file_keys, *(await _agent_keys(access, agent) if access.agent else ())]
 
 
 async def _file_key(access: Access, path: Path, agent: asyncssh.SSHAgentClient) -> LoginKey:
@@ -55,39 +55,43 @@ async def _file_key(access: Access, path: Path, agent: asyncssh.SSHAgentClient) 
         key = await asyncio.to_thread(_load_private_key, content, access.passphrase)
         return await _token_key(access, path, key, agent) if _is_on_token(key) else _add_certificate(path, key)
     except _UNREADABLE as error:
-        if access.passphrase is None and (held := await _find_in_agent(agent, _load_public_key(path, content))):
-            return held
+        if access.passphrase is None and (agent_key := await _find_in_agent(agent, _load_public_key(path, content))):
+            return agent_key
         raise _key_error(access, path, content, error) from None
 
 
 async def _token_key(access: Access, path: Path, key: asyncssh.SSHKey, agent: asyncssh.SSHAgentClient) -> LoginKey:
     """The agent's key for a file that only refers to a security token; the agent asks for the touch."""
-    if held := await _find_in_agent(agent, key):
-        return held
+    if agent_key := await _find_in_agent(agent, key):
+        return agent_key
     fix = f"add it to the SSH agent with `ssh-add {path}`"
     raise Refusal(f"the login key {path} is on a security token", where=access.name, fix=fix)
 
 
 async def _agent_keys(access: Access, agent: asyncssh.SSHAgentClient) -> Sequence[LoginKey]:
     try:
-        found = await agent.get_keys()
+        keys = await agent.get_keys()
     except ValueError as error:
-        place = os.environ.get(_SOCKET)
-        what = f"no SSH agent responds at {place}: {error}" if place else f"no SSH agent: ${_SOCKET} is not set"
+        socket_path = os.environ.get(_SOCKET)
+        what = (
+            f"no SSH agent responds at {socket_path}: {error}"
+            if socket_path
+            else f"no SSH agent: ${_SOCKET} is not set"
+        )
         fix = 'start one with `eval "$(ssh-agent)"` and add your key with `ssh-add FILE`'
-        if "SUDO_USER" in os.environ and not place:
+        if "SUDO_USER" in os.environ and not socket_path:
             fix = f"sudo removed the variable; keep it with `sudo --preserve-env={_SOCKET} gondolier …`"
         raise Refusal(what, where=access.name, fix=fix) from None
-    if not found:
+    if not keys:
         raise Refusal("the SSH agent has no keys", where=access.name, fix="add yours with `ssh-add FILE`")
-    return found
+    return keys
 
 
 async def _find_in_agent(agent: asyncssh.SSHAgentClient, public: asyncssh.SSHKey | None) -> LoginKey | None:
     """The agent's private key for a public key, or None if it has none or no agent is running."""
     with suppress(ValueError):
-        found = await agent.get_keys([public.public_data]) if public else ()
-        return next(iter(found), None)
+        keys = await agent.get_keys([public.public_data]) if public else ()
+        return next(iter(keys), None)
     return None
 
 
@@ -96,8 +100,8 @@ def _read_key_file(access: Access, path: Path) -> bytes:
         content = path.read_bytes()
     except OSError as error:
         what = f"the login key {path} cannot be read: {error.strerror}"
-        owned = f"change its owner with `chown` and run `chmod 600 {path}`, or use another key"
-        fix = owned if isinstance(error, PermissionError) else "set the path of an existing key file"
+        permission_fix = f"change its owner with `chown` and run `chmod 600 {path}`, or use another key"
+        fix = permission_fix if isinstance(error, PermissionError) else "set the path of an existing key file"
         raise Refusal(what, where=access.name, fix=fix) from error
     try:
         return decode_text(content).encode()
@@ -108,8 +112,8 @@ def _read_key_file(access: Access, path: Path) -> bytes:
 
 def _load_private_key(content: bytes, passphrase: str | None) -> asyncssh.SSHKey:
     # Many machines share one key, so it is decrypted only once.
-    with _OPENING:
-        return _imported(content, passphrase)
+    with _DECRYPTING:
+        return _import_private_key(content, passphrase)
 
 
 def _is_on_token(key: asyncssh.SSHKey) -> bool:

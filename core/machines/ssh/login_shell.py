@@ -33,7 +33,7 @@ def login_command(script: bytes, *, root: bool, password: bool) -> str:
 
 
 async def prepend_script(script: bytes, chunks: Chunks) -> AsyncIterator[bytes]:
-    """The input of the login shell's line: the script, then the command's own."""
+    """The standard input of the login shell's line: the script, then the command's own input."""
     yield script
     if isinstance(chunks, AsyncIterable):
         async for chunk in chunks:
@@ -45,12 +45,12 @@ async def prepend_script(script: bytes, chunks: Chunks) -> AsyncIterator[bytes]:
 
 def command_output(output: bytes) -> bytes | None:
     """The command's own output, or None if it never started."""
-    _, begun, own = output.partition(START_MARKER)
-    return own if begun else None
+    _, marker, remainder = output.partition(START_MARKER)
+    return remainder if marker else None
 
 
 def _as_root(root: bool, password: bool) -> str:
     if root:
         return ""
-    # In English, for `refused` reads it: gettext(3) heeds LANGUAGE before what the machine's locale is.
+    # `login_refusal` matches sudo's English messages; in gettext(3), LANGUAGE overrides the machine's locale.
     return f"env LANGUAGE=C sudo {f'-S -p {SUDO_PROMPT.decode()}' if password else '-n'} "

@@ -36,10 +36,10 @@ def _in_cloud(reach: Reach, record: MachineRecord, gateways: Sequence[MachineRec
         return Route(record.floating)
     if record.role == "gateway" and not any(gateway.floating for gateway in gateways):
         return Route(fixed)
-    through = next((gateway for gateway in gateways if gateway.name != record.name and gateway.address), None)
-    if through is None:
+    jump_host = next((gateway for gateway in gateways if gateway.name != record.name and gateway.address), None)
+    if jump_host is None:
         raise Unreachable("reachable only through a gateway, and no gateway is running yet", where=record.name)
-    return Route(fixed, through.name)
+    return Route(fixed, jump_host.name)
 
 
 def route(reach: Reach | None, record: MachineRecord, records: Iterable[MachineRecord]) -> Route:
@@ -50,7 +50,7 @@ def route(reach: Reach | None, record: MachineRecord, records: Iterable[MachineR
     """
     if reach is None:
         return Route(record.floating or record.address or "", record.jump)
-    gateways = [other for other in records if other.role == "gateway" and other.address]
+    gateways = [gateway for gateway in records if gateway.role == "gateway" and gateway.address]
     # Gateways with a floating address first, then those of the machine's own component, then by index.
-    gateways.sort(key=lambda other: (not other.floating, other.component != record.component, other.index))
+    gateways.sort(key=lambda gateway: (not gateway.floating, gateway.component != record.component, gateway.index))
     return _in_cloud(reach, record, gateways)

@@ -30,7 +30,7 @@ LOGIN_TIMEOUT = 20.0
 KEEPALIVE_INTERVAL = 10.0
 KEEPALIVE_COUNT = 3
 
-_PIECE = 1 << 18
+_CHUNK_SIZE = 1 << 18
 
 _HOST_KEY_ALGORITHMS = (
     "ssh-ed25519",
@@ -67,20 +67,20 @@ async def _dial(
 ) -> asyncssh.SSHClientConnection:
     pinned, observer = _public_key(access), LoginObserver()
     # asyncssh takes () from ~/.ssh/config or from ssh's defaults, and None disables both.
-    left = () if access.ssh_config else None
+    default = () if access.ssh_config else None
     try:
         return await asyncssh.connect(
             access.ssh_config or access.address,
             access.port,
             username=access.user,
             client_factory=lambda: observer,
-            client_keys=keys or left,
+            client_keys=keys or default,
             known_hosts=([pinned], [], []),
             server_host_key_algs=_host_key_algorithms(pinned),
             encryption_algs=() if access.ssh_config else _CIPHERS,
             preferred_auth="publickey",
-            agent_path=None if keys else left,
-            config=left,
+            agent_path=None if keys else default,
+            config=default,
             tunnel=tunnel or (),
             connect_timeout=connect_timeout,
             login_timeout=LOGIN_TIMEOUT,
@@ -98,7 +98,7 @@ async def start_command(link: asyncssh.SSHClientConnection, line: str) -> Proces
         asyncssh.Error, OSError: the connection was lost; whether the command ran is unknown.
     """
     try:
-        return await _opened(link.create_process(line, encoding=None), _terminate)
+        return await _open_channel(link.create_process(line, encoding=None), _terminate)
     except asyncssh.ChannelOpenError:
         return None
 
@@ -107,25 +107,27 @@ async def open_tcp(
     link: asyncssh.SSHClientConnection, host: str, port: int
 ) -> tuple[asyncssh.SSHReader[bytes], asyncssh.SSHWriter[bytes]]:
     """Open a TCP connection from the machine."""
-    return await _opened(link.open_connection(host, port), lambda streams: streams[1].close())
+    return await _open_channel(link.open_connection(host, port), lambda streams: streams[1].close())
 
 
-async def _opened(opening: Awaitable[Channel], close: Callable[[Channel], None]) -> Channel:
-    """Wait for a channel. If the caller is cancelled, the machine opens it all the same, so it is closed then.
+async def _open_channel(opening: Awaitable[Channel], close: Callable[[Channel], None]) -> Channel:
+    """Wait for a channel; if the caller is cancelled, the machine still opens it, so it is closed afterwards.
 
-    A session that stays counts against sshd's MaxSessions, and a sudo that waits in it for its password has a lock for
-    which every later sudo of the connection waits (sudoers_timestamp(5), "LOCKING").
+    A leaked session counts against sshd's MaxSessions, and a sudo that waits in it for a password holds a lock that
+    blocks every later sudo of the connection (sudoers_timestamp(5), "LOCKING").
     """
     task = asyncio.ensure_future(opening)
     try:
         return await asyncio.shield(task)
     except asyncio.CancelledError:
-        task.add_done_callback(lambda done: None if done.cancelled() or done.exception() else close(done.result()))
+        task.add_done_callback(
+            lambda completed: None if completed.cancelled() or completed.exception() else close(completed.result())
+        )
         raise
 
 
 async def finish_command(process: Process, chunks: AsyncIterable[bytes], password: bytes | None) -> Completed:
-    """Send the pieces to a command's standard input and wait for it; `password` is given to sudo if it asks.
+    """Send the chunks to a command's standard input and wait for it; `password` is given to sudo if it asks.
 
     Raises:
         CommandNotStarted: the command did not start.
@@ -173,7 +175,7 @@ async def stream_lines(process: Process, script: bytes, password: bytes | None) 
 
 
 async def stream_chunks(process: Process, script: bytes, password: bytes | None) -> AsyncGenerator[bytes, None]:
-    """Yield a script's standard output in pieces as it arrives.
+    """Yield a script's standard output in chunks as it arrives.
 
     Raises:
         CommandNotStarted: the script did not start.
@@ -184,14 +186,14 @@ async def stream_chunks(process: Process, script: bytes, password: bytes | None)
         await _answer_sudo(process, password or b"")
         process.stdin.write(script)
         process.stdin.write_eof()
-        while chunk := await process.stdout.read(_PIECE):
+        while chunk := await process.stdout.read(_CHUNK_SIZE):
             yield chunk
-        done = await process.wait()
-        status = _status(done.returncode)
+        completed = await process.wait()
+        status = _status(completed.returncode)
     finally:
         process.close()
     if status:
-        last = _text(_bytes(done.stderr)).strip().rpartition("\n")[2]
+        last = _text(_bytes(completed.stderr)).strip().rpartition("\n")[2]
         raise Trouble(f"the command failed with status {status}: {last}")
 
 
@@ -201,44 +203,46 @@ async def _answer_sudo(process: Process, password: bytes) -> bytes:
     Raises:
         CommandNotStarted: the password is wrong, or the command did not start.
     """
-    begun = asyncio.ensure_future(_read_until(process.stdout, login_shell.START_MARKER))
-    answered = asyncio.ensure_future(_send_password(process, password))
+    start_task = asyncio.ensure_future(_read_until(process.stdout, login_shell.START_MARKER))
+    password_task = asyncio.ensure_future(_send_password(process, password))
     try:
-        await asyncio.wait((begun, answered), return_when=asyncio.FIRST_COMPLETED)
-        if not begun.done() and answered.result().endswith(login_shell.SUDO_PROMPT):
+        await asyncio.wait((start_task, password_task), return_when=asyncio.FIRST_COMPLETED)
+        if not start_task.done() and password_task.result().endswith(login_shell.SUDO_PROMPT):
             raise CommandNotStarted(Completed(1, "", login_shell.WRONG_PASSWORD))
-        before = await begun
+        before = await start_task
         if before.endswith(login_shell.START_MARKER):
             return before
-        said = (await answered).replace(login_shell.SUDO_PROMPT, b"")
-        raise CommandNotStarted(Completed(_status((await process.wait()).returncode), _text(before), _text(said)))
+        error_output = (await password_task).replace(login_shell.SUDO_PROMPT, b"")
+        raise CommandNotStarted(
+            Completed(_status((await process.wait()).returncode), _text(before), _text(error_output))
+        )
     finally:
-        for task in (begun, answered):
+        for task in (start_task, password_task):
             task.cancel()
-        await asyncio.gather(begun, answered, return_exceptions=True)
+        await asyncio.gather(start_task, password_task, return_exceptions=True)
 
 
 async def _send_password(process: Process, password: bytes) -> bytes:
     """Answer sudo's password prompt. The returned output ends with another prompt if the password was wrong."""
-    said = await _read_until(process.stderr, login_shell.SUDO_PROMPT)
-    if not said.endswith(login_shell.SUDO_PROMPT):
-        return said
+    error_output = await _read_until(process.stderr, login_shell.SUDO_PROMPT)
+    if not error_output.endswith(login_shell.SUDO_PROMPT):
+        return error_output
     process.stdin.write(password + b"\n")
     return await _read_until(process.stderr, login_shell.SUDO_PROMPT)
 
 
-async def _read_until(reader: asyncssh.SSHReader[bytes], mark: bytes) -> bytes:
+async def _read_until(reader: asyncssh.SSHReader[bytes], marker: bytes) -> bytes:
     """Read up to and including a marker, or up to the end if there is none."""
     try:
-        return await reader.readuntil(mark)
+        return await reader.readuntil(marker)
     except asyncio.IncompleteReadError as error:
         return error.partial
 
 
 async def _wait_for_result(process: Process, before: bytes) -> Completed:
     """Wait for a command and return its result; `before` is the standard output that was already read."""
-    done = await process.wait()
-    status, stdout, stderr = _status(done.returncode), before + _bytes(done.stdout), _bytes(done.stderr)
+    completed = await process.wait()
+    status, stdout, stderr = _status(completed.returncode), before + _bytes(completed.stdout), _bytes(completed.stderr)
     out, errors = login_shell.command_output(stdout), login_shell.command_output(stderr)
     if out is None or errors is None:
         raise CommandNotStarted(Completed(status, _text(stdout), _text(stderr)))
@@ -285,5 +289,5 @@ def _public_key(access: Access) -> asyncssh.SSHKey:
 
 
 def _host_key_algorithms(pinned: asyncssh.SSHKey) -> list[str]:
-    own = [name.decode() for name in pinned.sig_algorithms]
-    return sorted(_HOST_KEY_ALGORITHMS, key=lambda name: name not in own)
+    preferred = [name.decode() for name in pinned.sig_algorithms]
+    return sorted(_HOST_KEY_ALGORITHMS, key=lambda name: name not in preferred)

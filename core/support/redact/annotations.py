@@ -1,4 +1,4 @@
-"""Recognizes annotations that repeat an object, by their content: each tool that applies objects has its own name."""
+"""Detects annotations that contain a copy of an object; by content, because each tool uses its own name for them."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def repeats_object(text: str, kind: str) -> bool:
 
 
 def from_base64(text: str) -> bytes:
-    """The content of a text in base64, with or without padding; empty if it is none."""
+    """The content of a text in base64, with or without padding; empty if it is not base64."""
     bare = "".join(text.split("\n")).rstrip("=")
     try:
         return base64.b64decode(bare + "=" * (-len(bare) % 4), validate=True)

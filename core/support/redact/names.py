@@ -1,4 +1,4 @@
-"""Which names of variables, options and fields stand for a secret, and which only say where or how it is kept."""
+"""Decides which names of variables, options and fields denote a secret, and which only describe where it is stored."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from itertools import pairwise
 _WORD = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+")
 
 
-def _any_of(words: str) -> frozenset[str]:
+def _word_set(words: str) -> frozenset[str]:
     return frozenset(words.split())
 
 
@@ -19,19 +19,19 @@ _SECRET = re.compile(
 )
 """The end of a word, or of two in a row, that makes a name secret: "PGPASSWORD", "SECRET_KEY_BASE", "apiKey"."""
 
-_LAST = _any_of("auth authorization cookie dsn pw salt pepper")
+_LAST = _word_set("auth authorization cookie dsn pw salt pepper")
 """Words that make a name secret only at its end."""
 
-_LAST_OF_SEVERAL = _any_of("key keys secrets tokens")
+_LAST_OF_SEVERAL = _word_set("key keys secrets tokens")
 """The same, but not alone: Kubernetes has a field `key` in every selector and every reference."""
 
-_PUBLIC_KEYS = _any_of(
+_PUBLIC_KEYS = _word_set(
     "public pub host topology label annotation taint match partition routing sort primary foreign cache idempotency"
     " object map user username password token"
 )
 """Words before "key" that make it a public key, or the name of an entry: "topologyKey", "adminPasswordKey"."""
 
-_ABOUT = _any_of(
+_METADATA_WORDS = _word_set(
     "name names namespace ref refs reference file files filename path dir directory mount url uri endpoint host port"
     " class provider store type kind mode method format policy header prefix length size count ttl timeout seconds"
     " lifetime expiry expiration interval enabled disabled required audience issuer version description selector"
@@ -39,7 +39,7 @@ _ABOUT = _any_of(
 )
 """Last words of names that are about a secret: "secretName", "PASSWORD_FILE", "tokenTTL"."""
 
-_SWITCHES = _any_of("existing use enable disable allow require skip max min automount")
+_SWITCHES = _word_set("existing use enable disable allow require skip max min automount")
 """First words of such names: "existingSecret", "MAX_TOKENS"."""
 
 _TABLES = ("passwords", "secrets", "tokens", "credentials", "secretenv", "secretdata", "secretvalues", "stringdata")
@@ -75,7 +75,7 @@ def is_reference(name: str) -> bool:
     if not words:
         return False
     public = words[-1] in ("key", "keys") and len(words) > 1 and words[-2] in _PUBLIC_KEYS
-    return public or words[-1] in _ABOUT or words[0] in _SWITCHES or "pullsecret" in "".join(words)
+    return public or words[-1] in _METADATA_WORDS or words[0] in _SWITCHES or "pullsecret" in "".join(words)
 
 
 def _words(name: str) -> list[str]:

@@ -22,7 +22,7 @@ _MISSING: Any = object()
 _VALUES = ("data", "stringData")
 _LABELS = ("labels", "matchLabels", "selector", "nodeSelector")
 _OPTION = re.compile(r"-[\w.-]+")
-_MARK = re.compile(r"\[hidden(?:: \d+ characters)?\]")
+_PLACEHOLDER = re.compile(r"\[hidden(?:: \d+ characters)?\]")
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z")
 
 _PUBLIC = frozenset({"ca.crt", "namespace", "tls.crt"})
@@ -30,37 +30,37 @@ _PUBLIC = frozenset({"ca.crt", "namespace", "tls.crt"})
 
 
 def hide_secrets(value: Any, before: Any = _MISSING, *, known: KnownSecrets = NO_SECRETS) -> Any:
-    """A copy without secrets, for what leaves the screen; those that differ from the ones in `before` are marked."""
-    return _Hiding(known).part(value, before)
+    """A copy without secrets, for exports; those that differ from the ones in `before` are marked."""
+    return _Redactor(known).part(value, before)
 
 
 def hide_compared(left: Any, right: Any) -> tuple[Any, Any]:
     """Two objects without secrets, which differ exactly where they did."""
     return (
-        _Hiding(equal=EQUAL, changed=HIDDEN).part(left, right),
-        _Hiding(equal=EQUAL, changed=DIFFERENT).part(right, left),
+        _Redactor(equal=EQUAL, changed=HIDDEN).part(left, right),
+        _Redactor(equal=EQUAL, changed=DIFFERENT).part(right, left),
     )
 
 
 def secrets_in(value: Any, public_words: Collection[str] = ()) -> list[str | bytes]:
     """The values that `hide_secrets` hides, to find them in other texts."""
-    hiding = _Hiding(public_words=public_words)
-    hiding.part(value, _MISSING)
-    return hiding.hidden
+    redactor = _Redactor(public_words=public_words)
+    redactor.part(value, _MISSING)
+    return redactor.hidden
 
 
 def hide_arguments(words: Sequence[str], variables: Mapping[str, str], before: Sequence[str] = ()) -> list[str]:
     """A command without secrets, also without the values of its secret variables that were put into it."""
-    shown: list[str] = hide_secrets(list(words), list(before), known=KnownSecrets(secrets_in(dict(variables))))
-    return shown
+    redacted: list[str] = hide_secrets(list(words), list(before), known=KnownSecrets(secrets_in(dict(variables))))
+    return redacted
 
 
 def hide_secret_data(manifest: Mapping[str, Any]) -> dict[str, Any]:
-    """An object as it is, but without a Secret's values, of which the sizes stay, and without copies in annotations."""
-    shown = hide_copies(manifest)
+    """An object with a Secret's values replaced by their sizes, and without copies of it in annotations."""
+    redacted = hide_copies(manifest)
     for part in _value_parts(manifest):
-        shown[part] = {key: f"[hidden: {len(value)} characters]" for key, value in manifest[part].items()}
-    return shown
+        redacted[part] = {key: f"[hidden: {len(value)} characters]" for key, value in manifest[part].items()}
+    return redacted
 
 
 def hide_copies(manifest: Mapping[str, Any]) -> dict[str, Any]:
@@ -74,16 +74,16 @@ def hide_copies(manifest: Mapping[str, Any]) -> dict[str, Any]:
 
 def has_placeholders(manifest: Mapping[str, Any]) -> bool:
     """Whether an object has parts that `hide_secret_data` has hidden."""
-    return any(_is_mark(value) for table in _hidable(manifest).values() for value in table.values())
+    return any(_is_placeholder(value) for table in _hidable(manifest).values() for value in table.values())
 
 
 def restore_hidden(edited: Mapping[str, Any], live: Mapping[str, Any]) -> dict[str, Any]:
-    """An object in which the marks of `hide_secret_data` have their live values again, or are gone with them."""
-    restored, real = copy.deepcopy(dict(edited)), _hidable(live)
+    """An object with the placeholders of `hide_secret_data` replaced by their live values, or dropped if gone."""
+    restored, live_parts = copy.deepcopy(dict(edited)), _hidable(live)
     for part, table in _hidable(restored).items():
-        for key in [key for key, value in table.items() if _is_mark(value)]:
-            if key in real.get(part, ()):
-                table[key] = real[part][key]
+        for key in [key for key, value in table.items() if _is_placeholder(value)]:
+            if key in live_parts.get(part, ()):
+                table[key] = live_parts[part][key]
             elif part == "annotations":
                 del table[key]
     return restored
@@ -93,12 +93,12 @@ def _hidable(manifest: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
     return {"annotations": _annotations(manifest), **{part: manifest[part] for part in _value_parts(manifest)}}
 
 
-def _is_mark(value: Any) -> bool:
-    return isinstance(value, str) and _MARK.fullmatch(value) is not None
+def _is_placeholder(value: Any) -> bool:
+    return isinstance(value, str) and _PLACEHOLDER.fullmatch(value) is not None
 
 
 def secret_data(manifest: Mapping[str, Any], public_words: Collection[str] = ()) -> Iterator[bytes]:
-    """The values of a Secret; not those that are public anyway, such as a user who is called like the application."""
+    """The values of a Secret, except public ones such as a user name that equals the application's name."""
     for part in _value_parts(manifest):
         for key, text in manifest[part].items():
             value = (from_base64(str(text)) if part == "data" else b"") or str(text or "").encode()
@@ -112,8 +112,8 @@ def stored_form(manifest: dict[str, Any]) -> dict[str, Any]:
     if "stringData" not in _value_parts(manifest):
         return manifest
     texts = {key: base64.b64encode(str(value).encode()).decode() for key, value in manifest["stringData"].items()}
-    others = {key: value for key, value in manifest.items() if key != "stringData"}
-    return others | {"data": (manifest.get("data") or {}) | texts}
+    other_fields = {key: value for key, value in manifest.items() if key != "stringData"}
+    return other_fields | {"data": (manifest.get("data") or {}) | texts}
 
 
 def _value_parts(manifest: Mapping[str, Any]) -> list[str]:
@@ -143,21 +143,21 @@ def _copies(manifest: Mapping[str, Any]) -> list[str]:
 
 
 @dataclass(frozen=True, slots=True)
-class _Place:
-    """What is known about a part of an object from the names above it."""
+class _Position:
+    """What the names of its parent fields reveal about a part of an object."""
 
     name: str = ""
     named_secret: bool = False
     in_secret_table: bool = False
 
 
-_TOP = _Place()
-_SECRET = _Place(named_secret=True)
+_TOP = _Position()
+_SECRET = _Position(named_secret=True)
 
 
 @dataclass(frozen=True, slots=True)
-class _Hiding:
-    """One walk through an object, beside the object that it is compared with."""
+class _Redactor:
+    """One traversal of an object, in parallel with the object that it is compared with."""
 
     known: KnownSecrets = NO_SECRETS
     equal: str = HIDDEN
@@ -165,85 +165,89 @@ class _Hiding:
     public_words: Collection[str] = ()
     hidden: list[str | bytes] = field(default_factory=list)
 
-    def part(self, value: Any, other: Any, place: _Place = _TOP) -> Any:
+    def part(self, value: Any, counterpart: Any, position: _Position = _TOP) -> Any:
         if isinstance(value, dict):
-            return self._table(value, other if isinstance(other, dict) else {}, place)
+            return self._table(value, counterpart if isinstance(counterpart, dict) else {}, position)
         if isinstance(value, list):
-            return self._list(value, other if isinstance(other, list) else [], place)
+            return self._list(value, counterpart if isinstance(counterpart, list) else [], position)
         if value is None or isinstance(value, bool):
             return value
-        if (place.named_secret or place.in_secret_table) and not is_harmless(str(value)):
+        if (position.named_secret or position.in_secret_table) and not is_harmless(str(value)):
             self.hidden.append(str(value))
-            return self._mark(value, other)
-        return self._text(value, other) if isinstance(value, str) and not _TIME.fullmatch(value) else value
+            return self._placeholder(value, counterpart)
+        return self._text(value, counterpart) if isinstance(value, str) and not _TIME.fullmatch(value) else value
 
-    def _table(self, table: dict[Any, Any], other: dict[Any, Any], place: _Place) -> dict[Any, Any]:
+    def _table(self, table: dict[Any, Any], counterpart: dict[Any, Any], position: _Position) -> dict[Any, Any]:
         parts = _value_parts(table)
-        shown: dict[Any, Any] = {
-            key: self._marks(value, value, other.get(key))
+        redacted: dict[Any, Any] = {
+            key: self._placeholders(value, value, counterpart.get(key))
             if key in parts
-            else self.part(value, other.get(key, _MISSING), _place_of(table, key, place))
+            else self.part(value, counterpart.get(key, _MISSING), _position_of(table, key, position))
             for key, value in table.items()
         }
         self.hidden.extend(secret_data(table, self.public_words))
         if "metadata" in table and (copies := _copies(table)):
-            shown["metadata"]["annotations"] |= self._marks(copies, _annotations(table), _annotations(other))
-        return shown
+            redacted["metadata"]["annotations"] |= self._placeholders(
+                copies, _annotations(table), _annotations(counterpart)
+            )
+        return redacted
 
-    def _list(self, items: list[Any], others: list[Any], place: _Place) -> list[Any]:
-        triples = zip(items, _counterparts(items, others), [None, *items], strict=False)
-        return [self._item(item, other, previous, place) for item, other, previous in triples]
+    def _list(self, items: list[Any], counterparts: list[Any], position: _Position) -> list[Any]:
+        triples = zip(items, _counterparts(items, counterparts), [None, *items], strict=False)
+        return [self._item(item, counterpart, previous, position) for item, counterpart, previous in triples]
 
-    def _item(self, item: Any, other: Any, previous: Any, place: _Place) -> Any:
+    def _item(self, item: Any, counterpart: Any, previous: Any, position: _Position) -> Any:
         """An item of a list, which may be an argument: "--password=VALUE", or the value after "--password"."""
         if isinstance(item, dict | list):
-            return self.part(item, other, place)
+            return self.part(item, counterpart, position)
         if _is_secret_option(previous) and not str(item).startswith("--"):
-            return self.part(item, other, _SECRET)
+            return self.part(item, counterpart, _SECRET)
         option, sign, value = str(item).partition("=")
         if sign and _is_secret_option(option):
-            compared = other.removeprefix(f"{option}=") if isinstance(other, str) else other
+            compared = counterpart.removeprefix(f"{option}=") if isinstance(counterpart, str) else counterpart
             return f"{option}={self.part(value, compared, _SECRET)}"
-        return self.part(item, other, place)
+        return self.part(item, counterpart, position)
 
-    def _text(self, text: str, other: Any) -> str:
-        shown = self.known.redact(text)
-        if shown == text:
+    def _text(self, text: str, counterpart: Any) -> str:
+        redacted = self.known.redact(text)
+        if redacted == text:
             return text
         self.hidden.extend(text[start:end].strip("\"'") for start, end in secret_spans(text))
-        changed_unseen = isinstance(other, str) and other != text and self.known.redact(other) == shown
-        return f"{shown} {self.changed}" if changed_unseen and self.changed != HIDDEN else shown
+        changed_unseen = (
+            isinstance(counterpart, str) and counterpart != text and self.known.redact(counterpart) == redacted
+        )
+        return f"{redacted} {self.changed}" if changed_unseen and self.changed != HIDDEN else redacted
 
-    def _marks(self, keys: Collection[Any], table: Mapping[Any, Any], other: Any) -> dict[Any, str]:
-        others = other if isinstance(other, dict) else {}
-        return {key: self._mark(table[key], others.get(key, _MISSING)) for key in keys}
+    def _placeholders(self, keys: Collection[Any], table: Mapping[Any, Any], counterpart: Any) -> dict[Any, str]:
+        counterparts = counterpart if isinstance(counterpart, dict) else {}
+        return {key: self._placeholder(table[key], counterparts.get(key, _MISSING)) for key in keys}
 
-    def _mark(self, value: Any, other: Any) -> str:
-        if other is _MISSING:
+    def _placeholder(self, value: Any, counterpart: Any) -> str:
+        if counterpart is _MISSING:
             return HIDDEN
-        return self.equal if other == value else self.changed
+        return self.equal if counterpart == value else self.changed
 
 
-def _place_of(table: Mapping[Any, Any], key: Any, above: _Place) -> _Place:
-    """The place of an entry; a value is called by the name beside it, as in a container's variable, or above it."""
-    name = str(table.get("name", above.name) if key == "value" else key)
+def _position_of(table: Mapping[Any, Any], key: Any, parent: _Position) -> _Position:
+    """The position of an entry; a `value` takes the `name` next to it, as in a container's `env`, or its parent's."""
+    name = str(table.get("name", parent.name) if key == "value" else key)
     names_entry = key == "key" and ("name" in table or "secretName" in table or "path" in table)
-    if above.name in _LABELS or names_entry or is_reference(name):
-        return _Place(name)
+    if parent.name in _LABELS or names_entry or is_reference(name):
+        return _Position(name)
     nested = isinstance(table[key], dict | list)
-    return _Place(name, is_secret_name(name), above.in_secret_table or (nested and is_secret_table(name)))
+    return _Position(name, is_secret_name(name), parent.in_secret_table or (nested and is_secret_table(name)))
 
 
 def _is_secret_option(word: Any) -> bool:
     return isinstance(word, str) and _OPTION.fullmatch(word) is not None and is_secret_name(word)
 
 
-def _counterparts(items: list[Any], others: list[Any]) -> list[Any]:
+def _counterparts(items: list[Any], counterparts: list[Any]) -> list[Any]:
     """For each item the one that it is compared with: that of the same name, or else that at the same position."""
-    by_name = _by_name(others)
+    by_name = _by_name(counterparts)
     if by_name and _by_name(items):
         return [by_name.get(item["name"], _MISSING) for item in items]
-    return [*others, *[_MISSING] * len(items)][: len(items)]
+    return [*counterparts, *[_MISSING] * len(items)][: len(items)]
 
 
 def _by_name(items: list[Any]) -> dict[str, Any]:

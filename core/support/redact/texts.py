@@ -14,7 +14,7 @@ HIDDEN = "[hidden]"
 
 Span = tuple[int, int]
 
-_MAY_HOLD = re.compile(r"[=:,<\s]|[\w.-]{16}")
+_MAY_CONTAIN_SECRET = re.compile(r"[=:,<\s]|[\w.-]{16}")
 """Most texts in an object are short words, which none of the other patterns needs to read."""
 
 # A truncated key is hidden up to the end of the text.
@@ -48,7 +48,7 @@ _NAMED = re.compile(
     )""",
     re.VERBOSE,
 )
-"""What stands before a value: a container's variable as JSON or YAML, an assignment, or an option."""
+"""What precedes a value: a container's variable as JSON or YAML, an assignment, or an option."""
 
 # Atomic groups, because a possessive group matches too much before Python 3.11.5 (python/cpython#100061).
 _QUOTED = re.compile(r""""(?>(?:[^"\\]+|\\.)*)"|'(?>(?:[^']+|'')*)'|\\"(?>(?:[^\\]+|\\(?!"))*)\\\"""", re.DOTALL)
@@ -65,11 +65,11 @@ _HARMLESS_START = re.compile(r"\[hidden[\],:]|\$\([a-z]+ |\{\{ |[{\[](?:[\s\"}\]
 
 def redact(text: str) -> str:
     """Hide what looks like a secret: private keys, tokens, passwords in addresses, assignments and options."""
-    return hide_spans(text, secret_spans(text)) if _MAY_HOLD.search(text) else text
+    return hide_spans(text, secret_spans(text)) if _MAY_CONTAIN_SECRET.search(text) else text
 
 
 def may_be_secret(text: str) -> bool:
-    """Whether a text is better not repeated at all: it may be a damaged key or address, whose form is lost."""
+    """Whether a text should not be echoed at all: it may be a damaged key or URL that no pattern matches."""
     return "PRIVATE KEY" in text or ("://" in text and "@" in text) or redact(text) != text
 
 
@@ -79,7 +79,7 @@ def without_keys(text: str) -> str:
 
 
 def secret_spans(text: str) -> Iterator[Span]:
-    """Where a text has what looks like a secret; the places may overlap."""
+    """The spans of a text that look like secrets; they may overlap."""
     for form in _FORMS:
         yield from (match.span(1) for match in form.finditer(text) if not is_harmless(match[1]))
     position, several_lines = 0, "\n" in text
@@ -92,17 +92,17 @@ def secret_spans(text: str) -> Iterator[Span]:
 
 
 def hide_spans(text: str, spans: Iterable[Span]) -> str:
-    """The text with one mark for each group of overlapping places."""
-    pieces, position = [], 0
+    """The text with one placeholder for each group of overlapping spans."""
+    segments, position = [], 0
     for start, end in sorted(spans):
         if start >= position:
-            pieces += [text[position:start], HIDDEN]
+            segments += [text[position:start], HIDDEN]
         position = max(position, end)
-    return "".join([*pieces, text[position:]])
+    return "".join([*segments, text[position:]])
 
 
 def is_harmless(value: str) -> bool:
-    """Whether a value is no secret whatever its name: empty, a switch, a path, or a reference to a variable."""
+    """Whether a value cannot be a secret whatever its name: empty, a boolean, a path, or a variable reference."""
     variable = value.startswith("$") and value[1:].isidentifier() and value.isupper() and is_secret_name(value[1:])
     return not value or variable or _HARMLESS.fullmatch(value) is not None
 
@@ -118,7 +118,7 @@ def _names_secret(named: re.Match[str]) -> bool:
 
 
 def _end_of_value(named: re.Match[str], several_lines: bool) -> int:
-    """A value ends with its quotes or its word; in a file of settings, where a name begins the line, with that."""
+    """The end of a value: its closing quote, the end of its word or, in a config file, the end of its line."""
     text, start = named.string, named.end()
     before = text[max(0, named.start() - 80) : named.start()]
     # One line with a colon is a message about something of that name.

@@ -18,7 +18,7 @@ from core.workloads.docker.usage import parse_usage
 
 _TIMEOUT = 180.0
 
-Work = Callable[[DockerHostContext, Engine, Application, Container, Report], Awaitable[None]]
+Operation = Callable[[DockerHostContext, Engine, Application, Container, Report], Awaitable[None]]
 
 
 async def restart_containers(
@@ -46,36 +46,43 @@ async def recreate_containers(
 async def container_usage(context: DockerHostContext, applications: Sequence[Application]) -> list[UsageStatus]:
     """The current resource usage of the applications' containers; applications without a container are left out."""
     async with context.engine() as engine:
-        found = await _containers(engine, context)
-        names = [application.name for application in applications if application.name in found]
-        stats = await asyncio.gather(*(engine.stats(found[name].id, name) for name in names))
-    return [parse_usage(context.host.name, name, figures) for name, figures in zip(names, stats, strict=True)]
+        containers = await _containers(engine, context)
+        names = [application.name for application in applications if application.name in containers]
+        stats = await asyncio.gather(*(engine.stats(containers[name].id, name) for name in names))
+    return [parse_usage(context.host.name, name, sample) for name, sample in zip(names, stats, strict=True)]
 
 
 async def _run_on_containers(
-    context: DockerHostContext, applications: Sequence[Application], report: Report, work: Work, timeout: float
+    context: DockerHostContext,
+    applications: Sequence[Application],
+    report: Report,
+    operation: Operation,
+    timeout: float,
 ) -> None:
     async with context.engine() as engine:
-        found = await _containers(engine, context)
-        missing = [application.name for application in applications if application.name not in found]
+        containers = await _containers(engine, context)
+        missing = [application.name for application in applications if application.name not in containers]
         if missing or not applications:
             what = f"no container found for {', '.join(missing) or 'any application'}"
             raise Refusal(what, where=context.host.name, fix="deploy the environment first")
         await asyncio.gather(
-            *(work(context, engine, application, found[application.name], report) for application in applications)
+            *(
+                operation(context, engine, application, containers[application.name], report)
+                for application in applications
+            )
         )
     await asyncio.gather(*(ReadyStep(context, application, timeout).apply((), report) for application in applications))
 
 
 async def _restart(
-    context: DockerHostContext, engine: Engine, application: Application, found: Container, report: Report
+    context: DockerHostContext, engine: Engine, application: Application, container: Container, report: Report
 ) -> None:
-    await engine.restart(found.id, found.name)
-    report(f"container {found.name} restarted")
+    await engine.restart(container.id, container.name)
+    report(f"container {container.name} restarted")
 
 
 async def _recreate(
-    context: DockerHostContext, engine: Engine, application: Application, found: Container, report: Report
+    context: DockerHostContext, engine: Engine, application: Application, container: Container, report: Report
 ) -> None:
     await ContainerStep(context, application).recreate(report)
 

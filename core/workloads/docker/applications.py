@@ -44,12 +44,12 @@ class ContainerStep:
         if not self._context.exists():
             return [self._creation("")]
         async with self._context.engine() as engine:
-            found = await engine.containers(self._context.owner)
+            containers = await engine.containers(self._context.owner)
             await self._check_owner(engine)
-            await missing_volumes(engine, self._context, self._application, found)
-        live = self._live(found)
+            await missing_volumes(engine, self._context, self._application, containers)
+        live = self._live(containers)
         try:
-            body = self._body(found, generate=False)
+            body = self._body(containers, generate=False)
         except Unknown as unknown:
             return [self._creation(unknown.details)]
         if live is None:
@@ -68,9 +68,9 @@ class ContainerStep:
     async def _update(self, report: Report, reason: str) -> None:
         async with self._context.engine() as engine:
             await self._check_owner(engine)
-            found = await engine.containers(self._context.owner)
-            missing = await missing_volumes(engine, self._context, self._application, found)
-            live, body = self._live(found), self._body(found, generate=True)
+            containers = await engine.containers(self._context.owner)
+            missing = await missing_volumes(engine, self._context, self._application, containers)
+            live, body = self._live(containers), self._body(containers, generate=True)
             if live is not None and live.labels.get(labels.DIGEST) != body["Labels"][labels.DIGEST]:
                 reason = "its declaration has changed"
             if live is not None and reason:
@@ -79,23 +79,27 @@ class ContainerStep:
                 live = None
             for volume in missing:
                 await engine.create_volume(volume, self._context.owner)
-            identity = live.id if live else await engine.create(self._name, body)
+            container_id = live.id if live else await engine.create(self._name, body)
             if self._application.files:
-                await engine.put_files(identity, self._name, archive(self._application.files))
-            await engine.start(identity, self._name)
+                await engine.put_files(container_id, self._name, archive(self._application.files))
+            await engine.start(container_id, self._name)
             report(f"container {self._name} is running {self._application.image}")
 
-    def _live(self, found: Sequence[Container]) -> Container | None:
+    def _live(self, containers: Sequence[Container]) -> Container | None:
         return next(
-            (container for container in found if container.labels.get(labels.APPLICATION) == self._application.name),
+            (
+                container
+                for container in containers
+                if container.labels.get(labels.APPLICATION) == self._application.name
+            ),
             None,
         )
 
-    def _body(self, found: Sequence[Container], *, generate: bool) -> Configuration:
+    def _body(self, containers: Sequence[Container], *, generate: bool) -> Configuration:
         values = self._context.values(self._application, generate=generate)
-        where = find_placements(self._context, found)[self._application.name]
+        placement = find_placements(self._context, containers)[self._application.name]
         return container_configuration(
-            self._context.owner, self._application, values, where, cgroup_parent=self._context.cgroup_parent()
+            self._context.owner, self._application, values, placement, cgroup_parent=self._context.cgroup_parent()
         )
 
     def _creation(self, after: str) -> Change:
@@ -122,46 +126,50 @@ class ContainerRemoval:
         if not self._context.exists():
             return []
         async with self._context.engine() as engine:
-            return [Change("delete", f"container {found.name}") for found in await self._leftovers(engine)]
+            return [Change("delete", f"container {container.name}") for container in await self._leftovers(engine)]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         async with self._context.engine() as engine:
-            for found in await self._leftovers(engine):
-                await engine.remove(found.id, found.name)
-                report(f"container {found.name} removed, because {self._reason(found)}")
-        kept = [endpoint for endpoint in self._context.recorded() if endpoint.application in self._declared]
-        self._context.record(self._context.host.name, kept)
+            for container in await self._leftovers(engine):
+                await engine.remove(container.id, container.name)
+                report(f"container {container.name} removed, because {self._reason(container)}")
+        remaining = [endpoint for endpoint in self._context.recorded() if endpoint.application in self._declared]
+        self._context.record(self._context.host.name, remaining)
 
     async def _leftovers(self, engine: Engine) -> list[Container]:
-        found = await engine.containers(self._context.owner)
-        return [container for container in found if self._reason(container)]
+        containers = await engine.containers(self._context.owner)
+        return [container for container in containers if self._reason(container)]
 
     def _reason(self, container: Container) -> str:
-        """Why a container must be gone before others start, "" if it need not: two would write to one volume."""
-        own = self._declared.get(container.labels.get(labels.APPLICATION, ""))
-        if own is None:
+        """Why a container must be removed before others start (two must not write to one volume), or ""."""
+        declared = self._declared.get(container.labels.get(labels.APPLICATION, ""))
+        if declared is None:
             return "its application is no longer declared"
-        written = {claim for application in self._declared.values() for claim in application.writable_claims}
-        return "its volume moves to another application" if (container.volumes - own.claims) & written else ""
+        writable_claims = {claim for application in self._declared.values() for claim in application.writable_claims}
+        return (
+            "its volume moves to another application" if (container.volumes - declared.claims) & writable_claims else ""
+        )
 
 
-def find_placements(context: DockerHostContext, found: Sequence[Container]) -> dict[str, Placement]:
+def find_placements(context: DockerHostContext, containers: Sequence[Container]) -> dict[str, Placement]:
     """The address and ports of each application of the host; those in containers and recorded endpoints are kept.
 
     Raises:
         Refusal: no port of the host is free.
     """
     recorded = context.recorded()
-    held = {
+    allocated = {
         PortKey(context.host.name, endpoint.application, endpoint.container_port, endpoint.protocol): endpoint.port
         for endpoint in recorded
         if endpoint.scope is Scope.CLOUD
     }
-    held |= allocated_ports(context.host.name, [container.labels for container in found])
+    allocated |= allocated_ports(context.host.name, [container.labels for container in containers])
     addresses = {endpoint.application: endpoint.address for endpoint in recorded if endpoint.scope is Scope.HOST}
-    addresses |= {container.labels[labels.APPLICATION]: container.address for container in found if container.address}
+    addresses |= {
+        container.labels[labels.APPLICATION]: container.address for container in containers if container.address
+    }
     try:
-        return place_applications(context.host, held, addresses, context.ports)
+        return place_applications(context.host, allocated, addresses, context.ports)
     except NoFreePort as error:
         raise Refusal(str(error), where=context.host.name) from None
 
@@ -171,12 +179,12 @@ def summarise_container(body: Configuration) -> str:
     host_config = body["HostConfig"]
     variables = dict(entry.split("=", 1) for entry in body["Env"])
     lines = [f"image {body['Image']}"]
-    lines += [f"argument {word}" for word in hide_arguments(body.get("Cmd", ()), variables)]
+    lines += [f"argument {argument}" for argument in hide_arguments(body.get("Cmd", ()), variables)]
     lines += [f"variable {name}" for name in variables]
     lines += [f"port {bound[0]['HostPort']} to {port}" for port, bound in host_config["PortBindings"].items()]
     lines += [f"volume {mount['Target']} {mount.get('Source', 'temporary')}" for mount in host_config["Mounts"]]
     lines += [
         f"volume {path} host path {source}"
-        for source, _, path in (each.partition(":") for each in host_config["Binds"])
+        for source, _, path in (bind.partition(":") for bind in host_config["Binds"])
     ]
     return "\n".join([*lines, *(["privileged"] if host_config["Privileged"] else [])])

@@ -1,5 +1,4 @@
-"""Builds the configuration of an application's container on a Docker host; no I/O, and the same input always gives the
-same configuration."""
+"""Builds the configuration of an application's container on a Docker host; deterministic, and without I/O."""
 
 from __future__ import annotations
 
@@ -48,7 +47,7 @@ def container_configuration(
     owner: labels.Owner,
     application: Application,
     values: Mapping[str, Value],
-    placed: Placement,
+    placement: Placement,
     cgroup_parent: str = "",
 ) -> Configuration:
     """The request body that creates the application's container, labelled with the declaration's digest.
@@ -62,21 +61,21 @@ def container_configuration(
         "Hostname": application.name,
         "Env": [f"{name}={_text(value)}" for name, value in sorted(values.items())],
         "ExposedPorts": {_key(port): {} for port in application.ports},
-        "HostConfig": _host_configuration(application, placed, cgroup_parent),
+        "HostConfig": _host_configuration(application, placement, cgroup_parent),
         "NetworkingConfig": {
             "EndpointsConfig": {
-                labels.NETWORK: {"IPAMConfig": {"IPv4Address": placed.address}, "Aliases": [application.name]}
+                labels.NETWORK: {"IPAMConfig": {"IPv4Address": placement.address}, "Aliases": [application.name]}
             }
         },
     }
     if application.command:
-        body["Cmd"] = [_argument(word, application.name, values) for word in application.command]
+        body["Cmd"] = [_argument(argument, application.name, values) for argument in application.command]
     if check := _health(_expanded_probe(application.probe, values)):
         body["Healthcheck"] = check
     if liveness := _expanded_probe(application.liveness, values):
         body["Labels"] = {labels.LIVENESS: liveness.model_dump_json()}
-    marks = _labels(owner, application, placed, digest(body, values, application.files))
-    return body | {"Labels": body.get("Labels", {}) | marks}
+    container_labels = _labels(owner, application, placement, digest(body, values, application.files))
+    return body | {"Labels": body.get("Labels", {}) | container_labels}
 
 
 def digest(body: Configuration, values: Mapping[str, Value], files: Mapping[str, str]) -> str:
@@ -103,18 +102,20 @@ def container_name(application: str) -> str:
     return application
 
 
-def _labels(owner: labels.Owner, application: Application, placed: Placement, mark: str) -> dict[str, str]:
-    given = ",".join(f"{number}:{_key(port)}" for port, number in placed.ports.items())
+def _labels(
+    owner: labels.Owner, application: Application, placement: Placement, declaration_digest: str
+) -> dict[str, str]:
+    allocated = ",".join(f"{number}:{_key(port)}" for port, number in placement.ports.items())
     return owner.labels | {
         labels.APPLICATION: application.name,
-        labels.DIGEST: mark,
-        labels.ALLOCATED: given,
+        labels.DIGEST: declaration_digest,
+        labels.ALLOCATED: allocated,
     }
 
 
-def _host_configuration(application: Application, placed: Placement, cgroup_parent: str) -> Configuration:
-    found: Configuration = {
-        "PortBindings": {_key(port): [{"HostPort": str(number)}] for port, number in placed.ports.items()},
+def _host_configuration(application: Application, placement: Placement, cgroup_parent: str) -> Configuration:
+    host_config: Configuration = {
+        "PortBindings": {_key(port): [{"HostPort": str(number)}] for port, number in placement.ports.items()},
         # Binds, not mounts, because the engine then creates missing directories on the machine.
         "Binds": [
             f"{volume.path}:{path}"
@@ -132,7 +133,7 @@ def _host_configuration(application: Application, placed: Placement, cgroup_pare
         "NetworkMode": labels.NETWORK,
         **_limits(application),
     }
-    return found | ({"CgroupParent": cgroup_parent} if cgroup_parent else {})
+    return host_config | ({"CgroupParent": cgroup_parent} if cgroup_parent else {})
 
 
 def _mount(path: str, volume: TemporaryVolume | ClaimVolume) -> Configuration:
@@ -143,14 +144,14 @@ def _mount(path: str, volume: TemporaryVolume | ClaimVolume) -> Configuration:
 
 def _limits(application: Application) -> Configuration:
     limits, requests = application.resources.limits, application.resources.requests
-    found: Configuration = {}
+    settings: Configuration = {}
     if limits.cpu:
-        found["NanoCpus"] = nano_processors(limits.cpu)
+        settings["NanoCpus"] = nano_processors(limits.cpu)
     if limits.memory:
-        found["Memory"] = memory_bytes(limits.memory)
+        settings["Memory"] = memory_bytes(limits.memory)
     if requests.memory:
-        found["MemoryReservation"] = memory_bytes(requests.memory)
-    return found
+        settings["MemoryReservation"] = memory_bytes(requests.memory)
+    return settings
 
 
 def _health(probe: Probe | None) -> Configuration:
@@ -180,7 +181,7 @@ def external_probe(application: Application) -> tuple[int, str | None] | None:
 
 
 def host_ports(application: Application) -> list[ApplicationPort]:
-    """The application's ports that are published on the host: those that not only the host's containers may use.
+    """The application's ports that are published on the host, because they are used from outside it.
 
     A Docker host is not a cluster, so a port of scope `internal` is visible only to the host's own containers.
     """
@@ -195,19 +196,21 @@ def _text(value: Value) -> str:
     return value.text if isinstance(value, MarkedSecret) else value
 
 
-def _argument(word: str, application: str, values: Mapping[str, Value]) -> str:
+def _argument(argument: str, application: str, values: Mapping[str, Value]) -> str:
     """An argument with `$(VARIABLE)` replaced, as in Kubernetes; references to unknown variables are kept."""
-    for name, value in referenced_variables(word, values).items():
+    for name, value in referenced_variables(argument, values).items():
         if isinstance(value, MarkedSecret):
             raise Refusal(
                 f"the arguments refer to the secret variable {name}",
                 where=application,
                 fix="read the variable in a shell inside the container instead",
             )
-    return expand_non_secret(word, values)
+    return expand_non_secret(argument, values)
 
 
 def _expanded_probe(probe: Probe | None, values: Mapping[str, Value]) -> Probe | None:
     if not isinstance(probe, CommandProbe):
         return probe
-    return probe.model_copy(update={"command": tuple(expand_non_secret(word, values) for word in probe.command)})
+    return probe.model_copy(
+        update={"command": tuple(expand_non_secret(argument, values) for argument in probe.command)}
+    )

@@ -44,17 +44,17 @@ class DockerHostContext:
         Raises:
             Unreachable: the machine or its engine does not answer.
         """
-        async with open_engine(await self.connect()) as found:
-            yield found
+        async with open_engine(await self.connect()) as engine:
+            yield engine
 
     @property
     def owner(self) -> Owner:
         """The owner in the labels of the host's containers, network and volumes."""
         return Owner(self.sources.declaration.environment, self.host.name)
 
-    def owns(self, marks: Mapping[str, str] | None, application: str) -> bool:
+    def owns(self, labels: Mapping[str, str] | None, application: str) -> bool:
         """Whether a container with these labels belongs to this application."""
-        return self.owner.owns(marks) and (marks or {}).get(APPLICATION) == application
+        return self.owner.owns(labels) and (labels or {}).get(APPLICATION) == application
 
     def values(self, application: Application, *, generate: bool) -> dict[str, Value]:
         """The values of an application's variables; raises the same errors as `Resolver`."""

@@ -9,7 +9,7 @@ from core.workloads.docker.configuration import Placement
 
 
 def application_endpoints(
-    host: str, application: Application, placed: Placement, machine: GatewayAddress
+    host: str, application: Application, placement: Placement, machine: GatewayAddress
 ) -> list[Endpoint]:
     """The endpoints of one application, for each port with the widest scope first.
 
@@ -20,14 +20,14 @@ def application_endpoints(
     return [
         Endpoint(host, application.name, address, number, scope, port.scope, port.port, port.protocol)
         for port in application.ports
-        for scope, address, number in _places(port, placed, machine)
+        for scope, address, number in _addresses(port, placement, machine)
     ]
 
 
-def _places(port: ApplicationPort, placed: Placement, machine: GatewayAddress) -> list[tuple[Scope, str, int]]:
-    found = []
+def _addresses(port: ApplicationPort, placement: Placement, machine: GatewayAddress) -> list[tuple[Scope, str, int]]:
+    addresses = []
     if port.scope is Scope.PUBLIC:
-        found.append((Scope.PUBLIC, machine.floating or machine.fixed, placed.ports[port]))
+        addresses.append((Scope.PUBLIC, machine.floating or machine.fixed, placement.ports[port]))
     if port.scope.includes(Scope.CLOUD):
-        found.append((Scope.CLOUD, machine.fixed, placed.ports[port]))
-    return [*found, (Scope.HOST, placed.address, port.port)]
+        addresses.append((Scope.CLOUD, machine.fixed, placement.ports[port]))
+    return [*addresses, (Scope.HOST, placement.address, port.port)]

@@ -28,7 +28,7 @@ _AMBIGUOUS = "multiple ids found"
 _NO_ANSWER = 900
 """aiodocker's status if the engine does not answer (`_do_query` in its docker.py)."""
 
-_YOUNG = re.compile(r"Up (Less than a second|1 second|2 seconds)\b")
+_JUST_STARTED = re.compile(r"Up (Less than a second|1 second|2 seconds)\b")
 """The engine's status text of a container that has run for less than three seconds."""
 
 _LISTED_FIELDS = ("Id", "Names", "Image", "State", "Status", "Labels", "Created", "Mounts", "NetworkSettings")
@@ -47,7 +47,7 @@ _FINAL = (
 class Container:
     """A container as listed by the engine.
 
-    `address` is its address on Gondolier's network, empty if it has none. `young` containers have run for less than
+    `address` is its address on Gondolier's network, empty if it has none. `just_started` containers have run for less than
     three seconds. `volumes` are the names of its volumes.
     """
 
@@ -59,7 +59,7 @@ class Container:
     address: str
     health: str = ""
     created: float = 0.0
-    young: bool = False
+    just_started: bool = False
     volumes: frozenset[str] = frozenset()
 
     @property
@@ -104,14 +104,14 @@ class Engine:
         filters = {"label": [f"{labels.HOST}={owner.host}"]}
         with self.translated_errors("listing containers"):
             rows = await self.docker.containers.list(all=True, filters=filters)
-        return [found for found in (_parse_container(row) for row in rows) if owner.owns(found.labels)]
+        return [container for container in (_parse_container(row) for row in rows) if owner.owns(container.labels)]
 
     async def running_containers(self, volume: str = "") -> dict[str, str]:
         """The names of all running containers, or of those with a volume, including foreign ones, by id."""
         with self.translated_errors("listing containers"):
             rows = await self.docker.containers.list()
         running = (_parse_container(row) for row in rows)
-        return {found.id: found.name for found in running if not volume or volume in found.volumes}
+        return {container.id: container.name for container in running if not volume or volume in container.volumes}
 
     async def find_container(self, name: str) -> Mapping[str, Any] | None:
         """The container with exactly this name, even a foreign one, or None.
@@ -119,8 +119,8 @@ class Engine:
         The engine also returns a container whose id starts with the name, and refuses if there are several
         (`GetContainer` in moby's daemon/container.go).
         """
-        found = await self._inspect(self.docker.containers.container(name).show(), f"inspecting container {name}")
-        return found if found and found["Name"] == f"/{name}" else None
+        details = await self._inspect(self.docker.containers.container(name).show(), f"inspecting container {name}")
+        return details if details and details["Name"] == f"/{name}" else None
 
     async def has_image(self, image: str) -> bool:
         """Whether an image is on the machine.
@@ -145,8 +145,8 @@ class Engine:
         """All volumes, even foreign ones."""
         volumes: Any = self.docker.volumes
         with self.translated_errors("listing volumes"):
-            listed = await volumes.list()
-        return list(listed.get("Volumes") or ())
+            listing = await volumes.list()
+        return list(listing.get("Volumes") or ())
 
     async def create_volume(self, name: str, owner: labels.Owner) -> None:
         """Create a volume with the host's labels."""
@@ -154,10 +154,10 @@ class Engine:
         with self.translated_errors(f"creating volume {name}"):
             await volumes.create({"Name": name, "Labels": owner.labels})
 
-    async def _inspect(self, request: Awaitable[Mapping[str, Any]], doing: str) -> Mapping[str, Any] | None:
+    async def _inspect(self, request: Awaitable[Mapping[str, Any]], activity: str) -> Mapping[str, Any] | None:
         from aiodocker import DockerError
 
-        with self.translated_errors(doing):
+        with self.translated_errors(activity):
             try:
                 return await request
             except DockerError as error:
@@ -175,8 +175,8 @@ class Engine:
         from aiodocker.networks import DockerNetwork
 
         request = DockerNetwork(self.docker, network).show()  # type: ignore[no-untyped-call]
-        found = await self._inspect(request, "inspecting a network") or {}
-        return {id: each.get("Name", id) for id, each in (found.get("Containers") or {}).items()}
+        details = await self._inspect(request, "inspecting a network") or {}
+        return {id: member.get("Name", id) for id, member in (details.get("Containers") or {}).items()}
 
     async def remove_network(self, network: str) -> None:
         """Remove a network by its id."""
@@ -204,21 +204,21 @@ class Engine:
                 yield progress
 
     async def tag(self, image: str, name: str) -> None:
-        """Give an image a further name."""
+        """Give an image an additional name."""
         repository, _, tag = with_tag(name).rpartition(":")
         with self.translated_errors(f"naming {image}"):
             await self.docker.images.tag(image, repository, tag=tag)
 
     async def load(self, image: str, archive: Iterable[bytes]) -> None:
-        """Load an image from the pieces of an archive as `docker save` writes it."""
+        """Load an image from the chunks of an archive as `docker save` writes it."""
 
-        async def pieces() -> AsyncIterator[bytes]:
-            for piece in filter(None, archive):
-                yield piece
+        async def chunks() -> AsyncIterator[bytes]:
+            for chunk in filter(None, archive):
+                yield chunk
 
         images: Any = self.docker.images
         with self.translated_errors(f"loading {image}"):
-            await images.import_image(pieces())
+            await images.import_image(chunks())
 
     async def create(self, name: str, body: Mapping[str, Any]) -> str:
         """Create a container and return its id."""
@@ -228,8 +228,8 @@ class Engine:
     async def put_files(self, container: str, name: str, archive: bytes) -> None:
         """Extract a tar archive in a container's root directory."""
         with self.translated_errors(f"copying files into container {name}"):
-            found: Any = self.docker.containers.container(container)
-            await found.put_archive("/", archive)
+            handle: Any = self.docker.containers.container(container)
+            await handle.put_archive("/", archive)
 
     async def start(self, container: str, name: str) -> None:
         with self.translated_errors(f"starting container {name}"):
@@ -249,9 +249,9 @@ class Engine:
 
         with self.translated_errors(f"removing container {name}"):
             try:
-                found = self.docker.containers.container(container)
-                await found.stop(t=10)
-                await found.delete(force=True, v=True)
+                handle = self.docker.containers.container(container)
+                await handle.stop(t=10)
+                await handle.delete(force=True, v=True)
             except DockerError as error:
                 if error.status != _NOT_FOUND:
                     raise
@@ -283,8 +283,8 @@ class Engine:
     async def stats(self, container: str, name: str) -> Mapping[str, Any]:
         """One sample of the engine's statistics about a container."""
         with self.translated_errors(f"reading statistics of container {name}"):
-            found: Any = self.docker.containers.container(container)
-            samples: list[dict[str, Any]] = await found.stats(stream=False)
+            handle: Any = self.docker.containers.container(container)
+            samples: list[dict[str, Any]] = await handle.stats(stream=False)
         return samples[0] if samples else {}
 
     async def restarts(self, name: str) -> int:
@@ -292,7 +292,7 @@ class Engine:
         return int((await self.find_container(name) or {}).get("RestartCount", 0))
 
     @contextmanager
-    def translated_errors(self, doing: str) -> Iterator[None]:
+    def translated_errors(self, activity: str) -> Iterator[None]:
         """Translate aiodocker's errors into Gondolier's."""
         from aiodocker import DockerError
         from aiohttp import ClientError
@@ -301,13 +301,13 @@ class Engine:
             yield
         except DockerError as error:
             if error.status == _NO_ANSWER:
-                raise Unreachable(f"{doing}: the Docker engine does not answer", where=self.where) from error
-            raise self._translate(doing, error.status, str(error.message)) from error
+                raise Unreachable(f"{activity}: the Docker engine does not answer", where=self.where) from error
+            raise self._translate(activity, error.status, str(error.message)) from error
         except (ClientError, OSError) as error:
-            raise Unreachable(f"{doing}: the Docker engine does not answer: {error}", where=self.where) from error
+            raise Unreachable(f"{activity}: the Docker engine does not answer: {error}", where=self.where) from error
 
-    def _translate(self, doing: str, status: int, message: str) -> Trouble:
-        what = f"{doing}: {message}"
+    def _translate(self, activity: str, status: int, message: str) -> Trouble:
+        what = f"{activity}: {message}"
         if status == _CONFLICT:
             return Refusal(what, where=self.where, fix="remove the conflicting object, or choose another name or port")
         temporary = (status >= 500 or status == _STREAMED) and not any(word in message for word in _FINAL)
@@ -322,8 +322,8 @@ async def _read_up_to(content: StreamReader, count: int) -> bytes:
         return error.partial
 
 
-def _parse_container(listed: DockerContainer) -> Container:
-    row = {key: listed[key] for key in _LISTED_FIELDS if key in listed}
+def _parse_container(listing: DockerContainer) -> Container:
+    row = {key: listing[key] for key in _LISTED_FIELDS if key in listing}
     network = row.get("NetworkSettings", {}).get("Networks", {}).get(labels.NETWORK) or {}
     configured = (network.get("IPAMConfig") or {}).get("IPv4Address", "")
     return Container(
@@ -335,8 +335,8 @@ def _parse_container(listed: DockerContainer) -> Container:
         address=configured or network.get("IPAddress", ""),
         created=float(row.get("Created", 0)),
         health=_health(row.get("Status", "")),
-        young=_YOUNG.match(row.get("Status", "")) is not None,
-        volumes=frozenset(each["Name"] for each in row.get("Mounts") or () if each.get("Type") == "volume"),
+        just_started=_JUST_STARTED.match(row.get("Status", "")) is not None,
+        volumes=frozenset(mount["Name"] for mount in row.get("Mounts") or () if mount.get("Type") == "volume"),
     )
 
 

@@ -41,10 +41,10 @@ class StandaloneHost:
 
     async def delete(self, application: str, report: Report) -> None:
         async with self.context.engine() as engine:
-            for found in await engine.containers(self.context.owner):
-                if found.labels.get(labels.APPLICATION) == application:
-                    await engine.remove(found.id, found.name)
-                    report(f"container {found.name} removed")
+            for container in await engine.containers(self.context.owner):
+                if container.labels.get(labels.APPLICATION) == application:
+                    await engine.remove(container.id, container.name)
+                    report(f"container {container.name} removed")
         self.context.record(
             self.name, [endpoint for endpoint in self.context.recorded() if endpoint.application != application]
         )

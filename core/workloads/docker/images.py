@@ -39,27 +39,25 @@ class ImageStep:
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         if self._context.bundle:
             await self._load(self._context.bundle, report)
-        elif not (self._name_in_mirror() and await self._pull_from_mirror(report)):
+        elif not (self._mirrored_name() and await self._pull_from_mirror(report)):
             await self._pull(report)
 
     async def _pull_from_mirror(self, report: Report) -> bool:
-        """Whether the mirror had the image, which then has its own name."""
-        name, login = self._name_in_mirror(), self._context.host.registry.mirror_login
+        """Pull the image from the mirror and tag it with its own name; False if that fails."""
+        name, login = self._mirrored_name(), self._context.host.registry.mirror_login
         auth = {"username": login.username, "password": read_secret(login.password)} if login else None
         async with self._context.engine() as engine:
             try:
                 await _report_progress(self._image, engine.pull(name, auth), report)
             except Trouble as trouble:
-                report(
-                    f"the mirror did not give {self._image}, so its own registry is asked: {trouble.what}", "warning"
-                )
+                report(f"cannot pull {self._image} from the mirror, trying its own registry: {trouble.what}", "warning")
                 return False
             await engine.tag(name, self._image)
         report(f"image {self._image} pulled from the mirror")
         return True
 
-    def _name_in_mirror(self) -> str:
-        """Empty if Docker asks the mirror by itself, or cannot: an image gets no name with a digest afterwards."""
+    def _mirrored_name(self) -> str:
+        """The image's name in the mirror; empty if Docker uses the mirror itself, or a digest rules out tagging."""
         registry = self._context.host.registry
         by_name = registry.mirror_needs_names and "@" not in self._image
         return in_mirror(self._image, registry.mirror) if registry.mirror and by_name else ""
@@ -86,7 +84,7 @@ class ImageStep:
         registry = with_registry(self._image).partition("/")[0]
         if self._context.host.registry.mirror_needs_names:
             return (
-                "" if self._name_in_mirror() else f"pulled directly from {registry}, because it is named by its digest"
+                "" if self._mirrored_name() else f"pulled directly from {registry}, because it is named by its digest"
             )
         if registry == HUB or not self._context.host.registry.mirror:
             return ""

@@ -43,5 +43,8 @@ class Owner:
         Older versions labelled containers only with the host's name, and Docker cannot add labels later. That their
         machine belongs to this environment was checked when it was connected.
         """
-        found = labels or {}
-        return found.get(HOST) == self.host and found.get(ENVIRONMENT, self.environment) == self.environment
+        present_labels = labels or {}
+        return (
+            present_labels.get(HOST) == self.host
+            and present_labels.get(ENVIRONMENT, self.environment) == self.environment
+        )

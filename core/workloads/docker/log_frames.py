@@ -11,7 +11,7 @@ from collections.abc import Iterator
 HEADER = 8
 """Bytes of a frame's header: its stream, three zeros, and its size."""
 
-_LONGEST = 1 << 20
+_MAX_LINE_BYTES = 1 << 20
 
 
 def size_of(header: bytes) -> int:
@@ -29,7 +29,7 @@ class Frames:
         """The line that this frame completes, if any; very long lines are split."""
         stamp, _, text = frame.partition(b" ")
         text = self._partial.pop(stamp, b"") + text
-        if text.endswith(b"\n") or len(text) > _LONGEST:
+        if text.endswith(b"\n") or len(text) > _MAX_LINE_BYTES:
             yield _line(stamp, text.removesuffix(b"\n"))
         else:
             self._partial[stamp] = text

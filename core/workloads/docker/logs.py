@@ -79,9 +79,9 @@ async def host_log(
             *[await _existing_lines(engine, log, log.run, tail) for log in logs if log.run], key=attrgetter("time")
         )
     yield list(islice(ordered, _BATCH))
-    while more := list(islice(ordered, _BATCH)):
+    while next_lines := list(islice(ordered, _BATCH)):
         await asyncio.sleep(0)
-        yield more
+        yield next_lines
     if following:
         async with aclosing(_follow_all(context, logs)) as batches:
             async for batch in batches:
@@ -148,19 +148,19 @@ class _Follower:
             log.ended = True
 
     async def _put(self, items: Sequence[LogItem]) -> None:
-        for item in items:
-            await self._queue.put(item)
+        for log_item in items:
+            await self._queue.put(log_item)
 
 
 async def _existing_lines(engine: Engine, log: _Log, run: _Run, tail: int | None) -> list[LogLine]:
     """The existing lines of a log, which may be a hundred thousand."""
-    found: list[LogLine] = []
+    existing: list[LogLine] = []
     async with aclosing(_lines(engine, log, run, follow=False, tail=tail)) as lines:
         async for line in lines:
-            found.append(line)
-            if len(found) % _BATCH == 0:
+            existing.append(line)
+            if len(existing) % _BATCH == 0:
                 await asyncio.sleep(0)
-    return found
+    return existing
 
 
 async def _lines(
@@ -170,23 +170,23 @@ async def _lines(
     if log.cursor.begun:
         log.cursor.resume()
     second = None if log.cursor.since is None else parse_stamp(log.cursor.since) // _BILLION
-    async with aclosing(engine.lines(run.id, follow=follow, since=second, tail=tail)) as raws:
-        async for raw in raws:
-            if (taken := log.cursor.take(raw)) is not None:
-                yield LogLine(log.application, "", *taken)
+    async with aclosing(engine.lines(run.id, follow=follow, since=second, tail=tail)) as raw_lines:
+        async for raw in raw_lines:
+            if (parsed_line := log.cursor.take(raw)) is not None:
+                yield LogLine(log.application, "", *parsed_line)
 
 
 async def _run(engine: Engine, context: DockerHostContext, application: str) -> _Run | None:
     """The current run of the application's container, None if it has no container or it was never started."""
-    found = await engine.find_container(container_name(application))
-    if found is None or not context.owns(found["Config"].get("Labels"), application):
+    container = await engine.find_container(container_name(application))
+    if container is None or not context.owns(container["Config"].get("Labels"), application):
         return None
-    state = found["State"]
+    state = container["State"]
     if str(state.get("StartedAt", "")).startswith(_NEVER_STARTED):
         return None
     ending = "" if state.get("Status") == "running" else f"exit {state.get('ExitCode', 0)}"
     killed = ", OOMKilled" if ending and state.get("OOMKilled") else ""
-    return _Run(str(found["Id"]), str(state.get("StartedAt", "")), ending + killed)
+    return _Run(str(container["Id"]), str(state.get("StartedAt", "")), ending + killed)
 
 
 def _restart_note(application: str, old: _Run, new: _Run) -> LogRestarted:

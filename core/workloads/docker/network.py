@@ -35,39 +35,41 @@ class NetworkStep:
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         desired = self._context.host.container_cidr
         async with self._context.engine() as engine:
-            found = await engine.networks()
-            changes = {change.subject: change.action for change in self._changes(found)}
-            own, bridge = changes.get(_subject(labels.NETWORK)), _subject(_BRIDGE) in changes
-            if own == "update" or bridge:
-                await self._refuse_others(engine, found[labels.NETWORK]["Id"] if own == "update" else "", bridge)
+            networks = await engine.networks()
+            changes = {change.subject: change.action for change in self._changes(networks)}
+            network_action, bridge = changes.get(_subject(labels.NETWORK)), _subject(_BRIDGE) in changes
+            if network_action == "update" or bridge:
+                await self._refuse_foreign_containers(
+                    engine, networks[labels.NETWORK]["Id"] if network_action == "update" else "", bridge
+                )
             # The networks may swap their subnets, so the old network is removed first and the new one created last.
-            if own == "update":
-                await self._remove(engine, found[labels.NETWORK]["Id"], report)
+            if network_action == "update":
+                await self._remove(engine, networks[labels.NETWORK]["Id"], report)
             if bridge:
                 await self._restart_docker(engine, report)
-        if own:
+        if network_action:
             # Docker may have been restarted, so a new connection is needed.
             async with self._context.engine() as engine:
                 await engine.create_network(self._context.owner, desired, self._context.mtu())
             report(f"network {labels.NETWORK} created with subnet {desired}")
 
-    def _changes(self, found: Networks) -> list[Change]:
-        host, own = self._context.host, found.get(labels.NETWORK)
-        if own is None:
+    def _changes(self, networks: Networks) -> list[Change]:
+        host, network = self._context.host, networks.get(labels.NETWORK)
+        if network is None:
             changes = [Change("create", _subject(labels.NETWORK), after=host.container_cidr)]
         else:
-            changes = _subnet_changes(own, host.container_cidr)
-            self._check_owner(own, moving=bool(changes))
+            changes = _subnet_changes(network, host.container_cidr)
+            self._check_owner(network, needs_replacement=bool(changes))
         return changes + (
-            _subnet_changes(found[_BRIDGE], host.bridge_cidr) if _BRIDGE in found and host.bridge_cidr else []
+            _subnet_changes(networks[_BRIDGE], host.bridge_cidr) if _BRIDGE in networks and host.bridge_cidr else []
         )
 
-    async def _refuse_others(self, engine: Engine, network: str, bridge: bool) -> None:
+    async def _refuse_foreign_containers(self, engine: Engine, network: str, bridge: bool) -> None:
         """Raise `Refusal`, before anything is changed, if foreign containers use a network that must change."""
-        own = {container.id for container in await engine.containers(self._context.owner)}
-        found = await engine.running_containers() if bridge else await engine.containers_in(network)
-        if others := sorted(name for id, name in found.items() if id not in own):
-            what = f"the subnet cannot be changed while foreign containers use it: {', '.join(others)}"
+        own_ids = {container.id for container in await engine.containers(self._context.owner)}
+        running = await engine.running_containers() if bridge else await engine.containers_in(network)
+        if foreign := sorted(name for id, name in running.items() if id not in own_ids):
+            what = f"the subnet cannot be changed while foreign containers use it: {', '.join(foreign)}"
             raise Refusal(what, where=engine.where, fix="stop them temporarily, then deploy again")
 
     async def _remove(self, engine: Engine, network: str, report: Report) -> None:
@@ -87,17 +89,17 @@ class NetworkStep:
         await (await self._context.connect()).run("systemctl restart docker.service", timeout=120)
         report(f"Docker's default bridge now has subnet {self._context.host.bridge_cidr}")
 
-    def _check_owner(self, found: Mapping[str, Any], *, moving: bool) -> None:
-        if self._context.owner.owns(found.get("Labels")):
+    def _check_owner(self, network: Mapping[str, Any], *, needs_replacement: bool) -> None:
+        if self._context.owner.owns(network.get("Labels")):
             return
-        if not _is_unlabelled(found):
+        if not _is_unlabelled(network):
             host = self._context.host.name
             raise Refusal(
                 f"network {labels.NETWORK} already exists and was not created by Gondolier for {host}",
                 where=self._context.host.machine,
                 fix=f"remove it (`docker network rm {labels.NETWORK}`), or use another machine",
             )
-        if moving:
+        if needs_replacement:
             raise Refusal(
                 f"network {labels.NETWORK} has no labels, so it cannot be removed automatically",
                 where=self._context.host.machine,
@@ -116,7 +118,7 @@ def _subnet_changes(network: Mapping[str, Any], desired: str) -> list[Change]:
 
 
 def _subnet(network: Mapping[str, Any]) -> str:
-    return ", ".join(each.get("Subnet", "") for each in (network.get("IPAM") or {}).get("Config") or ())
+    return ", ".join(ip_range.get("Subnet", "") for ip_range in (network.get("IPAM") or {}).get("Config") or ())
 
 
 def _is_unlabelled(network: Mapping[str, Any]) -> bool:

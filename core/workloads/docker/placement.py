@@ -14,11 +14,14 @@ from core.workloads.docker.configuration import Placement, host_ports
 
 
 def place_applications(
-    host: DockerStandaloneHost, held: Mapping[PortKey, int], addresses: Mapping[str, str], room: AvailablePorts
+    host: DockerStandaloneHost,
+    allocated: Mapping[PortKey, int],
+    addresses: Mapping[str, str],
+    available: AvailablePorts,
 ) -> dict[str, Placement]:
     """The address and ports of each application, by name.
 
-    `held` are previously allocated ports, `addresses` those of existing containers, by application.
+    `allocated` are previously allocated ports, `addresses` those of existing containers, by application.
 
     Raises:
         NoFreePort: no port of the host is free.
@@ -28,13 +31,13 @@ def place_applications(
         for application in host.applications
         for port in host_ports(application)
     }
-    given = allocate(keys, held, room)
+    host_port_of = allocate(keys, allocated, available)
     names = [application.name for application in host.applications]
-    places = _addresses(IPv4Network(host.container_cidr), names, addresses)
+    address_of = _addresses(IPv4Network(host.container_cidr), names, addresses)
     return {
         application.name: Placement(
-            places[application.name],
-            {port: given[_key(host.name, application, port)] for port in host_ports(application)},
+            address_of[application.name],
+            {port: host_port_of[_key(host.name, application, port)] for port in host_ports(application)},
         )
         for application in host.applications
     }
@@ -42,31 +45,35 @@ def place_applications(
 
 def allocated_ports(host: str, containers: Iterable[Mapping[str, str]]) -> dict[PortKey, int]:
     """The ports allocated to the host's containers, read from their labels."""
-    found: dict[PortKey, int] = {}
-    for marks in containers:
-        if labels.APPLICATION in marks:
-            found |= _held(host, marks)
-    return found
+    ports: dict[PortKey, int] = {}
+    for container_labels in containers:
+        if labels.APPLICATION in container_labels:
+            ports |= _container_ports(host, container_labels)
+    return ports
 
 
-def _held(host: str, marks: Mapping[str, str]) -> dict[PortKey, int]:
-    found: dict[PortKey, int] = {}
-    for entry in filter(None, marks.get(labels.ALLOCATED, "").split(",")):
+def _container_ports(host: str, container_labels: Mapping[str, str]) -> dict[PortKey, int]:
+    ports: dict[PortKey, int] = {}
+    for entry in filter(None, container_labels.get(labels.ALLOCATED, "").split(",")):
         number, _, port = entry.partition(":")
-        inside, _, protocol = port.partition("/")
-        key = PortKey(host, marks[labels.APPLICATION], int(inside), Protocol(protocol.upper()))
-        found[key] = int(number)
-    return found
+        container_port, _, protocol = port.partition("/")
+        key = PortKey(host, container_labels[labels.APPLICATION], int(container_port), Protocol(protocol.upper()))
+        ports[key] = int(number)
+    return ports
 
 
 def _key(host: str, application: Application, port: ApplicationPort) -> PortKey:
     return PortKey(host, application.name, port.port, port.protocol)
 
 
-def _addresses(network: IPv4Network, names: Iterable[str], known: Mapping[str, str]) -> dict[str, str]:
+def _addresses(network: IPv4Network, names: Iterable[str], existing: Mapping[str, str]) -> dict[str, str]:
     first, usable = int(network.network_address), range(FIRST_ADDRESS, network.num_addresses - 1)
-    kept = {name: known[name] for name in names if name in known and int(IPv4Address(known[name])) - first in usable}
-    places = (str(network[number]) for number in usable)
-    taken = set(known.values())
-    free = (address for address in places if address not in taken)
-    return {name: kept.get(name) or next(free) for name in names}
+    retained = {
+        name: existing[name]
+        for name in names
+        if name in existing and int(IPv4Address(existing[name])) - first in usable
+    }
+    candidates = (str(network[number]) for number in usable)
+    used = set(existing.values())
+    free = (address for address in candidates if address not in used)
+    return {name: retained.get(name) or next(free) for name in names}

@@ -13,7 +13,7 @@ _MEGABYTE = 10**6
 
 
 class PullProgress:
-    """Takes the engine's messages, and returns a progress line at each fifth; layers can be added during the pull."""
+    """Turns the engine's messages into a progress line every 20 %; layers can be added during the pull."""
 
     def __init__(self, image: str) -> None:
         self._image = image
@@ -23,7 +23,7 @@ class PullProgress:
         self._reported = 0
 
     def update(self, message: Mapping[str, Any]) -> str | None:
-        """Take a message; returns a line for the report if there is enough progress."""
+        """Process a message; returns a line for the report if there is enough progress."""
         layer, status = str(message.get("id", "")), str(message.get("status", ""))
         if not layer or status.startswith("Pulling from"):
             return None

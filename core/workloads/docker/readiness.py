@@ -48,10 +48,10 @@ class ReadyStep:
                         report(f"application {self._application.name}: {reason}")
                     reported = reason
                     if await self._restarts() - before >= MAX_RESTARTS:
-                        raise await self._give_up(f"its container was restarted {MAX_RESTARTS} times")
+                        raise await self._not_ready_error(f"its container was restarted {MAX_RESTARTS} times")
                     await asyncio.sleep(POLL_INTERVAL)
         except TimeoutError:
-            raise await self._give_up(f"{reported} after {self._timeout:.0f} s") from None
+            raise await self._not_ready_error(f"{reported} after {self._timeout:.0f} s") from None
         report(f"application {self._application.name} is ready")
 
     async def _restarts(self) -> int:
@@ -59,31 +59,31 @@ class ReadyStep:
 
     async def _inspect(self) -> Mapping[str, Any]:
         async with self._context.engine() as engine:
-            found = await engine.find_container(container_name(self._application.name))
-        owned = found and self._context.owns(found["Config"].get("Labels"), self._application.name)
-        return found if found and owned else {}
+            container = await engine.find_container(container_name(self._application.name))
+        owned = container and self._context.owns(container["Config"].get("Labels"), self._application.name)
+        return container if container and owned else {}
 
     async def _reason(self) -> str:
         """Why the application is not ready, empty if it is."""
         async with self._context.engine() as engine:
-            found = await _container(engine, self._context.owner, self._application.name)
-        if found is None:
+            container = await _container(engine, self._context.owner, self._application.name)
+        if container is None:
             return "it has no container"
-        if not found.running:
-            return f"its container is {found.state}"
-        if found.health in ("starting", "unhealthy"):
-            return f"its health check reports {found.health}"
-        desired = external_probe(self._application)
-        if desired is None:
+        if not container.running:
+            return f"its container is {container.state}"
+        if container.health in ("starting", "unhealthy"):
+            return f"its health check reports {container.health}"
+        probe_target = external_probe(self._application)
+        if probe_target is None:
             # An application without a probe is ready once its container has run for a few seconds.
-            return "its container has just started" if found.young else ""
-        return await probe_container(await self._context.connect(), found.address, *desired)
+            return "its container has just started" if container.just_started else ""
+        return await probe_container(await self._context.connect(), container.address, *probe_target)
 
-    async def _give_up(self, reason: str) -> Trouble:
+    async def _not_ready_error(self, reason: str) -> Trouble:
         name = self._application.name
         async with self._context.engine() as engine:
-            found = await _container(engine, self._context.owner, name)
-            lines = await engine.last_lines(found.id, _LAST_LINES) if found else []
+            container = await _container(engine, self._context.owner, name)
+            lines = await engine.last_lines(container.id, _LAST_LINES) if container else []
         values = self._context.values(self._application, generate=False).values()
         details = "\n".join(f"{name}: {mask_secrets(line, values)}" for line in lines)
         return Trouble(
@@ -94,8 +94,10 @@ class ReadyStep:
 
 
 async def _container(engine: Engine, owner: labels.Owner, application: str) -> Container | None:
-    found = await engine.containers(owner)
-    return next((container for container in found if container.labels.get(labels.APPLICATION) == application), None)
+    containers = await engine.containers(owner)
+    return next(
+        (container for container in containers if container.labels.get(labels.APPLICATION) == application), None
+    )
 
 
 async def probe_container(connection: Connection, address: str, port: int, path: str | None) -> str:

@@ -23,7 +23,7 @@ from core.workloads.reconciler import Reconciler
 _TIMEOUT = 180.0
 
 _Phase = tuple[str, str, Reconciler, float]
-"""A step's phase, title, part and deadline in seconds."""
+"""A step's phase, title, reconciler and deadline in seconds."""
 
 
 def host_steps(context: DockerHostContext, requires: frozenset[str], *, timeout: float = _TIMEOUT) -> list[Step]:
@@ -32,36 +32,38 @@ def host_steps(context: DockerHostContext, requires: frozenset[str], *, timeout:
     Applications that are no longer declared are removed first, so that others can use their ports. An application waits
     only for those to which it connects.
     """
-    first = _step(
+    removal = _step(
         context,
         ("removed", "remove applications that are no longer declared", ContainerRemoval(context), 120.0),
         requires,
     )
-    network = _step(context, ("network", "the containers' network", NetworkStep(context), 60.0), frozenset({first.id}))
-    needed = required_units(context.sources.declaration)
-    steps = [first, network]
+    network = _step(
+        context, ("network", "the containers' network", NetworkStep(context), 60.0), frozenset({removal.id})
+    )
+    required = required_units(context.sources.declaration)
+    steps = [removal, network]
     for application in context.host.applications:
-        reachable = {endpoints_step_id(unit) for unit in needed.get((context.host.name, application.name), ())}
-        steps += _application_steps(context, application, network.id, frozenset(reachable), timeout)
+        dependencies = {endpoints_step_id(unit) for unit in required.get((context.host.name, application.name), ())}
+        steps += _application_steps(context, application, network.id, frozenset(dependencies), timeout)
     return steps
 
 
 def _application_steps(
-    context: DockerHostContext, application: Application, after: str, reachable: frozenset[str], timeout: float
+    context: DockerHostContext, application: Application, after: str, dependencies: frozenset[str], timeout: float
 ) -> list[Step]:
     name = application.name
-    parts: tuple[_Phase, ...] = (
+    phases: tuple[_Phase, ...] = (
         ("image", f"image of {name}", ImageStep(context, application), 1800.0),
         ("container", f"container {name}", ContainerStep(context, application), 180.0),
         ("ready", f"{name} is ready", ReadyStep(context, application, timeout), timeout + 30.0),
         ("endpoints", f"endpoints of {name}", EndpointsStep(context, application), 60.0),
     )
     hooks = find_hooks(
-        context.sources, context.host, application, standalone_host(context, timeout=timeout), parts[1][2]
+        context.sources, context.host, application, standalone_host(context, timeout=timeout), phases[1][2]
     )
     steps: list[Step] = []
-    for phase in parts:
-        before = {steps[-1].id if steps else after} | (reachable if phase[0] == "container" else set())
+    for phase in phases:
+        before = {steps[-1].id if steps else after} | (dependencies if phase[0] == "container" else set())
         if hooks and phase[0] == "container":
             steps.append(start_step(hooks, context.host.machine, frozenset(before)))
             before.add(steps[-1].id)
@@ -71,14 +73,19 @@ def _application_steps(
 
 def standalone_host(context: DockerHostContext, *, timeout: float = _TIMEOUT) -> StandaloneHost:
     """The Docker host as a host of applications."""
-    return StandaloneHost(context, lambda here, one: _application_steps(here, one, "", frozenset(), timeout))
+    return StandaloneHost(
+        context,
+        lambda changed_context, application: _application_steps(changed_context, application, "", frozenset(), timeout),
+    )
 
 
 def _step(context: DockerHostContext, phase: _Phase, requires: frozenset[str], application: str = "") -> Step:
     host = context.host
-    name, title, part, deadline = phase
-    identity = "/".join(word for word in (host.name, application, name) if word)
-    return Step(identity, host.name, host.machine, name, title, part.probe, part.apply, requires, deadline=deadline)
+    name, title, reconciler, deadline = phase
+    step_id = "/".join(segment for segment in (host.name, application, name) if segment)
+    return Step(
+        step_id, host.name, host.machine, name, title, reconciler.probe, reconciler.apply, requires, deadline=deadline
+    )
 
 
 class EndpointsStep:
@@ -89,24 +96,26 @@ class EndpointsStep:
         self._application = application
 
     async def probe(self) -> Sequence[Change]:
-        mine = [endpoint for endpoint in self._context.recorded() if endpoint.application == self._application.name]
+        recorded = [endpoint for endpoint in self._context.recorded() if endpoint.application == self._application.name]
         subject = f"endpoints of {self._application.name}"
         if not self._context.exists():
             return [Change("create", subject, after="when its machine exists")]
-        before, after = endpoint_lines(mine), endpoint_lines(await self._current())
+        before, after = endpoint_lines(recorded), endpoint_lines(await self._current())
         return [] if before == after else [Change("update", subject, before=before, after=after)]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        found = await self._current()
-        others = [endpoint for endpoint in self._context.recorded() if endpoint.application != self._application.name]
-        self._context.record(self._context.host.name, [*others, *found])
-        for endpoint in found:
+        endpoints = await self._current()
+        other_endpoints = [
+            endpoint for endpoint in self._context.recorded() if endpoint.application != self._application.name
+        ]
+        self._context.record(self._context.host.name, [*other_endpoints, *endpoints])
+        for endpoint in endpoints:
             report(endpoint.summary)
-        for line in application_lines(self._application, found):
+        for line in application_lines(self._application, endpoints):
             report(line)
 
     async def _current(self) -> list[Endpoint]:
         async with self._context.engine() as engine:
             containers = await engine.containers(self._context.owner)
-        where = find_placements(self._context, containers)[self._application.name]
-        return application_endpoints(self._context.host.name, self._application, where, self._context.machine())
+        placement = find_placements(self._context, containers)[self._application.name]
+        return application_endpoints(self._context.host.name, self._application, placement, self._context.machine())

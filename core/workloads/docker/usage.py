@@ -38,8 +38,8 @@ def _processors(now: Stats, before: Stats) -> float:
     return used / passed * int(now.get("online_cpus", 1))
 
 
-def _total(figures: Stats) -> int:
-    return int(figures.get("cpu_usage", {}).get("total_usage", 0))
+def _total(cpu_stats: Stats) -> int:
+    return int(cpu_stats.get("cpu_usage", {}).get("total_usage", 0))
 
 
 def _cache(stats: Stats) -> int:

@@ -26,7 +26,7 @@ async def host_volumes(engine: Engine, owner: Owner, declared: Iterable[Applicat
 
 
 async def volume_directories(engine: Engine, owner: Owner, declared: Iterable[Application]) -> dict[str, str]:
-    """The directories of those of a host's volumes that have their data on its disk."""
+    """The directories of the host's volumes whose data is on its disk."""
     return {name: path for name, path in (await host_volumes(engine, owner, declared)).items() if path}
 
 

@@ -1,1 +1,4 @@
-"""Raw objects of a cluster: applied in a working order, listed in the cluster itself, and removed when not declared."""
+"""Raw manifests: applied in dependency order, tracked in an inventory in the cluster, and pruned when undeclared.
+
+Objects that are generated from a KubernetesPod belong in `pods`.
+"""

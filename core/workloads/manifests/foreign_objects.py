@@ -1,4 +1,4 @@
-"""Keeps a namespace or custom resource definition while its deletion would take anything with it that is to stay."""
+"""Keeps a namespace or custom resource definition if deleting it would also delete objects that must stay."""
 
 from __future__ import annotations
 
@@ -16,34 +16,38 @@ from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.ownership import labels_of
 
 CASCADING_KINDS = ("CustomResourceDefinition", "Namespace")
-"""The kinds whose deletion deletes other objects, whoever made them."""
+"""The kinds whose deletion deletes other objects, regardless of who created them."""
 
 _AUTOMATIC = {("ServiceAccount", "default"), ("ConfigMap", "kube-root-ca.crt")}
 """What Kubernetes puts into every namespace (pkg/controller/serviceaccount, certificates/rootcacertpublisher)."""
 
 _EVENTS = ("events", "events.events.k8s.io")
-_MOST_NAMED = 8
+_MAX_LISTED = 8
 
 
 async def reasons_to_keep(
-    cluster: Cluster, live: Mapping[ObjectRef, Object], is_leaving: RemovalCheck
+    cluster: Cluster, live: Mapping[ObjectRef, Object], is_being_removed: RemovalCheck
 ) -> dict[ObjectRef, str]:
-    """Those of these objects that must stay, each with a sentence that says why."""
-    containers = {name: thing for name, thing in live.items() if name.built_in in CASCADING_KINDS}
-    reasons = await asyncio.gather(*(_reason(cluster, *container, is_leaving) for container in containers.items()))
-    return {name: f"{name} is kept, because {why}" for name, why in zip(containers, reasons, strict=True) if why}
+    """The objects that must stay, each with the reason."""
+    containers = {name: live_object for name, live_object in live.items() if name.built_in in CASCADING_KINDS}
+    reasons = await asyncio.gather(
+        *(_reason(cluster, *container, is_being_removed) for container in containers.items())
+    )
+    return {
+        name: f"{name} is kept, because {reason}" for name, reason in zip(containers, reasons, strict=True) if reason
+    }
 
 
-async def _reason(cluster: Cluster, name: ObjectRef, container: Object, is_leaving: RemovalCheck) -> str:
+async def _reason(cluster: Cluster, name: ObjectRef, container: Object, is_being_removed: RemovalCheck) -> str:
     try:
-        staying = await _staying(cluster, await _contents(cluster, name, container), is_leaving)
+        kept_objects = await _objects_to_keep(cluster, await _contents(cluster, name, container), is_being_removed)
     except (Forbidden, Busy) as trouble:
         return f"its objects cannot all be listed: {trouble.what}"
-    if not staying:
+    if not kept_objects:
         return ""
-    more = f" and {len(staying) - _MOST_NAMED} more" if len(staying) > _MOST_NAMED else ""
-    named = ", ".join(f"{inside.kind} {inside.name}" for inside in staying[:_MOST_NAMED])
-    return f"it has objects that others created, or that are still needed: {named}{more}"
+    overflow = f" and {len(kept_objects) - _MAX_LISTED} more" if len(kept_objects) > _MAX_LISTED else ""
+    listing = ", ".join(f"{reference.kind} {reference.name}" for reference in kept_objects[:_MAX_LISTED])
+    return f"it has objects that others created, or that are still needed: {listing}{overflow}"
 
 
 async def _contents(cluster: Cluster, name: ObjectRef, container: Object) -> dict[ObjectRef, Object]:
@@ -52,9 +56,11 @@ async def _contents(cluster: Cluster, name: ObjectRef, container: Object) -> dic
     kinds = await _kinds_in_namespaces(cluster) if namespace else [_defined_kind(container["spec"])]
     lists = (_objects(cluster, kind, namespace) for kind in kinds)
     return {
-        ObjectRef(kind.version, kind.kind, thing["metadata"].get("namespace", ""), thing["metadata"]["name"]): thing
-        for kind, things in zip(kinds, await asyncio.gather(*lists), strict=True)
-        for thing in things
+        ObjectRef(
+            kind.version, kind.kind, live_object["metadata"].get("namespace", ""), live_object["metadata"]["name"]
+        ): live_object
+        for kind, live_objects in zip(kinds, await asyncio.gather(*lists), strict=True)
+        for live_object in live_objects
     }
 
 
@@ -70,7 +76,7 @@ async def _objects(cluster: Cluster, kind: Kind, namespace: str | None) -> Seque
 
 
 async def _kinds_in_namespaces(cluster: Cluster) -> Sequence[Kind]:
-    """As Kubernetes finds them (pkg/controller/namespace/deletion), without events, which only tell of others."""
+    """The kinds that Kubernetes deletes with a namespace (pkg/controller/namespace/deletion), except events."""
     kinds = await discover(cluster, complete=True)
     return [kind for kind in kinds if kind.namespaced and "delete" in kind.verbs and kind.id not in _EVENTS]
 
@@ -80,32 +86,36 @@ def _defined_kind(spec: Object) -> Kind:
     return Kind(spec["names"]["kind"], spec["names"]["plural"], f"{spec['group']}/{version['name']}")
 
 
-async def _staying(cluster: Cluster, contents: Mapping[ObjectRef, Object], is_leaving: RemovalCheck) -> list[ObjectRef]:
-    """The objects that would not go otherwise; those without an owner first, because somebody made them."""
+async def _objects_to_keep(
+    cluster: Cluster, contents: Mapping[ObjectRef, Object], is_being_removed: RemovalCheck
+) -> list[ObjectRef]:
+    """The objects that nothing else would delete; those without an owner take priority, as a user created them."""
     owners = OwnerResolver(cluster)
 
-    async def goes_with_owner(thing: Object) -> bool:
-        above = await owners.above(thing)
-        if any(name.built_in not in CASCADING_KINDS and is_leaving(name, owner) for name, owner in above.items()):
+    async def is_deleted_with_owner(live_object: Object) -> bool:
+        ancestors = await owners.ancestors(live_object)
+        if any(
+            name.built_in not in CASCADING_KINDS and is_being_removed(name, owner) for name, owner in ancestors.items()
+        ):
             return True
-        # Without an owner at the top that stays, it is only waiting for the garbage collector.
-        return all({"ownerReferences", "deletionTimestamp"} & owner["metadata"].keys() for owner in above.values())
+        # Unless a top-level owner remains, it is only waiting for the garbage collector.
+        return all({"ownerReferences", "deletionTimestamp"} & owner["metadata"].keys() for owner in ancestors.values())
 
-    others = {
-        name: thing
-        for name, thing in contents.items()
-        if not _is_automatic(name, thing, contents) and not is_leaving(name, thing)
+    candidates = {
+        name: live_object
+        for name, live_object in contents.items()
+        if not _is_automatic(name, live_object, contents) and not is_being_removed(name, live_object)
     }
-    owned = [name for name, thing in others.items() if thing["metadata"].get("ownerReferences")]
-    return [name for name in others if name not in owned] or [
-        name for name in owned if not await goes_with_owner(others[name])
+    owned = [name for name, live_object in candidates.items() if live_object["metadata"].get("ownerReferences")]
+    return [name for name in candidates if name not in owned] or [
+        name for name in owned if not await is_deleted_with_owner(candidates[name])
     ]
 
 
-def _is_automatic(name: ObjectRef, thing: Object, contents: Mapping[ObjectRef, Object]) -> bool:
-    """Whether Kubernetes itself has made an object, or is deleting it."""
+def _is_automatic(name: ObjectRef, live_object: Object, contents: Mapping[ObjectRef, Object]) -> bool:
+    """Whether Kubernetes itself created an object, or is deleting it."""
     if name.built_in == "Endpoints":
-        # It has no owner, but goes with the Service of its name (pkg/controller/endpoint, `syncService`).
+        # It has no owner, but is deleted with the Service of the same name (pkg/controller/endpoint, `syncService`).
         service = ObjectRef("v1", "Service", name.namespace, name.name)
-        return service in contents or "endpoints.kubernetes.io/managed-by" in labels_of(thing)
-    return (name.built_in, name.name) in _AUTOMATIC or "deletionTimestamp" in thing["metadata"]
+        return service in contents or "endpoints.kubernetes.io/managed-by" in labels_of(live_object)
+    return (name.built_in, name.name) in _AUTOMATIC or "deletionTimestamp" in live_object["metadata"]

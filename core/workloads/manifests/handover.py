@@ -1,4 +1,4 @@
-"""An object that is still declared stays the same object: it goes to the component that declares it now."""
+"""Transfers an object to the component that now declares it, instead of recreating it."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _PodObject = tuple[str, str, Labels]
 
 @dataclass(frozen=True, slots=True)
 class DeclaredOwner:
-    """The component that declares an object, and the labels by which it knows the object as its own."""
+    """The component that declares an object, and the labels that mark the object as its own."""
 
     component: str
     labels: Labels
@@ -37,7 +37,7 @@ class DeclaredOwner:
 
 
 class DeclaredOwners:
-    """Who declares which object of a cluster."""
+    """Maps the objects of a cluster to the components that declare them."""
 
     def __init__(self, context: WorkloadContext) -> None:
         self._tenant = tenant = context.tenant
@@ -61,16 +61,16 @@ class DeclaredOwners:
         new_owner = self._pod_of(name)
         return (
             new_owner
-            if new_owner and _can_serve(name.kind, live, self._tenant.replica_labels(new_owner.component))
+            if new_owner and _is_reusable(name.kind, live, self._tenant.replica_labels(new_owner.component))
             else None
         )
 
     def manifest(self, component: str) -> DeclaredOwner:
-        """A KubernetesManifest as an heir."""
+        """A KubernetesManifest as the owner of an object."""
         return DeclaredOwner(component, self._tenant.labels(component) | {MANIFEST: component})
 
-    def is_free(self, name: ObjectRef, live: Object) -> bool:
-        """Whether a manifest may take over an object: a component of the environment made it, and no pod needs it.
+    def can_adopt(self, name: ObjectRef, live: Object) -> bool:
+        """Whether a manifest may adopt an object: a component of the environment created it, and no pod needs it.
 
         A pod only needs its claim to exist.
         """
@@ -80,15 +80,15 @@ class DeclaredOwners:
         return MANIFEST in labels or name.kind == CLAIM or not (self._pod_of(name) or _has_owner(live))
 
     def _pod_of(self, name: ObjectRef) -> DeclaredOwner | None:
-        in_place = name.namespace == self._tenant.namespace
-        return self._of_pods.get((name.built_in, name.name)) if in_place else None
+        in_namespace = name.namespace == self._tenant.namespace
+        return self._of_pods.get((name.built_in, name.name)) if in_namespace else None
 
     async def hand_over(self, cluster: Cluster, name: ObjectRef, live: Object, new_owner: DeclaredOwner) -> None:
-        """Give an object to its heir: only labels change, and at every moment some inventory or pod knows it."""
+        """Transfer an object to its new owner: only labels change, and an inventory or a pod tracks it at all times."""
         if new_owner.is_manifest:
-            listed = await read_inventory(cluster, self._tenant, new_owner.component)
-            if name.key not in {known.key for known in listed}:
-                await write_inventory(cluster, self._tenant, new_owner.component, [*listed, name])
+            inventory = await read_inventory(cluster, self._tenant, new_owner.component)
+            if name.key not in {entry.key for entry in inventory}:
+                await write_inventory(cluster, self._tenant, new_owner.component, [*inventory, name])
         labels = dict.fromkeys((MANIFEST, APPLICATION, SCOPE)) | dict(new_owner.labels)
         patch = {"metadata": {"uid": live["metadata"]["uid"], "labels": labels}}
         await cluster.patch(await cluster.path_of(name.stub()), patch)
@@ -121,8 +121,8 @@ def _application_objects(pod: str, application: Application, *, shared: bool) ->
             yield "Service", service_name(pod, f"{name}-{port.scope}"), labels | {SCOPE: str(port.scope)}
 
 
-def _can_serve(kind: str, live: Object, selector: Labels) -> bool:
-    """Whether the fields of an object that cannot be changed are as a pod needs them; else the pod gets a new one."""
+def _is_reusable(kind: str, live: Object, selector: Labels) -> bool:
+    """Whether an object's immutable fields match what the pod needs; if not, the pod gets a new object."""
     spec = live.get("spec", {})
     match kind:
         case "Deployment":

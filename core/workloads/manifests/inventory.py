@@ -29,11 +29,11 @@ async def read_inventory(cluster: Cluster, tenant: Tenant, component: str) -> tu
         Refusal: a foreign object has the inventory's name.
         Trouble: the inventory was changed by others and is invalid.
     """
-    found = await _inventory(cluster, tenant, component)
-    if found is None:
+    config_map = await _inventory(cluster, tenant, component)
+    if config_map is None:
         return ()
     try:
-        return msgspec.json.decode(found["data"][_KEY], type=tuple[ObjectRef, ...])
+        return msgspec.json.decode(config_map["data"][_KEY], type=tuple[ObjectRef, ...])
     except (KeyError, TypeError, msgspec.MsgspecError) as error:
         what = f"invalid inventory in ConfigMap {_config_map(tenant, component)}: {error}"
         fix = "if you changed it, delete it and the objects that it listed"
@@ -42,10 +42,10 @@ async def read_inventory(cluster: Cluster, tenant: Tenant, component: str) -> tu
 
 async def write_inventory(cluster: Cluster, tenant: Tenant, component: str, names: Iterable[ObjectRef]) -> None:
     """Store the list of objects that a component may have; an empty inventory is deleted."""
-    listed = tuple(names)
-    if not listed:
-        if found := await _inventory(cluster, tenant, component):
-            metadata = found["metadata"]
+    entries = tuple(names)
+    if not entries:
+        if config_map := await _inventory(cluster, tenant, component):
+            metadata = config_map["metadata"]
             # With the version, because an inventory that was updated meanwhile lists objects that must not be lost.
             version = metadata["resourceVersion"]
             await cluster.delete(inventory_path(tenant, component), uid=metadata["uid"], version=version)
@@ -55,7 +55,7 @@ async def write_inventory(cluster: Cluster, tenant: Tenant, component: str, name
         "apiVersion": "v1",
         "kind": "ConfigMap",
         "metadata": {"name": _config_map(tenant, component), "namespace": tenant.namespace, "labels": labels},
-        "data": {_KEY: msgspec.json.encode(listed).decode()},
+        "data": {_KEY: msgspec.json.encode(entries).decode()},
     }
     await apply_owned(cluster, body, tenant.owned_by_manifest(component))
 
@@ -69,12 +69,12 @@ async def components_with_inventory(cluster: Cluster, tenant: Tenant) -> list[st
 
 
 async def _inventory(cluster: Cluster, tenant: Tenant, component: str) -> Object | None:
-    found = await cluster.get(inventory_path(tenant, component))
-    if found is not None and not tenant.owned_by_manifest(component)(labels_of(found)):
+    config_map = await cluster.get(inventory_path(tenant, component))
+    if config_map is not None and not tenant.owned_by_manifest(component)(labels_of(config_map)):
         raise foreign_objects_error(
             [describe_object("ConfigMap", _config_map(tenant, component), tenant.namespace)], cluster.name
         )
-    return found
+    return config_map
 
 
 def _config_map(tenant: Tenant, component: str) -> str:

@@ -1,4 +1,4 @@
-"""The raw objects that their component no longer declares: they go to another component, stay, or are deleted."""
+"""Prunes raw objects that their component no longer declares: each is transferred, kept or deleted."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.ownership import labels_of
 
-_LAST = ("PersistentVolume", "PersistentVolumeClaim")
+_DELETED_LAST = ("PersistentVolume", "PersistentVolumeClaim")
 """Kinds whose deletion waits for their users (kubernetes.io: "Storage Object in Use Protection"), the last first."""
 
 
 class Leftovers:
-    """Live objects that have left their manifest, in the order of their creation."""
+    """Live objects that their manifest no longer declares, in the order of their creation."""
 
     def __init__(
         self, context: WorkloadContext, declared_owners: DeclaredOwners, live: Mapping[ObjectRef, Object]
@@ -28,49 +28,51 @@ class Leftovers:
         self._context = context
         self._declared_owners = declared_owners
         self._live = live
-        self._moving = {
-            name: new_owner for name, thing in live.items() if (new_owner := declared_owners.of(name, thing))
+        self._transfers = {
+            name: new_owner
+            for name, live_object in live.items()
+            if (new_owner := declared_owners.of(name, live_object))
         }
-        self._undeclared = {name: thing for name, thing in live.items() if name not in self._moving}
+        self._undeclared = {name: live_object for name, live_object in live.items() if name not in self._transfers}
 
     async def changes(self) -> list[Change]:
-        """The deletions, and the objects that go to pods; a manifest shows itself what it takes over."""
+        """The deletions, and the transfers to pods; a manifest reports the objects that it adopts itself."""
         moves = [
             Change("update", f"{name}, which now belongs to {new_owner.component}")
-            for name, new_owner in self._moving.items()
+            for name, new_owner in self._transfers.items()
             if not new_owner.is_manifest
         ]
         return moves + [Change("delete", str(name)) for name in await self._deleted()]
 
     async def advice(self) -> list[str]:
-        return list((await self._kept()).values())
+        return list((await self._reasons_to_keep()).values())
 
     async def losses(self) -> list[Loss]:
         return await deletion_losses(self._context, await self._deleted())
 
-    async def settle(self, report: Report) -> None:
-        """Hand over and delete; what others have in a namespace is checked just before the namespace goes."""
+    async def prune(self, report: Report) -> None:
+        """Transfer and delete; a namespace is checked for foreign objects just before it is deleted."""
         cluster = await self._context.cluster()
-        for name, new_owner in self._moving.items():
+        for name, new_owner in self._transfers.items():
             await self._declared_owners.hand_over(cluster, name, self._live[name], new_owner)
             report(f"{name} now belongs to {new_owner.component}")
         contents = [name for name in self._undeclared if name.built_in not in CASCADING_KINDS]
-        await remove(cluster, self._is_leaving, sorted(contents, key=_rank), report)
-        kept = await self._kept()
+        await remove(cluster, self._is_being_removed, sorted(contents, key=_rank), report)
+        kept = await self._reasons_to_keep()
         for reason in kept.values():
             report(reason, "warning")
         containers = [name for name in self._undeclared if name.built_in in CASCADING_KINDS and name not in kept]
-        await remove(cluster, self._is_leaving, containers, report)
+        await remove(cluster, self._is_being_removed, containers, report)
 
-    async def _kept(self) -> dict[ObjectRef, str]:
-        return await reasons_to_keep(await self._context.cluster(), self._undeclared, self._is_leaving)
+    async def _reasons_to_keep(self) -> dict[ObjectRef, str]:
+        return await reasons_to_keep(await self._context.cluster(), self._undeclared, self._is_being_removed)
 
     async def _deleted(self) -> dict[ObjectRef, Object]:
-        kept = await self._kept()
-        return {name: thing for name, thing in self._undeclared.items() if name not in kept}
+        kept = await self._reasons_to_keep()
+        return {name: live_object for name, live_object in self._undeclared.items() if name not in kept}
 
-    def _is_leaving(self, name: ObjectRef, live: Object) -> bool:
-        """Whether a manifest has made an object that nobody declares now; operators copy labels to what they make."""
+    def _is_being_removed(self, name: ObjectRef, live: Object) -> bool:
+        """Whether a manifest created an object that is now undeclared; operators copy labels to their objects."""
         applied = name in self._undeclared or DIGEST in live["metadata"].get("annotations", {})
         return (
             applied
@@ -80,4 +82,4 @@ class Leftovers:
 
 
 def _rank(name: ObjectRef) -> int:
-    return _LAST.index(name.built_in) if name.built_in in _LAST else len(_LAST)
+    return _DELETED_LAST.index(name.built_in) if name.built_in in _DELETED_LAST else len(_DELETED_LAST)

@@ -13,7 +13,7 @@ from core.support.errors import Refusal, Transient
 from core.workloads.manifests.objects import DesiredObject
 from core.workloads.object_reference import ObjectRef
 
-_GONE_SECONDS = 120.0
+_DELETION_TIMEOUT = 120.0
 
 RemovalCheck = Callable[[ObjectRef, Object], bool]
 """Whether a live object is ours, and the run removes it."""
@@ -21,9 +21,11 @@ RemovalCheck = Callable[[ObjectRef, Object], bool]
 
 async def find_live(cluster: Cluster, names: Iterable[ObjectRef]) -> dict[ObjectRef, Object]:
     """The live objects among these names."""
-    desired = list(names)
-    found = await asyncio.gather(*(_get(cluster, name) for name in desired))
-    return {name: thing for name, thing in zip(desired, found, strict=True) if thing is not None}
+    references = list(names)
+    live_objects = await asyncio.gather(*(_get(cluster, name) for name in references))
+    return {
+        name: live_object for name, live_object in zip(references, live_objects, strict=True) if live_object is not None
+    }
 
 
 async def is_served(cluster: Cluster, name: ObjectRef) -> bool:
@@ -45,12 +47,12 @@ async def wait_until_served(cluster: Cluster, definition: DesiredObject) -> None
     ]
     backoff = Backoff()
     while not all(
-        [_established(await _get(cluster, definition.name)), *[await is_served(cluster, name) for name in names]]
+        [_is_established(await _get(cluster, definition.name)), *[await is_served(cluster, name) for name in names]]
     ):
         await backoff.wait()
 
 
-async def remove(cluster: Cluster, is_leaving: RemovalCheck, names: Iterable[ObjectRef], report: Report) -> None:
+async def remove(cluster: Cluster, is_being_removed: RemovalCheck, names: Iterable[ObjectRef], report: Report) -> None:
     """Remove those objects that are ours in reverse order of creation; foreign objects with the same names are kept.
 
     Raises:
@@ -58,7 +60,7 @@ async def remove(cluster: Cluster, is_leaving: RemovalCheck, names: Iterable[Obj
     """
     for name in reversed(list(names)):
         live = await _get(cluster, name)
-        if live is not None and is_leaving(name, live):
+        if live is not None and is_being_removed(name, live):
             await _delete(cluster, name, live["metadata"]["uid"])
             report(f"{name} removed, because it is no longer declared")
 
@@ -67,7 +69,7 @@ async def _delete(cluster: Cluster, name: ObjectRef, uid: str) -> None:
     path = await cluster.path_of(name.stub())
     await cluster.delete(path, uid=uid)
     try:
-        async with asyncio.timeout(_GONE_SECONDS):
+        async with asyncio.timeout(_DELETION_TIMEOUT):
             await wait_until_deleted(cluster, path.rsplit("/", 1)[0], name.name, uid)
     except TimeoutError:
         raise Transient(f"{name} still exists; a finalizer may be blocking its deletion", where=cluster.name) from None
@@ -80,10 +82,10 @@ async def _get(cluster: Cluster, name: ObjectRef) -> Object | None:
     return await cluster.get(await cluster.path_of(name.stub()))
 
 
-def _established(definition: Object | None) -> bool:
+def _is_established(definition: Object | None) -> bool:
     """A new definition has `conditions: null` until its controllers have seen it.
 
     The field has no `omitempty` (k8s.io/apiextensions-apiserver, pkg/apis/apiextensions/v1/types.go).
     """
     conditions = (definition or {}).get("status", {}).get("conditions") or ()
-    return any(one["type"] == "Established" and one["status"] == "True" for one in conditions)
+    return any(condition["type"] == "Established" and condition["status"] == "True" for condition in conditions)

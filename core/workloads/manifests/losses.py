@@ -14,7 +14,7 @@ from core.workloads.object_reference import ObjectRef
 from core.workloads.pods.claims import claim_loss
 from core.workloads.pods.context import WorkloadContext
 
-_MAY_HOLD_CLAIMS = ("Namespace", "StatefulSet", "")
+_MAY_CONTAIN_CLAIMS = ("Namespace", "StatefulSet", "")
 """The kinds whose deletion may delete claims; "" is any custom kind, whose operator may have made some."""
 
 _SNAPSHOT = ("snapshot.storage.k8s.io", "VolumeSnapshot")
@@ -22,14 +22,14 @@ _SNAPSHOT = ("snapshot.storage.k8s.io", "VolumeSnapshot")
 
 async def deletion_losses(context: WorkloadContext, deleted: Mapping[ObjectRef, Object]) -> list[Loss]:
     """What is lost with these objects: themselves, the claims in them, and what they own."""
-    own = [loss for name, live in deleted.items() for loss in _own_loss(context.name, name, live)]
-    holders = {name: live for name, live in deleted.items() if name.built_in in _MAY_HOLD_CLAIMS}
-    held = await _held_claims(context, holders) if holders else []
+    direct = [loss for name, live in deleted.items() for loss in _direct_loss(context.name, name, live)]
+    parents = {name: live for name, live in deleted.items() if name.built_in in _MAY_CONTAIN_CLAIMS}
+    contained = await _contained_claims(context, parents) if parents else []
     owned = await _owned_objects(context, deleted) if deleted else []
-    return list({loss.name: loss for loss in (*owned, *held, *own)}.values())
+    return list({loss.name: loss for loss in (*owned, *contained, *direct)}.values())
 
 
-def _own_loss(cluster: str, name: ObjectRef, live: Object) -> Iterator[Loss]:
+def _direct_loss(cluster: str, name: ObjectRef, live: Object) -> Iterator[Loss]:
     if name.built_in == "PersistentVolumeClaim":
         yield claim_loss(cluster, name.namespace, name.name, "it is no longer in the document")
     elif name.built_in == "PersistentVolume" and live["spec"].get("persistentVolumeReclaimPolicy") == "Delete":
@@ -50,7 +50,7 @@ async def _owned_objects(context: WorkloadContext, deleted: Mapping[ObjectRef, O
 
 
 def _dependent_loss(cluster: str, dependent: Target) -> Iterator[Loss]:
-    """A controller makes its objects again, but not their data; what a pod owns is as temporary as the pod."""
+    """A controller recreates its objects, but not their data; what a pod owns is as ephemeral as the pod."""
     owners, kind = owners_of(dependent), dependent.kind
     if not owners or any(owner.built_in == "Pod" for owner in owners) or kind.built_in == "PersistentVolumeClaim":
         return
@@ -61,29 +61,31 @@ def _dependent_loss(cluster: str, dependent: Target) -> Iterator[Loss]:
         yield Loss("volume" if is_snapshot else "object", name, text)
 
 
-async def _held_claims(context: WorkloadContext, holders: Mapping[ObjectRef, Object]) -> list[Loss]:
+async def _contained_claims(context: WorkloadContext, parents: Mapping[ObjectRef, Object]) -> list[Loss]:
     cluster = await context.cluster()
-    owners, by_uid = OwnerResolver(cluster), {live["metadata"]["uid"]: name for name, live in holders.items()}
-    namespaces = {name.name: name for name in holders if name.kind == "Namespace"}
+    owners, by_uid = OwnerResolver(cluster), {live["metadata"]["uid"]: name for name, live in parents.items()}
+    namespaces = {name.name: name for name in parents if name.kind == "Namespace"}
     losses = []
-    for claim in await _claims_near(context, holders):
+    for claim in await _candidate_claims(context, parents):
         metadata = claim["metadata"]
-        above = (by_uid.get(owner["metadata"]["uid"]) for owner in (await owners.above(claim)).values())
-        if holder := namespaces.get(metadata["namespace"]) or next(filter(None, above), None):
-            losses.append(claim_loss(context.name, metadata["namespace"], metadata["name"], f"it goes with {holder}"))
+        declared_ancestors = (
+            by_uid.get(owner["metadata"]["uid"]) for owner in (await owners.ancestors(claim)).values()
+        )
+        if parent := namespaces.get(metadata["namespace"]) or next(filter(None, declared_ancestors), None):
+            losses.append(claim_loss(context.name, metadata["namespace"], metadata["name"], f"it goes with {parent}"))
     return losses
 
 
-async def _claims_near(context: WorkloadContext, holders: Mapping[ObjectRef, Object]) -> list[Object]:
-    """The claims that these objects may hold, without those that only live as long as a pod."""
+async def _candidate_claims(context: WorkloadContext, parents: Mapping[ObjectRef, Object]) -> list[Object]:
+    """The claims that these objects may contain, except ephemeral ones that a pod owns."""
     cluster = await context.cluster()
-    # In a cluster of others, the user may not be allowed to list the claims of all namespaces.
-    near = {name.name if name.kind == "Namespace" else name.namespace for name in holders}
-    places = [
-        paths.collection("v1", "persistentvolumeclaims", space)
-        for space in (near if context.tenant.is_shared else [None])
+    # In a shared cluster, the user may not be allowed to list the claims of all namespaces.
+    namespaces = {name.name if name.kind == "Namespace" else name.namespace for name in parents}
+    collections = [
+        paths.collection("v1", "persistentvolumeclaims", namespace)
+        for namespace in (namespaces if context.tenant.is_shared else [None])
     ]
-    claims = [claim for path in sorted(places) for claim in await cluster.list(path, dict)]
+    claims = [claim for path in sorted(collections) for claim in await cluster.list(path, dict)]
     return [
         claim
         for claim in claims
@@ -92,7 +94,7 @@ async def _claims_near(context: WorkloadContext, holders: Mapping[ObjectRef, Obj
 
 
 async def scaling_losses(context: WorkloadContext, name: ObjectRef, before: Object, after: Object) -> list[Loss]:
-    """The claims that a StatefulSet deletes with the replicas that it gives up.
+    """The claims that a StatefulSet deletes when it is scaled down.
 
     Source: kubernetes.io, "StatefulSets", "PersistentVolumeClaim retention".
     """

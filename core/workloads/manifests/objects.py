@@ -33,19 +33,19 @@ class DesiredObject:
     body: Object
 
     @property
-    def hidden(self) -> bool:
+    def is_secret(self) -> bool:
         """Whether plans must not show its content."""
         return self.name.kind == "Secret"
 
 
 def desired_objects(component: KubernetesManifest, tenant: Tenant = SOLE_TENANT) -> list[DesiredObject]:
     """A component's objects in the order in which they are applied."""
-    found = [
+    objects = [
         DesiredObject(reference_to(manifest, tenant), _with_labels(component.name, manifest, tenant))
         for manifest in component.manifests
     ]
     return sorted(
-        found, key=lambda desired: _FIRST.index(desired.name.kind) if desired.name.kind in _FIRST else len(_FIRST)
+        objects, key=lambda desired: _FIRST.index(desired.name.kind) if desired.name.kind in _FIRST else len(_FIRST)
     )
 
 
@@ -63,23 +63,23 @@ def differs(desired: DesiredObject, live: Object | None) -> bool:
     """Whether an object is missing or was applied from other content."""
     if live is None:
         return True
-    found = live["metadata"].get("annotations", {}).get(DIGEST)
-    return bool(found != desired.body["metadata"]["annotations"][DIGEST])
+    live_digest = live["metadata"].get("annotations", {}).get(DIGEST)
+    return bool(live_digest != desired.body["metadata"]["annotations"][DIGEST])
 
 
 def object_change(desired: DesiredObject, live: Object | None, after: Object) -> Change:
     """The change in a plan: the live object, and the result according to the server; without content for Secrets."""
     action: Action = "create" if live is None else "update"
-    if desired.hidden:
+    if desired.is_secret:
         return Change(action, str(desired.name), secret=True)
     return Change(action, str(desired.name), before=_text(hide_secrets(live)), after=_text(hide_secrets(after, live)))
 
 
-def _text(thing: Object | None) -> str:
-    if thing is None:
+def _text(live_object: Object | None) -> str:
+    if live_object is None:
         return ""
-    metadata = {key: value for key, value in thing["metadata"].items() if key not in _SERVER_FIELDS}
-    return to_yaml({key: value for key, value in (thing | {"metadata": metadata}).items() if key != "status"})
+    metadata = {key: value for key, value in live_object["metadata"].items() if key not in _SERVER_FIELDS}
+    return to_yaml({key: value for key, value in (live_object | {"metadata": metadata}).items() if key != "status"})
 
 
 def _with_labels(component: str, manifest: Object, tenant: Tenant) -> Object:

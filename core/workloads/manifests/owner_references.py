@@ -8,13 +8,13 @@ from core.workloads.object_reference import ObjectRef
 
 
 class OwnerResolver:
-    """The owners of a cluster's objects, each of which is read once."""
+    """Resolves owner references in a cluster, reading each owner only once."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._known: dict[ObjectRef, Object | None] = {}
+        self._cache: dict[ObjectRef, Object | None] = {}
 
-    async def above(self, live: Object) -> dict[ObjectRef, Object]:
+    async def ancestors(self, live: Object) -> dict[ObjectRef, Object]:
         """The owners of an object that still exist, their owners, and so on."""
         owners: dict[ObjectRef, Object] = {}
         dependents = [live]
@@ -31,6 +31,6 @@ class OwnerResolver:
         return owners
 
     async def _read(self, name: ObjectRef) -> Object | None:
-        if name not in self._known:
-            self._known[name] = (await find_live(self._cluster, [name])).get(name)
-        return self._known[name]
+        if name not in self._cache:
+            self._cache[name] = (await find_live(self._cluster, [name])).get(name)
+        return self._cache[name]

@@ -33,22 +33,24 @@ Live = Mapping[ObjectRef, Object]
 
 
 def manifest_steps(context: WorkloadContext, requires: frozenset[str]) -> list[Step]:
-    """All steps for the raw objects of the site's cluster, in the document's order; `requires` make it usable."""
+    """All steps for the raw objects of the cluster, in the document's order; `requires` make it usable."""
     declared_owners = DeclaredOwners(context)
     title = "remove raw objects that are no longer declared"
     steps = [
         _step(f"{context.name}/manifests/removed", "remove", title, ManifestRemoval(context, declared_owners), requires)
     ]
     for component in context.manifests:
-        part, title = Manifests(context, component, declared_owners), f"raw objects of {component.name}"
-        steps.append(_step(f"{component.name}/manifests", "apply", title, part, frozenset({steps[-1].id})))
+        reconciler, title = Manifests(context, component, declared_owners), f"raw objects of {component.name}"
+        steps.append(_step(f"{component.name}/manifests", "apply", title, reconciler, frozenset({steps[-1].id})))
     return steps
 
 
-def _step(identity: str, phase: str, title: str, part: Manifests | ManifestRemoval, requires: frozenset[str]) -> Step:
-    name = identity.partition("/")[0]
-    step = Step(identity, name, name, phase, title, part.probe, part.apply, requires, _DEADLINE)
-    return replace(step, advice=part.advice, losses=part.losses)
+def _step(
+    step_id: str, phase: str, title: str, reconciler: Manifests | ManifestRemoval, requires: frozenset[str]
+) -> Step:
+    name = step_id.partition("/")[0]
+    step = Step(step_id, name, name, phase, title, reconciler.probe, reconciler.apply, requires, _DEADLINE)
+    return replace(step, advice=reconciler.advice, losses=reconciler.losses)
 
 
 class Manifests:
@@ -67,23 +69,23 @@ class Manifests:
         self._component = component.name
         self._is_ours = context.tenant.owned_by_manifest(component.name)
         self._desired = desired_objects(component, context.tenant)
-        self._promised = frozenset(declared_custom_kinds(context.manifests))
+        self._custom_kinds = frozenset(declared_custom_kinds(context.manifests))
 
     async def probe(self) -> Sequence[Change]:
         if not self._context.exists():
             return [object_change(desired, None, desired.body) for desired in self._desired]
         cluster = await self._context.cluster()
-        live, listed = await self._find_objects(cluster)
+        live, inventory = await self._find_objects(cluster)
         changes = [
             await self._change(cluster, desired, live)
             for desired in self._desired
             if differs(desired, live.get(desired.name))
         ]
         changes += [
-            Change("update", f"{name}, which now belongs to {self._component}") for name in self._arriving(live)
+            Change("update", f"{name}, which now belongs to {self._component}") for name in self._to_adopt(live)
         ]
-        changes += await self._leftovers(live, listed).changes()
-        if not changes and {name.key for name in listed} != {desired.name.key for desired in self._desired}:
+        changes += await self._leftovers(live, inventory).changes()
+        if not changes and {name.key for name in inventory} != {desired.name.key for desired in self._desired}:
             changes.append(Change("update", f"inventory of {self._component}"))
         return changes
 
@@ -96,8 +98,8 @@ class Manifests:
         if not self._context.exists():
             return []
         cluster = await self._context.cluster()
-        live, listed = await self._find_objects(cluster)
-        losses = await self._leftovers(live, listed).losses()
+        live, inventory = await self._find_objects(cluster)
+        losses = await self._leftovers(live, inventory).losses()
         for desired in self._desired:
             if desired.name.built_in == "StatefulSet" and desired.name in live and differs(desired, live[desired.name]):
                 after = await cluster.apply(desired.body, dry_run=True)
@@ -106,15 +108,15 @@ class Manifests:
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         cluster, tenant = await self._context.cluster(), self._context.tenant
-        live, listed = await self._find_objects(cluster)
+        live, inventory = await self._find_objects(cluster)
         differing = [desired for desired in self._desired if differs(desired, live.get(desired.name))]
         await self._dry_run(cluster, differing, live)
-        mine = [desired.name for desired in self._desired]
-        known = {name.key for name in mine}
+        declared = [desired.name for desired in self._desired]
+        declared_keys = {name.key for name in declared}
         # Before anything is created, so that the next run finds the objects of an interrupted one.
-        possible = [*mine, *(name for name in listed if name.key not in known)]
-        await write_inventory(cluster, tenant, self._component, possible)
-        for name in self._arriving(live):
+        tracked = [*declared, *(name for name in inventory if name.key not in declared_keys)]
+        await write_inventory(cluster, tenant, self._component, tracked)
+        for name in self._to_adopt(live):
             await self._declared_owners.hand_over(
                 cluster, name, live[name], self._declared_owners.manifest(self._component)
             )
@@ -124,40 +126,40 @@ class Manifests:
             report(f"{desired.name} {'updated' if desired.name in live else 'created'}")
             if desired.name.kind == "CustomResourceDefinition":
                 await wait_until_served(cluster, desired)
-        await self._leftovers(live, listed).settle(report)
-        await write_inventory(cluster, tenant, self._component, mine)
+        await self._leftovers(live, inventory).prune(report)
+        await write_inventory(cluster, tenant, self._component, declared)
 
     async def _find_objects(self, cluster: Cluster) -> tuple[Live, tuple[ObjectRef, ...]]:
         """The live objects among those declared or in the inventory, and the inventory."""
-        listed = await read_inventory(cluster, self._context.tenant, self._component)
-        live = await find_live(cluster, {desired.name for desired in self._desired} | set(listed))
+        inventory = await read_inventory(cluster, self._context.tenant, self._component)
+        live = await find_live(cluster, {desired.name for desired in self._desired} | set(inventory))
         await self._check_kinds(cluster)
-        for name in self._arriving(live):
-            if not self._declared_owners.is_free(name, live[name]):
+        for name in self._to_adopt(live):
+            if not self._declared_owners.can_adopt(name, live[name]):
                 raise Refusal(
                     f"{name} already exists and was not created by Gondolier for {self._component}",
                     where=cluster.name,
                     fix="delete it, or remove it from the document",
                 )
-        return live, listed
+        return live, inventory
 
     async def _check_kinds(self, cluster: Cluster) -> None:
         for desired in self._desired:
-            if desired.name.group_kind not in self._promised and not await is_served(cluster, desired.name):
+            if desired.name.group_kind not in self._custom_kinds and not await is_served(cluster, desired.name):
                 what = f"the API server does not know the kind {desired.name.kind} in {desired.name.api_version}"
                 fix = "correct the apiVersion, or declare the custom resource definition"
                 raise Refusal(what, where=cluster.name, fix=fix)
 
-    def _arriving(self, live: Live) -> list[ObjectRef]:
+    def _to_adopt(self, live: Live) -> list[ObjectRef]:
         """The declared objects that exist, and do not belong to this component yet."""
         names = (desired.name for desired in self._desired if desired.name in live)
         return [name for name in names if not self._is_ours(labels_of(live[name]))]
 
-    def _leftovers(self, live: Live, listed: Sequence[ObjectRef]) -> Leftovers:
-        known = {desired.name.key for desired in self._desired}
-        obsolete = [name for name in listed if name.key not in known]
-        own = {name: live[name] for name in obsolete if name in live and self._is_ours(labels_of(live[name]))}
-        return Leftovers(self._context, self._declared_owners, own)
+    def _leftovers(self, live: Live, inventory: Sequence[ObjectRef]) -> Leftovers:
+        declared_keys = {desired.name.key for desired in self._desired}
+        obsolete = [name for name in inventory if name.key not in declared_keys]
+        owned = {name: live[name] for name in obsolete if name in live and self._is_ours(labels_of(live[name]))}
+        return Leftovers(self._context, self._declared_owners, owned)
 
     async def _change(self, cluster: Cluster, desired: DesiredObject, live: Live) -> Change:
         """A change with the result of a dry run on the server, like `kubectl diff`."""
@@ -167,21 +169,21 @@ class Manifests:
 
     async def _dry_run(self, cluster: Cluster, differing: Sequence[DesiredObject], live: Live) -> None:
         """Let the server check objects before anything is changed, except those whose namespace or kind is new."""
-        new = {
+        new_namespaces = {
             desired.name.name for desired in differing if desired.name.kind == "Namespace" and desired.name not in live
         }
-        ready = [
+        checkable = [
             desired
             for desired in differing
-            if desired.name.namespace not in new and await is_served(cluster, desired.name)
+            if desired.name.namespace not in new_namespaces and await is_served(cluster, desired.name)
         ]
-        await asyncio.gather(*(cluster.apply(desired.body, dry_run=True) for desired in ready))
+        await asyncio.gather(*(cluster.apply(desired.body, dry_run=True) for desired in checkable))
 
 
 class ManifestRemoval:
     """Probe and apply of the removal of raw objects whose components are no longer declared.
 
-    As the first step of all manifests and pods, it also stops the pods that must let go of a claim.
+    As the first step of all manifests and pods, it also stops the pods that must release a claim.
     """
 
     def __init__(self, context: WorkloadContext, declared_owners: DeclaredOwners) -> None:
@@ -205,7 +207,7 @@ class ManifestRemoval:
     async def apply(self, changes: Sequence[Change], report: Report) -> None:
         await self._writers.apply(changes, report)
         components = await self._undeclared()
-        await (await self._leftovers(components)).settle(report)
+        await (await self._leftovers(components)).prune(report)
         for component in components:
             await write_inventory(await self._context.cluster(), self._context.tenant, component, ())
 
@@ -218,10 +220,12 @@ class ManifestRemoval:
     async def _leftovers(self, components: Sequence[str]) -> Leftovers:
         """The live objects in the components' inventories that still belong to them."""
         cluster, tenant = await self._context.cluster(), self._context.tenant
-        own: dict[ObjectRef, Object] = {}
+        owned: dict[ObjectRef, Object] = {}
         for component in components:
             live = await find_live(cluster, await read_inventory(cluster, tenant, component))
-            own |= {
-                name: thing for name, thing in live.items() if tenant.owned_by_manifest(component)(labels_of(thing))
+            owned |= {
+                name: live_object
+                for name, live_object in live.items()
+                if tenant.owned_by_manifest(component)(labels_of(live_object))
             }
-        return Leftovers(self._context, self._declared_owners, own)
+        return Leftovers(self._context, self._declared_owners, owned)

@@ -41,13 +41,13 @@ RunOnNode = Callable[[str, str], Awaitable[CommandOutput]]
 """Runs a shell command as root on the node with this name; raises Trouble if it fails."""
 
 
-class _Labelled(msgspec.Struct, frozen=True):
+class _Container(msgspec.Struct, frozen=True):
     id: str
     labels: dict[str, str] = {}
 
 
 class _Containers(msgspec.Struct, frozen=True):
-    containers: tuple[_Labelled, ...] = ()
+    containers: tuple[_Container, ...] = ()
 
 
 async def recreate_pod(
@@ -65,13 +65,13 @@ async def recreate_pod(
         Refusal: the pod is not deployed. Trouble: the new replicas are not ready in time, or an image is unavailable;
             the message has the reasons.
     """
-    old = await _replicas(cluster, pod, tenant)
+    old_replicas = await _replicas(cluster, pod, tenant)
     manifest = workload_manifest(pod, variables, tenant)
-    if manifest is None or (not old and pod.replicas):
+    if manifest is None or (not old_replicas and pod.replicas):
         raise _not_running(cluster, pod)
-    uids = {replica.metadata.uid for replica in old}
-    await _delete_replicas(cluster, pod, tenant, old)
-    for replica in old:
+    uids = {replica.metadata.uid for replica in old_replicas}
+    await _delete_replicas(cluster, pod, tenant, old_replicas)
+    for replica in old_replicas:
         report(f"pod {replica.metadata.name} deleted")
     if pod.replicas == 0:
         await _wait(
@@ -144,20 +144,20 @@ def stop_command(ids: Sequence[str]) -> str:
     return shlex.join(["crictl", "stop", "--timeout", str(_STOP_SECONDS), *ids])
 
 
-def parse_container_ids(listed: str, pod: PodRow) -> list[str]:
+def parse_container_ids(output: str, pod: PodRow) -> list[str]:
     """The ids of the pod's application containers in the runtime's output.
 
     Raises:
         Trouble: the list cannot be read.
     """
     try:
-        found = msgspec.json.decode(listed or "{}", type=_Containers).containers
+        containers = msgspec.json.decode(output or "{}", type=_Containers).containers
     except msgspec.MsgspecError as error:
         raise Trouble(f"cannot parse the list of containers: {error}", where=pod.spec.node_name) from None
     names = {container.name for container in pod.spec.containers}
     return [
         container.id
-        for container in found
+        for container in containers
         if container.labels.get("io.kubernetes.pod.uid") == pod.metadata.uid
         and container.labels.get("io.kubernetes.container.name") in names
     ]
@@ -170,8 +170,8 @@ def container_ids(pod: PodRow) -> set[str]:
 
 async def _restart(pod: PodRow, run_on_node: RunOnNode, report: Report) -> None:
     node = pod.spec.node_name
-    listed = await run_on_node(node, list_command(pod.metadata.uid))
-    ids = parse_container_ids(listed.stdout, pod)
+    listing = await run_on_node(node, list_command(pod.metadata.uid))
+    ids = parse_container_ids(listing.stdout, pod)
     if ids:
         await run_on_node(node, stop_command(ids))
     report(f"stopped {len(ids)} containers of pod {pod.metadata.name} on {node}")
@@ -182,12 +182,18 @@ async def _replicas(cluster: Cluster, pod: KubernetesPod, tenant: Tenant) -> Seq
 
 
 async def _wait(
-    cluster: Cluster, pod: KubernetesPod, variables: Variables, awaited: PodCondition, *, timeout: float, tenant: Tenant
+    cluster: Cluster,
+    pod: KubernetesPod,
+    variables: Variables,
+    condition: PodCondition,
+    *,
+    timeout: float,
+    tenant: Tenant,
 ) -> None:
     try:
         async with asyncio.timeout(timeout):
             path, labels = paths.pods(tenant.namespace), tenant.selector(pod.name)
-            missing = await wait_for_pods(cluster, path, awaited, labels=labels)
+            missing = await wait_for_pods(cluster, path, condition, labels=labels)
     except TimeoutError:
         replicas = await _replicas(cluster, pod, tenant)
         details = "\n".join(await diagnose(cluster, tenant.namespace, pod.name, replicas, variables))

@@ -1,4 +1,4 @@
-"""Keeps a second pod off a claim: the pod that writes to it has ended before the next one starts.
+"""Ensures that only one pod writes to a claim: the old pod terminates before the next one starts.
 
 ReadWriteOnce admits any number of pods on one node, and a controller replaces a deleted pod while it still terminates
 (kubernetes.io: "Access Modes" of persistent volumes, and "Recreate Deployment").
@@ -22,7 +22,7 @@ from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.rendering import API_VERSIONS, RESOURCES
 from core.workloads.tenant import ID, MANIFEST, Tenant
 
-_GONE_SECONDS = 90.0
+_TERMINATION_TIMEOUT = 90.0
 _WORKLOADS = {"ReplicaSet": "Deployment", "ReplicationController": "ReplicationController"}
 """The kind of a KubernetesPod's workload, by the kind that owns its replicas."""
 
@@ -91,18 +91,18 @@ async def sole_writer(cluster: Cluster, namespace: str, name: str) -> tuple[str,
 
 
 async def wait_for_previous_writers(cluster: Cluster, tenant: Tenant, pod: KubernetesPod) -> None:
-    """Wait until no terminating pod, whoever made it, writes to one of this pod's claims."""
+    """Wait until no terminating pod, whoever created it, writes to one of this pod's claims."""
     claims = pod.writable_claims
 
-    def is_former(replica: Replica) -> bool:
+    def is_previous_writer(replica: Replica) -> bool:
         return replica.metadata.deletion_timestamp is not None and bool(replica.writable_claims & claims)
 
     if claims:
-        await _wait_until_gone(cluster, tenant, is_former)
+        await _wait_until_gone(cluster, tenant, is_previous_writer)
 
 
 class PreviousWriters:
-    """Probe and apply of the stop of pods whose claim another pod or a raw object mounts now.
+    """Stops the pods whose claim is now mounted by another pod or a raw object.
 
     Their own steps start them again without the claim, or remove them.
     """
@@ -110,10 +110,10 @@ class PreviousWriters:
     def __init__(self, context: WorkloadContext) -> None:
         self._context = context
         self._claims = {pod.name: pod.writable_claims for pod in context.pods}
-        self._written = {claim for claims in self._claims.values() for claim in claims}
+        self._writable_claims = {claim for claims in self._claims.values() for claim in claims}
         for manifest in (manifest for component in context.manifests for manifest in component.manifests):
             if manifest["metadata"].get("namespace", context.tenant.namespace) == context.tenant.namespace:
-                self._written.update(_mounted_claims(manifest))
+                self._writable_claims.update(_mounted_claims(manifest))
 
     async def probe(self) -> Sequence[Change]:
         return [Change("stop", f"pod {name}, whose claim moves to another pod") for name in await self._pods()]
@@ -131,44 +131,44 @@ class PreviousWriters:
             report(f"pod {name} stopped, because its claim moves to another pod")
 
     async def _pods(self) -> dict[str, Replica]:
-        if not self._written or not self._context.exists():
+        if not self._writable_claims or not self._context.exists():
             return {}
         cluster, path = await self._context.cluster(), self._context.path("v1", "pods")
         replicas = _unfinished(await cluster.list(path, Replica, labels=self._context.tenant.pod_selector))
-        return {replica.metadata.labels[ID]: replica for replica in replicas if self._has_given_up_claim(replica)}
+        return {replica.metadata.labels[ID]: replica for replica in replicas if self._has_released_claim(replica)}
 
-    def _has_given_up_claim(self, replica: Replica) -> bool:
+    def _has_released_claim(self, replica: Replica) -> bool:
         pod = replica.metadata.labels[ID]
         if (replica.workload, pod) in self._context.raw_objects:
             # A manifest takes over the workload itself, and with it the replacement of its replicas.
             return False
-        return bool((replica.writable_claims - self._claims.get(pod, set())) & self._written)
+        return bool((replica.writable_claims - self._claims.get(pod, set())) & self._writable_claims)
 
 
-def _mounted_claims(part: object) -> Iterator[str]:
-    """The claims that a raw object names, wherever its kind has the template of its pods."""
-    if isinstance(part, dict) and isinstance(claim := part.get("claimName"), str):
+def _mounted_claims(node: object) -> Iterator[str]:
+    """The claims that a raw object references, at any depth."""
+    if isinstance(node, dict) and isinstance(claim := node.get("claimName"), str):
         yield claim
-    for inner in part.values() if isinstance(part, dict) else part if isinstance(part, list) else ():
-        yield from _mounted_claims(inner)
+    for child in node.values() if isinstance(node, dict) else node if isinstance(node, list) else ():
+        yield from _mounted_claims(child)
 
 
 async def _wait_until_gone(
-    cluster: Cluster, tenant: Tenant, is_awaited: Callable[[Replica], bool], labels: str = ""
+    cluster: Cluster, tenant: Tenant, must_terminate: Callable[[Replica], bool], labels: str = ""
 ) -> None:
     def remaining(replicas: Iterable[Replica]) -> list[str]:
-        return [replica.metadata.name for replica in _unfinished(replicas) if is_awaited(replica)]
+        return [replica.metadata.name for replica in _unfinished(replicas) if must_terminate(replica)]
 
     path = paths.pods(tenant.namespace)
     try:
-        async with asyncio.timeout(_GONE_SECONDS):
+        async with asyncio.timeout(_TERMINATION_TIMEOUT):
             await wait_until(cluster, path, Replica, lambda rows: not remaining(rows.values()), labels=labels)
     except TimeoutError:
         names = ", ".join(remaining(await cluster.list(path, Replica, labels=labels)))
         what = f"pods that may still write to a claim have not terminated: {names}"
-        raise Transient(what, where=cluster.name, fix="see whether their node is running") from None
+        raise Transient(what, where=cluster.name, fix="check whether their node is running") from None
 
 
 def _unfinished(replicas: Iterable[Replica]) -> list[Replica]:
-    """Without those whose containers have ended for good; evicted pods stay listed."""
+    """The replicas that have not finished; evicted pods stay listed."""
     return [replica for replica in replicas if replica.status.phase not in ("Succeeded", "Failed")]

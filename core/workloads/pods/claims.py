@@ -37,14 +37,14 @@ class Claims:
         self._desired = list(claim_manifests(pod, context.tenant))
 
     async def check_names(self) -> None:
-        """Raise `Refusal` if a claim of the pod's exists and was not created by Gondolier."""
+        """Raise `Refusal` if one of the pod's claims exists and was not created by Gondolier."""
         desired = {claim["metadata"]["name"] for claim in self._desired}
         tenant = self._context.tenant
-        others = [row.metadata.name for row in await self._existing() if not tenant.owns(row.metadata.labels)]
-        if taken := sorted(desired.intersection(others)):
-            things = [describe_object("PersistentVolumeClaim", name, tenant.namespace) for name in taken]
+        foreign_names = [row.metadata.name for row in await self._existing() if not tenant.owns(row.metadata.labels)]
+        if conflicts := sorted(desired.intersection(foreign_names)):
+            descriptions = [describe_object("PersistentVolumeClaim", name, tenant.namespace) for name in conflicts]
             raise foreign_objects_error(
-                things, self._context.name, "remove its `size` to use the existing claim, or name another claim"
+                descriptions, self._context.name, "remove its `size` to use the existing claim, or name another claim"
             )
         if not tenant.is_shared and self._context.exists() and (missing := await self._missing()):
             await check_names_free(
@@ -58,10 +58,14 @@ class Claims:
         ]
 
     async def advice(self) -> Sequence[str]:
-        """Name the data of renamed or removed pods: the catalogue makes a claim's name from that of its pod."""
+        """Point out the data of renamed or removed pods: the catalogue derives a claim's name from its pod's."""
         used = {claim for pod in self._context.pods for claim in pod.claims}
-        made = (row.metadata for row in await self._existing() if self._context.tenant.owns(row.metadata.labels))
-        unused = ", ".join(claim.name for claim in made if claim.name not in used and MANIFEST not in claim.labels)
+        owned_claims = (
+            row.metadata for row in await self._existing() if self._context.tenant.owns(row.metadata.labels)
+        )
+        unused = ", ".join(
+            claim.name for claim in owned_claims if claim.name not in used and MANIFEST not in claim.labels
+        )
         return [
             f"claim {claim['metadata']['name']} is new and starts empty; the data in {unused} is kept, and no pod uses "
             "it – to go on with that data, name its claim in the application's `volumes`"
@@ -149,8 +153,8 @@ async def _create_claim(cluster: Cluster, manifest: Manifest, tenant: Tenant, re
     name, storage_class = manifest["metadata"]["name"], manifest["spec"].get("storageClassName")
     classes = await _storage_classes(cluster, manifest)
     if storage_class and classes is not None and storage_class not in classes:
-        known = ", ".join(classes) or "none"
-        what = f"claim {name}: the cluster has no storage class {storage_class} (available: {known})"
+        available = ", ".join(classes) or "none"
+        what = f"claim {name}: the cluster has no storage class {storage_class} (available: {available})"
         raise Refusal(what, where=cluster.name, fix="name an available storage class, or none")
     if not storage_class and classes is not None and not any(classes.values()):
         if tenant.is_shared:
@@ -197,10 +201,13 @@ def local_volume_name(claim: str) -> str:
 async def _storage_classes(cluster: Cluster, claim: Manifest) -> dict[str, bool] | None:
     """The cluster's storage classes, and whether each is a default for the claim; None if they may not be read."""
     try:
-        listed = await cluster.get(paths.collection("storage.k8s.io/v1", "storageclasses"))
+        listing = await cluster.get(paths.collection("storage.k8s.io/v1", "storageclasses"))
     except Forbidden:
         return None
-    return {item["metadata"]["name"]: _is_default_for(claim, item) for item in (listed or {}).get("items") or ()}
+    return {
+        storage_class["metadata"]["name"]: _is_default_for(claim, storage_class)
+        for storage_class in (listing or {}).get("items") or ()
+    }
 
 
 def _is_default_for(claim: Manifest, storage_class: Object) -> bool:
@@ -217,14 +224,14 @@ async def _find_least_used_worker(cluster: Cluster) -> str:
         Transient: no node accepts pods at the moment.
     """
     nodes = await cluster.list(paths.collection("v1", "nodes"), NodeRow)
-    free = [row.metadata.name for row in nodes if not row.spec.taints and not row.spec.unschedulable]
-    if not free:
+    schedulable = [row.metadata.name for row in nodes if not row.spec.taints and not row.spec.unschedulable]
+    if not schedulable:
         raise Transient("no worker accepts pods at the moment, so the volume cannot be created", where=cluster.name)
     volumes: Sequence[Object] = await cluster.list(
         paths.collection("v1", "persistentvolumes"), dict, labels=SOLE_TENANT.pod_selector
     )
-    held = Counter(map(_node_of, volumes))
-    return min(free, key=lambda name: (held[name], name))
+    volume_counts = Counter(map(_node_of, volumes))
+    return min(schedulable, key=lambda name: (volume_counts[name], name))
 
 
 def _node_of(volume: Object) -> str:

@@ -22,10 +22,10 @@ from core.workloads.variables import Resolver, ValueSources, Variables
 
 @dataclass(frozen=True, slots=True)
 class AddressTimeouts:
-    """How long an address may take, in seconds since the object was created.
+    """How long to wait for an address, in seconds since the object was created.
 
-    Whatever assigns addresses reports its work in events: after `silent` seconds without one, there is nothing that
-    does. Clouds take some minutes.
+    A controller that assigns addresses reports its progress in events: after `silent` seconds without one, there is no
+    such controller. Clouds take some minutes.
     """
 
     silent: float = 30.0
@@ -37,11 +37,11 @@ class WorkloadContext:
     """A declared cluster on which pods run.
 
     `sources` has the declaration and the sources of its variables' values; its endpoints are those last passed to
-    `record`, which stores none for components that are no longer declared. `exists` is False while the cluster is not
-    deployed; `cluster` must not be called then. `gateways` returns the gateways' current addresses, and `ports` are the
-    ports that they offer. `tenant` is where the environment's objects are, and `publish` how ports become public where
-    there are no gateways. `lists` shares requests between the steps of all pods. `raw_objects` are kind and name of
-    the objects that manifests declare in the pods' namespace.
+    `record`, which stores none for undeclared components. `exists` is False until the cluster is deployed; `cluster`
+    must not be called before. `gateways` returns the gateways' current addresses, and `ports` are the ports that they
+    offer. `tenant` identifies the environment's objects, and `publish` is how ports are exposed without gateways.
+    `lists` shares requests between the steps of all pods. `raw_objects` are kind and name of the objects that manifests
+    declare in the pods' namespace.
     """
 
     sources: ValueSources
@@ -62,8 +62,8 @@ class WorkloadContext:
         names = (
             reference_to(manifest, self.tenant) for component in self.manifests for manifest in component.manifests
         )
-        here = (name for name in names if name.namespace == self.tenant.namespace)
-        self.raw_objects = frozenset((name.built_in, name.name) for name in here)
+        in_namespace = (name for name in names if name.namespace == self.tenant.namespace)
+        self.raw_objects = frozenset((name.built_in, name.name) for name in in_namespace)
 
     @property
     def cluster_name(self) -> str:
@@ -90,22 +90,24 @@ class WorkloadContext:
         """The last recorded endpoints of a component."""
         return self.sources.recorded
 
-    def leaves_manifest(self, kind: str, name: str, marks: Labels) -> bool:
-        """Whether a manifest gives up this object, so that it is a pod's, or gone, before the pods' steps begin."""
-        return self.tenant.owns_by_manifest(marks) and (kind, name) not in self.raw_objects
+    def leaves_manifest(self, kind: str, name: str, labels: Labels) -> bool:
+        """Whether a manifest releases this object, so that a pod owns it or it is deleted before the pods' steps."""
+        return self.tenant.owns_by_manifest(labels) and (kind, name) not in self.raw_objects
 
     def variables(self, pod: KubernetesPod, *, generate: bool) -> Variables:
         """The values of the variables of a pod's applications; raises the same errors as `Resolver`."""
         return Resolver(self.sources, pod, generate=generate).all(pod.applications)
 
     async def services(self) -> Sequence[ServiceRow]:
-        """All services of the cluster, of a shared one those in the namespace; none if it does not exist."""
+        """All services of the cluster, or of the namespace in a shared cluster; none if it does not exist."""
         if not self.exists():
             return ()
-        everywhere = paths.collection("v1", "services")
-        return await self.lists.rows(self.path("v1", "services") if self.tenant.is_shared else everywhere, ServiceRow)
+        all_namespaces = paths.collection("v1", "services")
+        return await self.lists.rows(
+            self.path("v1", "services") if self.tenant.is_shared else all_namespaces, ServiceRow
+        )
 
     def path(self, api_version: str, resource: str, name: str = "") -> str:
         """The API path of a collection in the environment's namespace, or of an object in it."""
-        where = api_version, resource, self.tenant.namespace
-        return paths.item(*where, name) if name else paths.collection(*where)
+        location = api_version, resource, self.tenant.namespace
+        return paths.item(*location, name) if name else paths.collection(*location)

@@ -18,22 +18,28 @@ def pod_endpoints(
     pod: KubernetesPod, live: Iterable[ServiceRow], gateways: Sequence[GatewayAddress], tenant: Tenant = SOLE_TENANT
 ) -> list[Endpoint]:
     """The endpoints of all applications of a pod; a port without a service yet has none."""
-    mine = {
+    services = {
         owner_of(row)[1]: row for row in live if is_application_service(row, tenant) and owner_of(row)[0] == pod.name
     }
-    held = allocated_ports(mine.values(), tenant)
-    found: list[Endpoint] = []
+    service_ports = allocated_ports(services.values(), tenant)
+    all_endpoints: list[Endpoint] = []
     for application in pod.applications:
-        row = mine.get(application.name)
-        ports = [port for port in (_published_port(pod, application, each, held) for each in application.ports) if port]
-        found += endpoints(pod.name, application.name, ports, row.spec.cluster_ip if row else None, gateways)
-    return found
+        row = services.get(application.name)
+        ports = [
+            port
+            for port in (
+                _published_port(pod, application, declared_port, service_ports) for declared_port in application.ports
+            )
+            if port
+        ]
+        all_endpoints += endpoints(pod.name, application.name, ports, row.spec.cluster_ip if row else None, gateways)
+    return all_endpoints
 
 
 def _published_port(
-    pod: KubernetesPod, application: Application, port: ApplicationPort, held: dict[PortKey, int]
+    pod: KubernetesPod, application: Application, port: ApplicationPort, service_ports: dict[PortKey, int]
 ) -> PublishedPort | None:
     if port.scope is Scope.HOST:
         return PublishedPort(port)
-    allocated = held.get(PortKey(pod.name, application.name, port.port, port.protocol))
+    allocated = service_ports.get(PortKey(pod.name, application.name, port.port, port.protocol))
     return None if allocated is None else PublishedPort(port, allocated)

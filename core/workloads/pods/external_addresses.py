@@ -20,10 +20,10 @@ from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.publishing import INGRESS, Key, PublishingRow, live_publishing_objects
 from core.workloads.tenant import APPLICATION, SCOPE
 
-_PAUSE = 1.0
+_POLL_INTERVAL = 1.0
 _HTTP = 80
-_NODES_READ = 20
-_MOST_NODES = 3
+_NODE_PAGE_SIZE = 20
+_MAX_NODES = 3
 """The number of nodes whose addresses are listed for a node port; all nodes of a cluster answer there."""
 
 
@@ -36,16 +36,16 @@ class Addresses:
         self._timeout = context.address_timeouts
 
     async def probe(self) -> Sequence[Change]:
-        return [Change("wait", f"address of {' '.join(key)}", after=why) for key, why in await self._pending()]
+        return [Change("wait", f"address of {' '.join(key)}", after=reason) for key, reason in await self._pending()]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        told: set[str] = set()
+        reported: set[str] = set()
         while pending := await self._pending():
-            for key, why in pending:
-                if why not in told:
-                    report(f"{' '.join(key)}: {why}")
-                    told.add(why)
-            await asyncio.sleep(_PAUSE)
+            for key, reason in pending:
+                if reason not in reported:
+                    report(f"{' '.join(key)}: {reason}")
+                    reported.add(reason)
+            await asyncio.sleep(_POLL_INTERVAL)
         for (kind, name), row in (await live_publishing_objects(self._context, self._pod.name)).items():
             if _lacks_address(row):
                 report(f"{kind} {name}: {await self._reason(kind, name)}", "warning")
@@ -53,23 +53,23 @@ class Addresses:
     async def _pending(self) -> list[tuple[Key, str]]:
         """The objects that may still get an address, with what is known about it."""
         live = await live_publishing_objects(self._context, self._pod.name)
-        found = []
+        pending = []
         for key, row in live.items():
             created = row.metadata.creation_timestamp
             age = time.time() - created.timestamp() if created else 0.0
             if _lacks_address(row) and age < self._timeout.working:
                 events = await self._events(*key)
                 if events or age < self._timeout.silent:
-                    found.append((key, events[-1].message if events else "waiting for an address"))
-        return found
+                    pending.append((key, events[-1].message if events else "waiting for an address"))
+        return pending
 
     async def _reason(self, kind: str, name: str) -> str:
         events = await self._events(kind, name)
-        said = f" ({events[-1].message})" if events else ""
+        last_event = f" ({events[-1].message})" if events else ""
         if kind == "Ingress":
             hint = "" if self._context.tenant.is_shared else "; it needs the gateways' ports 80 and 443"
-            return f"no ingress controller has assigned an address{said}{hint}"
-        return f"the cluster has assigned no address{said}: the ports are reached on its nodes"
+            return f"no ingress controller has assigned an address{last_event}{hint}"
+        return f"the cluster has assigned no address{last_event}: the ports are reached on its nodes"
 
     async def _events(self, kind: str, name: str) -> Sequence[EventRow]:
         fields = f"involvedObject.kind={kind},involvedObject.name={name}"
@@ -79,8 +79,8 @@ class Addresses:
 
 
 def _lacks_address(row: PublishingRow) -> bool:
-    waits = isinstance(row, IngressRow) or row.spec.type == "LoadBalancer"
-    return waits and not row.status.load_balancer.ingress
+    needs_address = isinstance(row, IngressRow) or row.spec.type == "LoadBalancer"
+    return needs_address and not row.status.load_balancer.ingress
 
 
 async def external_endpoints(context: WorkloadContext, pod: KubernetesPod) -> list[Endpoint]:
@@ -92,7 +92,7 @@ async def external_endpoints(context: WorkloadContext, pod: KubernetesPod) -> li
         Endpoint(pod.name, application, address, number, scope, port.scope, port.port, port.protocol)
         for row in live.values()
         for application, port in _published_ports(pod, row)
-        for scope, address, number in _places(row, port, nodes)
+        for scope, address, number in _addresses(row, port, nodes)
     ]
 
 
@@ -106,18 +106,22 @@ def _published_ports(pod: KubernetesPod, row: PublishingRow) -> Iterator[tuple[s
                     yield application.name, port
 
 
-def _places(
+def _addresses(
     row: PublishingRow, port: ApplicationPort, nodes: Sequence[GatewayAddress]
 ) -> Iterator[tuple[Scope, str, int]]:
-    assigned = [one.ip or one.hostname for one in row.status.load_balancer.ingress]
+    assigned = [ingress.ip or ingress.hostname for ingress in row.status.load_balancer.ingress]
     if isinstance(row, IngressRow):
         if assigned and port.host:
             yield Scope.PUBLIC, port.host, _HTTP
         return
     yield from ((Scope.PUBLIC, address, port.port) for address in assigned)
     if not assigned:
-        listed = (one for one in row.spec.ports if (one.port, one.protocol) == (port.port, str(port.protocol)))
-        number = next((one.node_port for one in listed), 0)
+        matching_ports = (
+            service_port
+            for service_port in row.spec.ports
+            if (service_port.port, service_port.protocol) == (port.port, str(port.protocol))
+        )
+        number = next((service_port.node_port for service_port in matching_ports), 0)
         for node in nodes if number else ():
             public = port.scope is Scope.PUBLIC
             yield (port.scope, (node.floating if public else None) or node.fixed, number)
@@ -131,17 +135,17 @@ async def _nodes(context: WorkloadContext, pod: KubernetesPod) -> list[GatewayAd
     cluster = await context.cluster()
     try:
         # A large cluster has thousands of nodes; the first ones by name are enough.
-        listed = await cluster.get(paths.collection("v1", "nodes"), [("limit", str(_NODES_READ))])
-        known = [_node_address(row) for row in msgspec.convert((listed or {}).get("items", ()), list[NodeRow])]
+        listing = await cluster.get(paths.collection("v1", "nodes"), [("limit", str(_NODE_PAGE_SIZE))])
+        nodes = [_node_address(row) for row in msgspec.convert((listing or {}).get("items", ()), list[NodeRow])]
     except Forbidden:
         replicas = await cluster.list(context.path("v1", "pods"), PodRow, labels=context.tenant.selector(pod.name))
-        known = [GatewayAddress(address) for address in {row.status.host_ip for row in replicas}]
-    known = sorted((node for node in known if node.fixed), key=lambda node: node.fixed)
+        nodes = [GatewayAddress(address) for address in {row.status.host_ip for row in replicas}]
+    nodes = sorted((node for node in nodes if node.fixed), key=lambda node: node.fixed)
     recorded = {endpoint.address for endpoint in context.recorded(pod.name)}
-    kept = [node for node in known if recorded & {node.fixed, node.floating}]
-    return (kept or known)[:_MOST_NODES]
+    recorded_nodes = [node for node in nodes if recorded & {node.fixed, node.floating}]
+    return (recorded_nodes or nodes)[:_MAX_NODES]
 
 
 def _node_address(row: NodeRow) -> GatewayAddress:
-    addresses = {one.type: one.address for one in row.status.addresses}
+    addresses = {entry.type: entry.address for entry in row.status.addresses}
     return GatewayAddress(addresses.get("InternalIP", ""), addresses.get("ExternalIP"))

@@ -23,15 +23,15 @@ class MissingImages:
         self._reasons: dict[str, list[str]] = {}
         self._any_missing = asyncio.Event()
 
-    def update_pod(self, pod: PodRow, *, counts: bool = True) -> None:
-        """Take one pod's status; a pod that does not count is removed."""
+    def update_pod(self, pod: PodRow, *, is_relevant: bool = True) -> None:
+        """Record one pod's status; an irrelevant pod is forgotten."""
         self._reasons.pop(pod.metadata.uid, None)
-        if counts and (reasons := unavailable_images([pod])):
+        if is_relevant and (reasons := unavailable_images([pod])):
             self._reasons[pod.metadata.uid] = reasons
         self._update_event()
 
     def replace_pods(self, pods: Iterable[PodRow]) -> None:
-        """Take the status of these pods, and forget all others."""
+        """Record the status of these pods, and forget all others."""
         self._reasons = {pod.metadata.uid: reasons for pod in pods if (reasons := unavailable_images([pod]))}
         self._update_event()
 
@@ -69,13 +69,13 @@ class MissingImages:
 
 @dataclass(frozen=True, slots=True)
 class PodCondition:
-    """The condition to wait for: `done` checks all pods, by uid; `counts` selects the pods whose images matter."""
+    """The condition to wait for: `done` checks all pods, by uid; `is_relevant` selects the pods whose images matter."""
 
     done: Callable[[Mapping[str, PodRow]], bool]
-    counts: Callable[[PodRow], bool]
+    is_relevant: Callable[[PodRow], bool]
 
 
-async def wait_for_pods(cluster: Cluster, path: str, awaited: PodCondition, *, labels: str = "") -> list[str]:
+async def wait_for_pods(cluster: Cluster, path: str, condition: PodCondition, *, labels: str = "") -> list[str]:
     """Wait until the pods of a collection meet a condition; if images are unavailable, return the reasons.
 
     It has no time limit of its own: use a timeout.
@@ -83,7 +83,7 @@ async def wait_for_pods(cluster: Cluster, path: str, awaited: PodCondition, *, l
     images = MissingImages()
 
     def check(rows: Mapping[str, PodRow]) -> bool:
-        images.replace_pods(row for row in active_pods(rows.values()) if awaited.counts(row))
-        return awaited.done(rows)
+        images.replace_pods(row for row in active_pods(rows.values()) if condition.is_relevant(row))
+        return condition.done(rows)
 
     return await images.wait_for(wait_until(cluster, path, PodRow, check, labels=labels))

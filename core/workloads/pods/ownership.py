@@ -13,15 +13,15 @@ from core.support.backoff import Backoff
 from core.support.errors import Refusal, Transient
 from core.workloads.tenant import ENVIRONMENT, Labels, OwnershipCheck
 
-_TRIES = 20
+_MAX_ATTEMPTS = 20
 _RENAME = "delete it, or give the component another name"
 
 
 class NameChecker(Protocol):
-    """A part of a component that creates objects."""
+    """A reconciler that creates objects, and can check their names in advance."""
 
     async def check_names(self) -> None:
-        """Raise `Refusal` if an object that is not Gondolier's has a name that this part needs."""
+        """Raise `Refusal` if a foreign object has a name that this reconciler needs."""
         ...
 
 
@@ -39,7 +39,7 @@ async def apply_owned(cluster: Cluster, manifest: Object, is_ours: OwnershipChec
         Transient: the object was changed by others during every attempt.
     """
     backoff, path = Backoff(), await cluster.path_of(manifest)
-    for _ in range(_TRIES):
+    for _ in range(_MAX_ATTEMPTS):
         live = await cluster.get(path)
         if live is not None and not is_ours(labels_of(live)):
             raise ownership_error(_describe_manifest(manifest), labels_of(live), cluster.name)
@@ -53,12 +53,14 @@ async def apply_owned(cluster: Cluster, manifest: Object, is_ours: OwnershipChec
 async def check_names_free(cluster: Cluster, manifests: Iterable[Object], is_ours: OwnershipCheck) -> None:
     """Raise `Refusal` if an object that is not ours has the kind and name of one of these manifests."""
     desired = list(manifests)
-    found = await asyncio.gather(*(_live_labels(cluster, manifest) for manifest in desired))
-    others = [
-        manifest for manifest, labels in zip(desired, found, strict=True) if labels is not None and not is_ours(labels)
+    live_labels = await asyncio.gather(*(_live_labels(cluster, manifest) for manifest in desired))
+    foreign = [
+        manifest
+        for manifest, labels in zip(desired, live_labels, strict=True)
+        if labels is not None and not is_ours(labels)
     ]
-    if others:
-        raise foreign_objects_error(map(_describe_manifest, others), cluster.name)
+    if foreign:
+        raise foreign_objects_error(map(_describe_manifest, foreign), cluster.name)
 
 
 async def _live_labels(cluster: Cluster, manifest: Object) -> Labels | None:
@@ -66,17 +68,17 @@ async def _live_labels(cluster: Cluster, manifest: Object) -> Labels | None:
     return None if row is None else row.metadata.labels
 
 
-def foreign_objects_error(things: Iterable[str], where: str, fix: str = _RENAME) -> Refusal:
+def foreign_objects_error(descriptions: Iterable[str], where: str, fix: str = _RENAME) -> Refusal:
     """The refusal to change objects that Gondolier did not create."""
-    return Refusal(f"not created by Gondolier: {', '.join(things)}", where=where, fix=fix)
+    return Refusal(f"not created by Gondolier: {', '.join(descriptions)}", where=where, fix=fix)
 
 
-def ownership_error(thing: str, marks: Labels, where: str) -> Refusal:
+def ownership_error(description: str, labels: Labels, where: str) -> Refusal:
     """The refusal to change one object that is not ours, with the environment that it belongs to, if any."""
-    environment = marks.get(ENVIRONMENT, "").rpartition(".")[0]
+    environment = labels.get(ENVIRONMENT, "").rpartition(".")[0]
     if environment:
-        return Refusal(f"{thing} belongs to environment {environment}", where=where, fix=_RENAME)
-    return foreign_objects_error([thing], where)
+        return Refusal(f"{description} belongs to environment {environment}", where=where, fix=_RENAME)
+    return foreign_objects_error([description], where)
 
 
 def describe_object(kind: str, name: str, namespace: str | None) -> str:

@@ -11,25 +11,25 @@ from core.support.redact.objects import hide_arguments
 Object = dict[str, Any]
 
 
-def summarise_object(thing: Object | None, before: Object | None = None) -> str:
+def summarise_object(manifest: Object | None, before: Object | None = None) -> str:
     """The declared part of a workload or service, without fields added by the API server; empty for None.
 
     Secrets among the arguments are hidden, and marked if they differ from those in `before`.
     """
-    if thing is None:
+    if manifest is None:
         return ""
-    lines = _service(thing) if thing.get("kind") == "Service" else _workload(thing, before or {})
+    lines = _service(manifest) if manifest.get("kind") == "Service" else _workload(manifest, before or {})
     return "\n".join(lines)
 
 
 def changed_values(before: Object | None, after: Object) -> list[str]:
-    """ "container/VARIABLE" of every environment variable whose value changes."""
+    """Every environment variable whose value changes, as "container/VARIABLE"."""
     old, new = _values(before or {}), _values(after)
     return [name for name in sorted(new) if name in old and old[name] != new[name]]
 
 
-def _values(thing: Object) -> dict[str, Any]:
-    containers = _pod_spec(thing).get("containers", ())
+def _values(manifest: Object) -> dict[str, Any]:
+    containers = _pod_spec(manifest).get("containers", ())
     return {
         f"{container['name']}/{entry['name']}": entry.get("value", entry.get("valueFrom", ""))
         for container in containers
@@ -37,25 +37,25 @@ def _values(thing: Object) -> dict[str, Any]:
     }
 
 
-def _pod_spec(thing: Object) -> Object:
-    spec: Object = thing.get("spec", {})
+def _pod_spec(manifest: Object) -> Object:
+    spec: Object = manifest.get("spec", {})
     template: Object = spec.get("template", {}).get("spec", spec)
     return template
 
 
-def _workload(thing: Object, before: Object) -> Iterator[str]:
-    spec = thing.get("spec", {})
-    yield f"{thing.get('kind', '')} {thing['metadata']['name']}"
-    yield from (f"label {key}={value}" for key, value in sorted(thing["metadata"].get("labels", {}).items()))
+def _workload(manifest: Object, before: Object) -> Iterator[str]:
+    spec = manifest.get("spec", {})
+    yield f"{manifest.get('kind', '')} {manifest['metadata']['name']}"
+    yield from (f"label {key}={value}" for key, value in sorted(manifest["metadata"].get("labels", {}).items()))
     if "replicas" in spec:
         yield f"replicas {spec['replicas']}"
     if spec.get("strategy", {}).get("type") == "Recreate":
         yield "strategy Recreate"
-    pod = _pod_spec(thing)
+    pod = _pod_spec(manifest)
     sources = {volume["name"]: volume for volume in pod.get("volumes", ())}
-    former = {container["name"]: container for container in _pod_spec(before).get("containers", ())}
+    previous = {container["name"]: container for container in _pod_spec(before).get("containers", ())}
     for container in pod.get("containers", ()):
-        yield from _container(container, sources, former.get(container["name"], {}))
+        yield from _container(container, sources, previous.get(container["name"], {}))
 
 
 def _container(container: Object, sources: dict[str, Object], before: Object) -> Iterator[str]:
@@ -63,44 +63,44 @@ def _container(container: Object, sources: dict[str, Object], before: Object) ->
     arguments = hide_arguments(container.get("args", ()), variables, before.get("args", ()))
     yield f"application {container['name']}"
     yield f"  image {container.get('image', '')}"
-    yield from (f"  argument {word}" for word in arguments)
+    yield from (f"  argument {argument}" for argument in arguments)
     yield from (f"  variable {entry['name']}" for entry in container.get("env", ()))
     yield from (f"  port {port['containerPort']}/{port.get('protocol', 'TCP')}" for port in container.get("ports", ()))
     yield from (_mount(mount, sources) for mount in container.get("volumeMounts", ()) if mount["name"] in sources)
     if container.get("securityContext", {}).get("privileged"):
         yield "  privileged"
-    for sort, amounts in sorted(container.get("resources", {}).items()):
-        yield from (f"  {sort} {name} {amount}" for name, amount in sorted(amounts.items()))
+    for category, amounts in sorted(container.get("resources", {}).items()):
+        yield from (f"  {category} {name} {amount}" for name, amount in sorted(amounts.items()))
     yield from _probe(container.get("readinessProbe"), variables)
 
 
 def _mount(mount: Object, sources: dict[str, Object]) -> str:
     source = sources[mount["name"]]
     if "hostPath" in source:
-        what = f"host path {source['hostPath']['path']}"
+        description = f"host path {source['hostPath']['path']}"
     elif "persistentVolumeClaim" in source:
-        what = f"claim {source['persistentVolumeClaim']['claimName']}"
+        description = f"claim {source['persistentVolumeClaim']['claimName']}"
     else:
-        what = "temporary"
-    return f"  volume {mount['mountPath']} {what}{' (read-only)' if mount.get('readOnly') else ''}"
+        description = "temporary"
+    return f"  volume {mount['mountPath']} {description}{' (read-only)' if mount.get('readOnly') else ''}"
 
 
 def _probe(probe: Object | None, variables: dict[str, str]) -> Iterator[str]:
     if not probe:
         return
     if "httpGet" in probe:
-        what = f"GET {probe['httpGet'].get('path', '/')} on port {probe['httpGet']['port']}"
+        check = f"GET {probe['httpGet'].get('path', '/')} on port {probe['httpGet']['port']}"
     elif "exec" in probe:
-        what = f"command {' '.join(hide_arguments(probe['exec']['command'], variables))}"
+        check = f"command {' '.join(hide_arguments(probe['exec']['command'], variables))}"
     else:
-        what = f"connection to port {probe.get('tcpSocket', {}).get('port', '')}"
-    yield f"  ready when {what}"
+        check = f"connection to port {probe.get('tcpSocket', {}).get('port', '')}"
+    yield f"  ready when {check}"
     timing = ("initialDelaySeconds", "periodSeconds", "timeoutSeconds", "failureThreshold")
     yield f"  probe timing {' '.join(str(probe.get(name, 0)) for name in timing)}"
 
 
-def _service(thing: Object) -> Iterator[str]:
-    yield f"Service {thing['metadata']['name']}"
-    for port in thing.get("spec", {}).get("ports", ()):
+def _service(manifest: Object) -> Iterator[str]:
+    yield f"Service {manifest['metadata']['name']}"
+    for port in manifest.get("spec", {}).get("ports", ()):
         yield f"port {port['port']}/{port.get('protocol', 'TCP')} to {port.get('targetPort', port['port'])}"
-    yield f"published {thing['metadata'].get('annotations', {}).get(PUBLISH, '')}"
+    yield f"published {manifest['metadata'].get('annotations', {}).get(PUBLISH, '')}"

@@ -1,4 +1,4 @@
-"""The objects that look after a pod's number of replicas: its autoscaler and its disruption budget."""
+"""A pod's HorizontalPodAutoscaler and PodDisruptionBudget."""
 
 from __future__ import annotations
 
@@ -34,12 +34,12 @@ class Policies:
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
         cluster = await self._context.cluster()
-        for change, thing in await self._differences():
+        for change, manifest in await self._differences():
             if change.action == "delete":
-                path = self._context.path(*RESOURCES[thing["kind"]], self._pod.name)
-                await cluster.delete(path, uid=thing["metadata"]["uid"])
+                path = self._context.path(*RESOURCES[manifest["kind"]], self._pod.name)
+                await cluster.delete(path, uid=manifest["metadata"]["uid"])
             else:
-                await apply_owned(cluster, thing, self._context.tenant.owned_by(self._pod.name))
+                await apply_owned(cluster, manifest, self._context.tenant.owned_by(self._pod.name))
             report(f"{change.subject}: {change.after or 'removed'}")
 
     async def _differences(self) -> list[tuple[Change, Manifest]]:
@@ -55,18 +55,18 @@ class Policies:
 
     def _difference(self, kind: str, spec: Manifest | None, live: Sequence[Manifest]) -> list[tuple[Change, Manifest]]:
         name, tenant = self._pod.name, self._context.tenant
-        present = next(filter(self._is_ours, live), None)
+        existing = next(filter(self._is_ours, live), None)
         if spec is None or not self._pod.applications:
-            return [(Change("delete", f"{kind} {name}"), present | {"kind": kind})] if present else []
+            return [(Change("delete", f"{kind} {name}"), existing | {"kind": kind})] if existing else []
         metadata = {"name": name, "namespace": tenant.namespace, "labels": tenant.labels(name), "annotations": {}}
         desired = with_digest({"apiVersion": RESOURCES[kind][0], "kind": kind, "metadata": metadata, "spec": spec})
-        if present and present["metadata"].get("annotations", {}).get(DIGEST) == digest_of(desired):
+        if existing and existing["metadata"].get("annotations", {}).get(DIGEST) == digest_of(desired):
             return []
-        return [(Change("update" if present else "create", f"{kind} {name}", after=_describe(spec)), desired)]
+        return [(Change("update" if existing else "create", f"{kind} {name}", after=_describe(spec)), desired)]
 
-    def _is_ours(self, thing: Manifest) -> bool:
-        return thing["metadata"]["name"] == self._pod.name and self._context.tenant.owned_by(self._pod.name)(
-            labels_of(thing)
+    def _is_ours(self, manifest: Manifest) -> bool:
+        return manifest["metadata"]["name"] == self._pod.name and self._context.tenant.owned_by(self._pod.name)(
+            labels_of(manifest)
         )
 
     def _autoscaler(self) -> Manifest | None:
@@ -82,27 +82,29 @@ class Policies:
         }
 
     def _budget(self, live: Sequence[Manifest]) -> Manifest | None:
-        """None beside another one: a pod with two cannot be evicted (kubernetes, pod/storage/eviction.go)."""
+        """None if another budget applies: a pod with two cannot be evicted (kubernetes, pod/storage/eviction.go)."""
         pod = self._pod
         if not (pod.disruption_budget and pod.min_replicas > 1 and self._can_move()):
             return None
-        if any(self._is_rival(budget) for budget in live if not self._is_ours(budget)):
+        if any(self._conflicts(budget) for budget in live if not self._is_ours(budget)):
             return None
         selector = {"matchLabels": self._context.tenant.replica_labels(pod.name)}
         return {"selector": selector, "maxUnavailable": "25%", "unhealthyPodEvictionPolicy": "AlwaysAllow"}
 
     def _can_move(self) -> bool:
         """Whether replicas have another node to go to; without one, a budget would stop every drain."""
-        clusters = [one for one in self._context.declaration.clusters() if one.name == self._pod.cluster]
-        workers = sum(one.workers.count + sum(pool.count for pool in one.pools if not pool.taints) for one in clusters)
+        clusters = [cluster for cluster in self._context.declaration.clusters() if cluster.name == self._pod.cluster]
+        workers = sum(
+            cluster.workers.count + sum(pool.count for pool in cluster.pools if not pool.taints) for cluster in clusters
+        )
         volumes = (volume for application in self._pod.applications for volume in application.volumes.values())
         return workers > 1 and not any(isinstance(volume, ClaimVolume) for volume in volumes)
 
-    def _is_rival(self, budget: Manifest) -> bool:
+    def _conflicts(self, budget: Manifest) -> bool:
         if budget["metadata"]["name"] == self._pod.name:
             return True
         if DIGEST in budget["metadata"].get("annotations", {}) and MANIFEST not in labels_of(budget):
-            # That of another pod: there may be thousands.
+            # It belongs to another pod; there may be thousands.
             return False
         selector, labels = (
             budget["spec"].get("selector"),

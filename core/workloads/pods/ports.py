@@ -31,8 +31,8 @@ class DesiredService:
 def is_application_service(row: ServiceRow, tenant: Tenant = SOLE_TENANT) -> bool:
     """Whether a service belongs to a declared application; these services are all in one namespace."""
     labels = row.metadata.labels
-    ours = tenant.owns(labels) and {ID, APPLICATION} <= labels.keys() and not {MANIFEST, SCOPE} & labels.keys()
-    return ours and row.metadata.namespace == tenant.namespace
+    is_owned = tenant.owns(labels) and {ID, APPLICATION} <= labels.keys() and not {MANIFEST, SCOPE} & labels.keys()
+    return is_owned and row.metadata.namespace == tenant.namespace
 
 
 def in_namespace(live: Iterable[ServiceRow], tenant: Tenant) -> list[ServiceRow]:
@@ -50,41 +50,38 @@ def desired_services(
     cluster: str,
     pod: KubernetesPod,
     live: Sequence[ServiceRow],
-    room: AvailablePorts = ALL_PORTS,
+    available: AvailablePorts = ALL_PORTS,
     *,
     tenant: Tenant = SOLE_TENANT,
 ) -> list[DesiredService]:
     """The desired services of a pod; existing services keep their names and allocated ports.
 
-    `live` are all services of the cluster, in all namespaces, because the gateway ports that they publish are taken.
-    `room` are the ports that the gateways offer. In a shared cluster, which has no gateways, services have the ports of
-    their containers.
-
-    Raises:
-        Refusal: no port of the gateways is free.
+    `live` are the services of all namespaces, because the gateway ports that they publish are taken. `available` are
+    the ports that the gateways offer. In a shared cluster, which has no gateways, services use their containers' ports.
+    Raises `Refusal` if no port of the gateways is free.
     """
-    wanted_ports = published_ports(declaration, cluster)
+    port_keys = published_ports(declaration, cluster)
     if tenant.is_shared:
-        ports = {key: key.container_port for key in wanted_ports}
+        ports = {key: key.container_port for key in port_keys}
     else:
-        ports = _allocate_ports(wanted_ports, cluster, live, room, ingress_ports(declaration, cluster))
-    there = {owner_of(row): row for row in live if is_application_service(row, tenant)}
+        ports = _allocate_ports(port_keys, cluster, live, available, ingress_ports(declaration, cluster))
+    existing = {owner_of(row): row for row in live if is_application_service(row, tenant)}
     names = _names(declaration, cluster, live, tenant)
-    found = []
+    services = []
     for application in pod.applications:
         if has_service(application):
             key = (pod.name, application.name)
-            mine = _ports_of(pod.name, application, ports)
-            manifest = service_manifest(pod, application, names[key], mine, tenant)
-            found.append(DesiredService(application.name, manifest, there.get(key)))
-    return found
+            application_ports = _ports_of(pod.name, application, ports)
+            manifest = service_manifest(pod, application, names[key], application_ports, tenant)
+            services.append(DesiredService(application.name, manifest, existing.get(key)))
+    return services
 
 
 def obsolete_services(pod: KubernetesPod, live: Iterable[ServiceRow], tenant: Tenant = SOLE_TENANT) -> list[ServiceRow]:
     """Services of the pod that no application needs any more."""
     desired = {application.name for application in pod.applications if has_service(application)}
-    mine = (row for row in live if is_application_service(row, tenant) and owner_of(row)[0] == pod.name)
-    return [row for row in mine if owner_of(row)[1] not in desired]
+    pod_services = (row for row in live if is_application_service(row, tenant) and owner_of(row)[0] == pod.name)
+    return [row for row in pod_services if owner_of(row)[1] not in desired]
 
 
 def allocated_ports(live: Iterable[ServiceRow], tenant: Tenant = SOLE_TENANT) -> dict[PortKey, int]:
@@ -99,27 +96,31 @@ def allocated_ports(live: Iterable[ServiceRow], tenant: Tenant = SOLE_TENANT) ->
 
 
 def _allocate_ports(
-    desired: Sequence[PortKey], cluster: str, live: Sequence[ServiceRow], room: AvailablePorts, ingress: Sequence[int]
+    desired: Sequence[PortKey],
+    cluster: str,
+    live: Sequence[ServiceRow],
+    available: AvailablePorts,
+    ingress: Sequence[int],
 ) -> dict[PortKey, int]:
-    others = _foreign_ports(live) | {
+    reserved = _foreign_ports(live) | {
         PortKey("", "kube-system/gondolier-ingress", port, Protocol.TCP): port for port in ingress
     }
     try:
         # Foreign ports come last, so that our services keep the ports that they have.
-        return allocate((*desired, *others), others | allocated_ports(live), room)
+        return allocate((*desired, *reserved), reserved | allocated_ports(live), available)
     except NoFreePort as error:
         raise Refusal(str(error), where=cluster) from None
 
 
 def _foreign_ports(live: Iterable[ServiceRow]) -> dict[PortKey, int]:
     """The ports that the gateways publish for services that are not ours."""
-    found: dict[PortKey, int] = {}
+    ports: dict[PortKey, int] = {}
     for row in live:
         if not is_application_service(row):
             name = f"{row.metadata.namespace}/{row.metadata.name}"
             for number, protocol in _published_ports(row):
-                found[PortKey("", name, number, protocol)] = number
-    return found
+                ports[PortKey("", name, number, protocol)] = number
+    return ports
 
 
 def _published_ports(row: ServiceRow) -> list[tuple[int, Protocol]]:
@@ -128,15 +129,17 @@ def _published_ports(row: ServiceRow) -> list[tuple[int, Protocol]]:
     requested = row.metadata.annotations.publish
     if requested is not None:
         return [(port, protocol) for port, protocol in ports if f"{port}/{protocol}" in _parse_ports(requested)]
-    if any(one.ip for one in row.status.load_balancer.ingress):
+    if any(ingress.ip for ingress in row.status.load_balancer.ingress):
         return ports
-    plain = row.metadata.namespace == "default" and row.metadata.name != "kubernetes"
-    return ports if plain and row.spec.type != "ExternalName" and row.spec.cluster_ip != "None" else []
+    is_published_by_default = row.metadata.namespace == "default" and row.metadata.name != "kubernetes"
+    return (
+        ports if is_published_by_default and row.spec.type != "ExternalName" and row.spec.cluster_ip != "None" else []
+    )
 
 
 def _parse_ports(text: str) -> set[str]:
-    words = {word.strip(' "[]').upper() for word in text.split(",")} - {"", NOT_PUBLISHED.upper()}
-    return {word if "/" in word else f"{word}/TCP" for word in words}
+    entries = {entry.strip(' "[]').upper() for entry in text.split(",")} - {"", NOT_PUBLISHED.upper()}
+    return {entry if "/" in entry else f"{entry}/TCP" for entry in entries}
 
 
 def _ports_of(pod: str, application: Application, ports: Mapping[PortKey, int]) -> dict[ApplicationPort, int]:
@@ -152,12 +155,12 @@ def _names(
 ) -> dict[tuple[str, str], str]:
     """A service name for each application: its existing one, else a unique one."""
     names = {owner_of(row): row.metadata.name for row in live if is_application_service(row, tenant)}
-    taken = {row.metadata.name for row in in_namespace(live, tenant)}
+    used_names = {row.metadata.name for row in in_namespace(live, tenant)}
     for pod in declaration.pods(cluster):
         for application in pod.applications:
             key = (pod.name, application.name)
             if key not in names:
                 plain = service_name(*key)
-                names[key] = plain if plain not in taken else service_name(*key, unique=False)
-                taken.add(names[key])
+                names[key] = plain if plain not in used_names else service_name(*key, unique=False)
+                used_names.add(names[key])
     return names

@@ -46,26 +46,26 @@ class Publishing:
         live, desired = await live_publishing_objects(self._context, self._pod.name), await self._desired()
         for key, manifest in desired.items():
             if _differs(manifest, live.get(key)):
-                await apply_owned(cluster, manifest, lambda marks: self._owns(marks, manifest))  # noqa: B023
+                await apply_owned(cluster, manifest, lambda labels: self._owns(labels, manifest))  # noqa: B023
                 report(f"{' '.join(key)}: {', '.join(_lines(manifest))}")
         for kind, name in live.keys() - desired.keys():
             await cluster.delete(self._context.path(*RESOURCES[kind], name), uid=live[kind, name].metadata.uid)
             report(f"{kind} {name} removed")
 
-    def _owns(self, marks: Labels, manifest: Manifest) -> bool:
+    def _owns(self, labels: Labels, manifest: Manifest) -> bool:
         scope = manifest["metadata"]["labels"][SCOPE]
-        return self._context.tenant.owned_by(self._pod.name)(marks) and marks.get(SCOPE) == scope
+        return self._context.tenant.owned_by(self._pod.name)(labels) and labels.get(SCOPE) == scope
 
     async def _desired(self) -> dict[Key, Manifest]:
         if not (self._context.tenant.is_shared or self._pod.has_hosts):
             return {}
-        inner = {
+        cluster_services = {
             row.metadata.labels.get(APPLICATION, ""): row
             for row in await self._context.services()
             if self._context.tenant.owned_by(self._pod.name)(row.metadata.labels) and SCOPE not in row.metadata.labels
         }
-        made = publishing_manifests(self._pod, self._context.publish, self._context.tenant, inner)
-        return {(manifest["kind"], manifest["metadata"]["name"]): manifest for manifest in made}
+        manifests = publishing_manifests(self._pod, self._context.publish, self._context.tenant, cluster_services)
+        return {(manifest["kind"], manifest["metadata"]["name"]): manifest for manifest in manifests}
 
 
 async def live_publishing_objects(context: WorkloadContext, pod: str = "") -> dict[Key, PublishingRow]:
@@ -87,11 +87,11 @@ async def live_publishing_objects(context: WorkloadContext, pod: str = "") -> di
 
 
 def publishing_manifests(
-    pod: KubernetesPod, publish: PublicService, tenant: Tenant, inner: Mapping[str, ServiceRow]
+    pod: KubernetesPod, publish: PublicService, tenant: Tenant, cluster_services: Mapping[str, ServiceRow]
 ) -> Iterator[Manifest]:
-    """The objects that publish a pod's ports; `inner` has its applications' own Services.
+    """The objects that publish a pod's ports; `cluster_services` has its applications' own Services.
 
-    Separate Services, because one that has an address shows it all of its ports.
+    They are separate Services, because a Service with an external address exposes all of its ports there.
     """
     for application in pod.applications:
         hosted = [port for port in application.ports if port.host]
@@ -100,7 +100,7 @@ def publishing_manifests(
             if ports and tenant.is_shared:
                 yield _service(pod, application, kind, ports, tenant)
         if hosted:
-            yield _ingress(pod, application, inner.get(application.name), hosted, tenant)
+            yield _ingress(pod, application, cluster_services.get(application.name), hosted, tenant)
 
 
 def _service(
@@ -108,24 +108,32 @@ def _service(
 ) -> Manifest:
     scope = str(ports[0].scope)
     name = service_name(pod.name, f"{application.name}-{scope}")
-    listed = [
+    service_ports = [
         {"name": f"{port.port}-{port.protocol}".lower(), "port": port.port, "protocol": str(port.protocol)}
         for port in ports
     ]
-    spec = {"type": kind, "selector": tenant.replica_labels(pod.name), "ports": listed}
+    spec = {"type": kind, "selector": tenant.replica_labels(pod.name), "ports": service_ports}
     return _manifest("Service", name, _labels(pod, application, scope, tenant), spec, tenant)
 
 
 def _ingress(
     pod: KubernetesPod,
     application: Application,
-    inner: ServiceRow | None,
+    cluster_service: ServiceRow | None,
     ports: Sequence[ApplicationPort],
     tenant: Tenant,
 ) -> Manifest:
     name = service_name(pod.name, application.name)
-    numbers = {one.target_port: one.port for one in inner.spec.ports if one.protocol == "TCP"} if inner else {}
-    service = inner.metadata.name if inner else name
+    numbers = (
+        {
+            service_port.target_port: service_port.port
+            for service_port in cluster_service.spec.ports
+            if service_port.protocol == "TCP"
+        }
+        if cluster_service
+        else {}
+    )
+    service = cluster_service.metadata.name if cluster_service else name
     spec = {"rules": [_rule(str(port.host), service, numbers.get(port.port, port.port)) for port in ports]}
     if not tenant.is_shared:
         spec["tls"] = [{"hosts": [port.host], "secretName": port.host} for port in ports]

@@ -50,18 +50,18 @@ class Readiness:
         self._timeout = timeout
         self._images = MissingImages()
         self._digest = ""
-        self._refused = ""
+        self._replica_failure = ""
         self._kind = pod.effective_workload if pod.applications else ""
         self._desired = max(1, pod.min_replicas)
 
     async def probe(self) -> Sequence[Change]:
         if not self._kind:
             return []
-        found = await self._rollout()
-        self._desired = max(1, self._pod.clamp_replicas(found.desired))
-        if found.complete:
+        rollout = await self._rollout()
+        self._desired = max(1, self._pod.clamp_replicas(rollout.desired))
+        if rollout.complete:
             return []
-        return [Change("wait", f"pod {self._pod.name}", before=str(found), after=f"{self._desired} ready")]
+        return [Change("wait", f"pod {self._pod.name}", before=str(rollout), after=f"{self._desired} ready")]
 
     async def _rollout(self) -> RolloutStatus:
         try:
@@ -83,7 +83,7 @@ class Readiness:
             async with asyncio.timeout(self._timeout):
                 missing = await self._wait(cluster, report)
         except TimeoutError:
-            raise await self._give_up(cluster) from None
+            raise await self._timeout_error(cluster) from None
         if missing:
             raise self._image_unavailable(missing)
         report(f"pod {self._pod.name}: {self._desired} of {self._desired} ready")
@@ -121,10 +121,10 @@ class Readiness:
                 reported[delta.row.metadata.uid] = text
                 self._update_images(delta.row, False)
 
-    def _update_images(self, pod: PodRow, gone: bool) -> None:
-        """Take the status of a pod's images; those of outdated pods do not matter, because these pods are removed."""
+    def _update_images(self, pod: PodRow, is_deleted: bool) -> None:
+        """Record the status of a pod's images; outdated pods are ignored, because they are being replaced."""
         self._images.update_pod(
-            pod, counts=not gone and bool(active_pods([pod])) and not is_outdated(pod, self._digest)
+            pod, is_relevant=not is_deleted and bool(active_pods([pod])) and not is_outdated(pod, self._digest)
         )
 
     def _image_unavailable(self, reasons: Sequence[str]) -> Trouble:
@@ -136,13 +136,13 @@ class Readiness:
         )
 
     async def _wait_for_rollout(self, cluster: Cluster, report: Report) -> None:
-        """Wait for a Deployment, and report why its pods are refused: there is no pod that could say so."""
+        """Wait for a Deployment, and report why its pods are rejected, as no pod exists to show the reason."""
 
         def check(rows: Mapping[str, DeploymentRow]) -> bool:
-            refused = next((text for row in rows.values() if (text := replica_failure(row))), "")
-            if refused and refused != self._refused:
-                report(f"pod {self._pod.name}: {refused}", "warning")
-            self._refused = refused
+            failure = next((text for row in rows.values() if (text := replica_failure(row))), "")
+            if failure and failure != self._replica_failure:
+                report(f"pod {self._pod.name}: {failure}", "warning")
+            self._replica_failure = failure
             return _is_complete(rows.values())
 
         path = self._context.path("apps/v1", "deployments")
@@ -163,9 +163,9 @@ class Readiness:
             await self._wait_for_pods(cluster, self._new_pods_ready)
         await self._wait_for_pods(cluster, self._all_current)
 
-    async def _wait_for_pods(self, cluster: Cluster, done: Callable[[Iterable[PodRow]], bool]) -> None:
+    async def _wait_for_pods(self, cluster: Cluster, is_done: Callable[[Iterable[PodRow]], bool]) -> None:
         path, labels = self._context.path("v1", "pods"), self._context.tenant.selector(self._pod.name)
-        await wait_until(cluster, path, PodRow, lambda rows: done(rows.values()), labels=labels)
+        await wait_until(cluster, path, PodRow, lambda rows: is_done(rows.values()), labels=labels)
 
     def _new_pods_ready(self, rows: Iterable[PodRow]) -> bool:
         """Whether there are enough pods and all new ones are ready; outdated ones may be broken."""
@@ -185,14 +185,14 @@ class Readiness:
         labels = self._context.tenant.selector(self._pod.name)
         return await cluster.list(self._context.path("v1", "pods"), PodRow, labels=labels)
 
-    async def _give_up(self, cluster: Cluster) -> Trouble:
-        found = await self._live_rollout()
+    async def _timeout_error(self, cluster: Cluster) -> Trouble:
+        rollout = await self._live_rollout()
         variables = self._context.variables(self._pod, generate=False)
         namespace = self._context.tenant.namespace
         lines = await diagnose(cluster, namespace, self._pod.name, await self._pods(cluster), variables)
-        details = "\n".join([*([self._refused] if self._refused else []), *lines])
+        details = "\n".join([*([self._replica_failure] if self._replica_failure else []), *lines])
         return Trouble(
-            f"pod {self._pod.name}: {found} after {self._timeout:.0f} s\n{details}".rstrip(),
+            f"pod {self._pod.name}: {rollout} after {self._timeout:.0f} s\n{details}".rstrip(),
             where=self._context.name,
             fix="fix the reported problems, then deploy again",
         )

@@ -16,7 +16,7 @@ from core.kube.rows import AnyRow, Metadata, ServiceRow
 from core.workloads.pods.context import WorkloadContext
 from core.workloads.pods.policies import RESOURCES as POLICIES
 from core.workloads.pods.ports import is_application_service
-from core.workloads.pods.publishing import RESOURCES as OUTSIDE
+from core.workloads.pods.publishing import RESOURCES as PUBLISHING
 from core.workloads.pods.publishing import live_publishing_objects
 from core.workloads.pods.rendering import API_VERSIONS
 from core.workloads.pods.rendering import RESOURCES as WORKLOADS
@@ -24,7 +24,7 @@ from core.workloads.pods.secrets_and_files import RESOURCES
 from core.workloads.pods.workload import remove_workload
 from core.workloads.tenant import ID
 
-_PLAIN = OUTSIDE | POLICIES | {kind: ("v1", resource) for kind, resource in RESOURCES.items()}
+_DELETED_AT_ONCE = PUBLISHING | POLICIES | {kind: ("v1", resource) for kind, resource in RESOURCES.items()}
 """Objects that are deleted without waiting, because nothing depends on them."""
 
 
@@ -48,16 +48,16 @@ class PodRemoval:
         self._declared = {pod.name for pod in context.pods}
 
     async def probe(self) -> Sequence[Change]:
-        found = await self._leftovers() if self._context.exists() else []
-        return [Change("delete", f"{leftover.kind} {leftover.metadata.name}") for leftover in found]
+        leftovers = await self._leftovers() if self._context.exists() else []
+        return [Change("delete", f"{leftover.kind} {leftover.metadata.name}") for leftover in leftovers]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        found = await self._leftovers()
+        leftovers = await self._leftovers()
         # Before the objects are deleted, so that an interrupted run finds them again.
-        for pod in {leftover.pod for leftover in found}:
+        for pod in {leftover.pod for leftover in leftovers}:
             self._context.record(pod, [])
         # In parallel: containers that ignore SIGTERM take half a minute to end.
-        removals = (self._remove(leftover, report) for leftover in found)
+        removals = (self._remove(leftover, report) for leftover in leftovers)
         results = await asyncio.gather(*removals, return_exceptions=True)
         if failed := next((result for result in results if result is not None), None):
             raise failed
@@ -67,27 +67,27 @@ class PodRemoval:
         report(f"{leftover.kind} {leftover.metadata.name} removed, because it is no longer declared")
 
     async def _leftovers(self) -> list[_Leftover]:
-        lists = await asyncio.gather(*(self._of_kind(kind) for kind in API_VERSIONS))
-        cluster, ours = await self._context.cluster(), self._context.tenant.pod_selector
-        services = await cluster.list(self._context.path("v1", "services"), ServiceRow, labels=ours)
-        settings = await asyncio.gather(*(self._plain(kind) for kind in (*RESOURCES, *POLICIES)))
-        found = [leftover for group in (*lists, *settings) for leftover in group]
-        found += [
+        lists = await asyncio.gather(*(self._workloads(kind) for kind in API_VERSIONS))
+        cluster, selector = await self._context.cluster(), self._context.tenant.pod_selector
+        services = await cluster.list(self._context.path("v1", "services"), ServiceRow, labels=selector)
+        settings = await asyncio.gather(*(self._simple_objects(kind) for kind in (*RESOURCES, *POLICIES)))
+        leftovers = [leftover for group in (*lists, *settings) for leftover in group]
+        leftovers += [
             _Leftover("Service", row.metadata) for row in services if is_application_service(row, self._context.tenant)
         ]
-        found += [
+        leftovers += [
             _Leftover(kind, row.metadata) for (kind, _), row in (await live_publishing_objects(self._context)).items()
         ]
-        return [leftover for leftover in found if not self._is_declared(leftover)]
+        return [leftover for leftover in leftovers if not self._is_declared(leftover)]
 
     def _is_declared(self, leftover: _Leftover) -> bool:
         return leftover.pod in self._declared or (leftover.kind, leftover.metadata.name) in self._context.raw_objects
 
-    async def _plain(self, kind: str) -> list[_Leftover]:
-        rows = await self._list(*_PLAIN[kind])
+    async def _simple_objects(self, kind: str) -> list[_Leftover]:
+        rows = await self._list(*_DELETED_AT_ONCE[kind])
         return [_Leftover(kind, row.metadata) for row in rows]
 
-    async def _of_kind(self, kind: str) -> list[_Leftover]:
+    async def _workloads(self, kind: str) -> list[_Leftover]:
         rows = await self._list(API_VERSIONS[kind], WORKLOADS[kind])
         # Objects with an owner are deleted with it.
         return [_Leftover(kind, row.metadata) for row in rows if not row.metadata.owner_references]
@@ -101,8 +101,8 @@ class PodRemoval:
 
 async def _remove(cluster: Cluster, leftover: _Leftover) -> None:
     metadata = leftover.metadata
-    if leftover.kind in _PLAIN:
-        version, resource = _PLAIN[leftover.kind]
+    if leftover.kind in _DELETED_AT_ONCE:
+        version, resource = _DELETED_AT_ONCE[leftover.kind]
         path = paths.item(version, resource, metadata.namespace, metadata.name)
         await cluster.delete(path, uid=metadata.uid)
     else:

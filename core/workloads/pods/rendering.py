@@ -45,24 +45,24 @@ RECREATE = "Recreate"
 API_VERSIONS = {"Deployment": "apps/v1", "ReplicationController": "v1", "Pod": "v1"}
 RESOURCES = {"Deployment": "deployments", "ReplicationController": "replicationcontrollers", "Pod": "pods"}
 
-_LONGEST_NAME = 63
+_MAX_NAME_LENGTH = 63
 
 _INVALID_IN_KEY = re.compile(r"[^A-Za-z0-9._-]")
 
 
 def workload_manifest(
-    pod: KubernetesPod, variables: Variables, tenant: Tenant = SOLE_TENANT, present: int = 0
+    pod: KubernetesPod, variables: Variables, tenant: Tenant = SOLE_TENANT, current_replicas: int = 0
 ) -> Manifest | None:
     """The Deployment, ReplicationController or bare Pod; None for a pod without applications.
 
     `variables` has the values for all applications; secret ones appear only as references. An autoscaled pod keeps its
-    `present` number of replicas.
+    `current_replicas` number of replicas.
     """
     if not pod.applications:
         return None
     kind = pod.effective_workload
     template = {"metadata": {"labels": _pod_labels(pod, tenant)}, "spec": _pod_spec(pod, variables)}
-    manifest = _head(API_VERSIONS[kind], kind, pod.name, _pod_labels(pod, tenant), tenant)
+    manifest = _base_manifest(API_VERSIONS[kind], kind, pod.name, _pod_labels(pod, tenant), tenant)
     match kind:
         case "Pod":
             manifest["spec"] = template["spec"]
@@ -75,9 +75,9 @@ def workload_manifest(
     manifest["metadata"]["annotations"] = {key: digest for key, digest in digests.items() if digest}
     manifest = with_digest(manifest)
     if kind != "Pod":
-        # Not in the digest, so that pods of former releases run on until their declaration changes.
+        # Not in the digest, so that pods from earlier releases keep running until their declaration changes.
         template["spec"] = with_scheduling_rules(template["spec"], pod, tenant)
-        manifest["spec"]["replicas"] = pod.clamp_replicas(present)
+        manifest["spec"]["replicas"] = pod.clamp_replicas(current_replicas)
     if kind == "Deployment":
         # Nor is the strategy, which changes without new pods.
         manifest["spec"]["strategy"] = {"type": RECREATE if pod.writable_claims else "RollingUpdate"}
@@ -95,9 +95,9 @@ def service_manifest(
     ports = [port for port in application.ports if port.scope is not Scope.HOST]
     # Only gateways read this annotation, also those of a cluster that other environments use.
     published = [port for port in ports if port.scope >= Scope.CLOUD and not (tenant.is_shared or port.host)]
-    manifest = _head("v1", "Service", name, _application_labels(pod, application, tenant), tenant)
-    listed = ",".join(f"{allocated[port]}/{port.protocol}" for port in published)
-    manifest["metadata"]["annotations"] = {PUBLISH: listed or NOT_PUBLISHED}
+    manifest = _base_manifest("v1", "Service", name, _application_labels(pod, application, tenant), tenant)
+    annotation = ",".join(f"{allocated[port]}/{port.protocol}" for port in published)
+    manifest["metadata"]["annotations"] = {PUBLISH: annotation or NOT_PUBLISHED}
     manifest["spec"] = {
         "type": "ClusterIP",
         "selector": tenant.replica_labels(pod.name),
@@ -118,7 +118,7 @@ def service_name(pod: str, application: str, *, unique: bool = True) -> str:
     """
     plain = f"{pod}-{application}"
     plain = plain if plain[0].isalpha() else f"s-{plain}"
-    if unique and len(plain) <= _LONGEST_NAME:
+    if unique and len(plain) <= _MAX_NAME_LENGTH:
         return plain
     return _shorten(plain, f"{pod}/{application}")
 
@@ -134,7 +134,7 @@ def digest_of(manifest: Manifest) -> str:
     return digest
 
 
-def _head(version: str, kind: str, name: str, labels: dict[str, str], tenant: Tenant) -> Manifest:
+def _base_manifest(version: str, kind: str, name: str, labels: dict[str, str], tenant: Tenant) -> Manifest:
     metadata = {"name": name, "namespace": tenant.namespace, "labels": labels, "annotations": {}}
     return {"apiVersion": version, "kind": kind, "metadata": metadata}
 
@@ -205,7 +205,7 @@ def _chown_container(application: Application) -> Manifest:
 def _container(pod: str, application: Application, values: Mapping[str, Value]) -> Manifest:
     container: Manifest = {"name": application.name, "image": application.image}
     parts = {
-        "args": [escape_for_kubelet(word) for word in application.command],
+        "args": [escape_for_kubelet(argument) for argument in application.command],
         "env": [_variable(pod, application.name, *variable) for variable in sort_by_dependency(values).items()],
         "ports": [_container_port(port) for port in application.ports],
         "volumeMounts": [
@@ -235,13 +235,13 @@ def secret_manifest(
     pod: KubernetesPod, application: Application, values: Mapping[str, Value], tenant: Tenant = SOLE_TENANT
 ) -> Manifest | None:
     """The Secret with an application's secret variables, None if it has none; its digest is made from their marks."""
-    hidden = {name: value for name, value in sorted(values.items()) if isinstance(value, MarkedSecret)}
-    if not hidden:
+    secrets = {name: value for name, value in sorted(values.items()) if isinstance(value, MarkedSecret)}
+    if not secrets:
         return None
     name = secret_name(pod.name, application.name)
-    manifest = _head("v1", "Secret", name, _application_labels(pod, application, tenant), tenant)
-    manifest["metadata"]["annotations"] = {DIGEST: _secrets_digest({application.name: hidden})}
-    manifest["data"] = {name: base64.b64encode(value.text.encode()).decode() for name, value in hidden.items()}
+    manifest = _base_manifest("v1", "Secret", name, _application_labels(pod, application, tenant), tenant)
+    manifest["metadata"]["annotations"] = {DIGEST: _secrets_digest({application.name: secrets})}
+    manifest["data"] = {name: base64.b64encode(value.text.encode()).decode() for name, value in secrets.items()}
     return manifest
 
 
@@ -279,7 +279,7 @@ def files_manifest(pod: KubernetesPod, application: Application, tenant: Tenant 
     if not application.files:
         return None
     name = files_name(pod.name, application.name)
-    manifest = _head("v1", "ConfigMap", name, _application_labels(pod, application, tenant), tenant)
+    manifest = _base_manifest("v1", "ConfigMap", name, _application_labels(pod, application, tenant), tenant)
     manifest["data"] = {file_key(path): text for path, text in sorted(application.files.items())}
     return with_digest(manifest)
 
@@ -325,8 +325,10 @@ def _mount(application: str, path: str, volume: DockerVolume) -> Manifest:
 
 def _resources(resources: Resources) -> Manifest:
     amounts = {"requests": resources.requests, "limits": resources.limits}
-    found = {name: amount.model_dump(include={"cpu", "memory"}, exclude_none=True) for name, amount in amounts.items()}
-    return {name: amount for name, amount in found.items() if amount}
+    declared = {
+        name: amount.model_dump(include={"cpu", "memory"}, exclude_none=True) for name, amount in amounts.items()
+    }
+    return {name: amount for name, amount in declared.items() if amount}
 
 
 def _probe(probe: Probe, values: Mapping[str, Value]) -> Manifest:
@@ -339,11 +341,11 @@ def _probe(probe: Probe, values: Mapping[str, Value]) -> Manifest:
     if isinstance(probe, HttpProbe):
         return timing | {"httpGet": {"port": probe.port, "path": probe.path}}
     if isinstance(probe, CommandProbe):
-        return timing | {"exec": {"command": [expand_probe_argument(word, values) for word in probe.command]}}
+        return timing | {"exec": {"command": [expand_probe_argument(argument, values) for argument in probe.command]}}
     return timing | {"tcpSocket": {"port": probe.port}}
 
 
 def _shorten(text: str, hashed: str) -> str:
     """The text, shortened so that a hash of `hashed` fits after it."""
     suffix = hashlib.sha256(hashed.encode()).hexdigest()[:8]
-    return f"{text[: _LONGEST_NAME - 9].rstrip('-')}-{suffix}"
+    return f"{text[: _MAX_NAME_LENGTH - 9].rstrip('-')}-{suffix}"

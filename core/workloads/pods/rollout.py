@@ -34,12 +34,16 @@ def deployment_rollout(row: DeploymentRow | None) -> RolloutStatus:
 
 
 def replica_failure(row: DeploymentRow) -> str:
-    """Why the API server admits none of its new pods, such as Pod Security or a quota; "" if it admits them.
+    """Why the API server rejects a Deployment's new pods (Pod Security, a quota); "" if it admits them.
 
     A Deployment repeats what its ReplicaSet reports (kubernetes, pkg/controller/deployment/sync.go, `ReplicaFailure`).
     """
-    failing = (one for one in row.status.conditions if one.type == "ReplicaFailure" and one.status == "True")
-    return next((one.message for one in failing), "")
+    failing = (
+        condition
+        for condition in row.status.conditions
+        if condition.type == "ReplicaFailure" and condition.status == "True"
+    )
+    return next((condition.message for condition in failing), "")
 
 
 def pods_rollout(desired: int, digest: str, pods: Iterable[PodRow]) -> RolloutStatus:
@@ -95,7 +99,7 @@ _FINAL = (": not found", "manifest unknown", "repository does not exist", "pull 
 def _is_final(waiting: Waiting) -> bool:
     if waiting.reason in _MALFORMED:
         return True
-    return waiting.reason in _PULLING and any(words in waiting.message for words in _FINAL)
+    return waiting.reason in _PULLING and any(fragment in waiting.message for fragment in _FINAL)
 
 
 def _statuses(pod: PodRow) -> tuple[ContainerStatus, ...]:

@@ -43,8 +43,8 @@ class SecretsAndFiles:
         for key in (key for key in _names(self._pod) if key not in live):
             await check_names_free(cluster, [self._stub(*key)], partial(self._is_available, key))
 
-    def _is_available(self, key: Key, marks: Labels) -> bool:
-        return self._context.tenant.owned_by(self._pod.name)(marks) or self._context.leaves_manifest(*key, marks)
+    def _is_available(self, key: Key, labels: Labels) -> bool:
+        return self._context.tenant.owned_by(self._pod.name)(labels) or self._context.leaves_manifest(*key, labels)
 
     async def probe(self) -> Sequence[Change]:
         live = await self._live()
@@ -77,17 +77,17 @@ class SecretsAndFiles:
     def _manifests(self, *, generate: bool) -> Iterator[Manifest]:
         variables = self._context.variables(self._pod, generate=generate)
         for application in self._pod.applications:
-            made = (
+            manifests = (
                 secret_manifest(self._pod, application, variables[application.name], self._context.tenant),
                 files_manifest(self._pod, application, self._context.tenant),
             )
-            yield from (manifest for manifest in made if manifest is not None)
+            yield from (manifest for manifest in manifests if manifest is not None)
 
     async def _live(self) -> dict[Key, AnyRow]:
         if not self._context.exists():
             return {}
         lists = await asyncio.gather(*(self._of_kind(kind) for kind in RESOURCES))
-        return {key: row for found in lists for key, row in found.items()}
+        return {key: row for rows in lists for key, row in rows.items()}
 
     async def _of_kind(self, kind: str) -> dict[Key, AnyRow]:
         path = self._context.path("v1", RESOURCES[kind])
@@ -115,5 +115,5 @@ def _differs(desired: Manifest, live: AnyRow | None) -> bool:
 
 def _change(desired: Manifest, live: AnyRow | None) -> Change:
     subject = f"{desired['kind']} {desired['metadata']['name']}"
-    hidden = desired["kind"] == "Secret"
-    return Change("create" if live is None else "update", subject, after=", ".join(desired["data"]), secret=hidden)
+    is_secret = desired["kind"] == "Secret"
+    return Change("create" if live is None else "update", subject, after=", ".join(desired["data"]), secret=is_secret)

@@ -56,10 +56,14 @@ class Services:
         differing = [service for service in desired if not _is_current(service)]
         names = {service.manifest["metadata"]["name"] for service in differing}
         foreign = (row.metadata for row in in_namespace(live, tenant) if not is_application_service(row, tenant))
-        others = {other.name for other in foreign if not context.leaves_manifest("Service", other.name, other.labels)}
-        if taken := sorted(names & others):
+        foreign_names = {
+            metadata.name
+            for metadata in foreign
+            if not context.leaves_manifest("Service", metadata.name, metadata.labels)
+        }
+        if conflicts := sorted(names & foreign_names):
             raise foreign_objects_error(
-                [describe_object("Service", name, tenant.namespace) for name in taken], context.name
+                [describe_object("Service", name, tenant.namespace) for name in conflicts], context.name
             )
         return differing
 

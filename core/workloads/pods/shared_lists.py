@@ -16,16 +16,16 @@ class SharedLists:
 
     def __init__(self, cluster: Callable[[], Awaitable[Cluster]]) -> None:
         self._cluster = cluster
-        self._asked: dict[tuple[Any, ...], SharedRequest[Any]] = {}
+        self._requests: dict[tuple[Any, ...], SharedRequest[Any]] = {}
 
     async def rows(self, path: str, row: type[Row], labels: str = "") -> Sequence[Row]:
         """The rows of a collection that match the selector."""
 
-        async def ask() -> Sequence[Row]:
+        async def fetch() -> Sequence[Row]:
             return await (await self._cluster()).list(path, row, labels=labels)
 
-        found: Sequence[Row] = await self._together((path, row, labels), ask).answer()
-        return found
+        rows: Sequence[Row] = await self._shared_request((path, row, labels), fetch).answer()
+        return rows
 
-    def _together(self, key: tuple[Any, ...], ask: Callable[[], Awaitable[Any]]) -> SharedRequest[Any]:
-        return self._asked.setdefault(key, SharedRequest(ask))
+    def _shared_request(self, key: tuple[Any, ...], fetch: Callable[[], Awaitable[Any]]) -> SharedRequest[Any]:
+        return self._requests.setdefault(key, SharedRequest(fetch))

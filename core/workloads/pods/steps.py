@@ -35,13 +35,13 @@ _TIMEOUT = 300.0
 def pod_steps(
     context: WorkloadContext, requires: frozenset[str] = frozenset(), *, timeout: float = _TIMEOUT
 ) -> list[Step]:
-    """All steps for the pods of the site's cluster; `requires` are the steps that make the cluster usable.
+    """All steps for the pods of the cluster; `requires` are the steps that make the cluster usable.
 
     `timeout` is the time limit for a pod to become ready, in seconds. Pods that are no longer declared are removed
     first, so that other pods can use their ports.
     """
     removal = PodRemoval(context)
-    first = Step(
+    removal_step = Step(
         id=f"{context.name}/pods/removed",
         component=context.name,
         target=context.name,
@@ -51,32 +51,32 @@ def pod_steps(
         apply=removal.apply,
         requires=requires,
     )
-    needed = required_units(context.declaration)
-    steps = [first]
+    required = required_units(context.declaration)
+    steps = [removal_step]
     for pod in context.pods:
-        reachable = frozenset(endpoints_step_id(unit) for unit in needed.get((pod.name, ""), ()))
-        steps += _steps(context, pod, first.id, reachable, timeout)
+        dependencies = frozenset(endpoints_step_id(unit) for unit in required.get((pod.name, ""), ()))
+        steps += _steps(context, pod, removal_step.id, dependencies, timeout)
     return steps
 
 
 def _steps(
-    context: WorkloadContext, pod: KubernetesPod, after: str, reachable: frozenset[str], timeout: float
+    context: WorkloadContext, pod: KubernetesPod, after: str, dependencies: frozenset[str], timeout: float
 ) -> list[Step]:
-    """The steps of one pod, in order; its variables are known after the steps in `reachable`."""
-    services, claims, settings, work = (
+    """The steps of one pod, in order; its variables are known after the steps in `dependencies`."""
+    services, claims, settings, workload = (
         Services(context, pod),
         Claims(context, pod),
         SecretsAndFiles(context, pod),
         Workload(context, pod),
     )
-    first = NameCheck(services, (claims, settings, work))
-    parts: tuple[_Phase, ...] = (
-        ("services", f"services of {pod.name}", first, 60.0),
+    name_check = NameCheck(services, (claims, settings, workload))
+    phases: tuple[_Phase, ...] = (
+        ("services", f"services of {pod.name}", name_check, 60.0),
         ("publish", f"published ports of {pod.name}", Publishing(context, pod), 60.0),
         ("claims", f"volume claims of {pod.name}", claims, 60.0),
         ("settings", f"secrets and files of {pod.name}", settings, 60.0),
         ("policies", f"autoscaler and disruption budget of {pod.name}", Policies(context, pod), 60.0),
-        ("workload", f"{pod.effective_workload} {pod.name}", work, 180.0),
+        ("workload", f"{pod.effective_workload} {pod.name}", workload, 180.0),
         ("ready", f"{pod.name} is ready", Readiness(context, pod, timeout), deadline_for(timeout)),
         ("endpoints", f"endpoints of {pod.name}", Endpoints(context, pod), 60.0),
     )
@@ -86,12 +86,12 @@ def _steps(
             "published" if context.tenant.is_shared else "addresses",
             deadline_for(context.address_timeouts.working),
         )
-        parts = (*parts[:-1], (name, f"addresses of {pod.name}", Addresses(context, pod), deadline), parts[-1])
-    hooks = _hooks(context, pod, work, timeout)
-    advice = {"claims": claims.advice, "workload": work.advice}
+        phases = (*phases[:-1], (name, f"addresses of {pod.name}", Addresses(context, pod), deadline), phases[-1])
+    hooks = _hooks(context, pod, workload, timeout)
+    advice = {"claims": claims.advice, "workload": workload.advice}
     steps: list[Step] = []
-    for phase in parts:
-        before = {steps[-1].id if steps else after} | (reachable if phase[0] == "settings" else set())
+    for phase in phases:
+        before = {steps[-1].id if steps else after} | (dependencies if phase[0] == "settings" else set())
         if phase[0] == "workload":
             started = [start_step(hook, pod.name, frozenset(before)) for hook in hooks]
             before |= {step.id for step in started}
@@ -101,42 +101,46 @@ def _steps(
 
 
 def _step(pod: KubernetesPod, phase: _Phase, requires: frozenset[str]) -> Step:
-    name, title, part, deadline = phase
-    identity = f"{pod.name}/{name}"
-    return Step(identity, pod.name, pod.name, name, title, part.probe, part.apply, requires, deadline=deadline)
+    name, title, reconciler, deadline = phase
+    step_id = f"{pod.name}/{name}"
+    return Step(
+        step_id, pod.name, pod.name, name, title, reconciler.probe, reconciler.apply, requires, deadline=deadline
+    )
 
 
 def pod_host(context: WorkloadContext, pod: KubernetesPod, *, timeout: float = _TIMEOUT) -> PodHost:
     """The pod as a host of applications."""
-    return PodHost(context, pod, lambda here, desired: _steps(here, desired, "", frozenset(), timeout))
+    return PodHost(
+        context, pod, lambda changed_context, desired: _steps(changed_context, desired, "", frozenset(), timeout)
+    )
 
 
 def _hooks(context: WorkloadContext, pod: KubernetesPod, workload: Reconciler, timeout: float) -> list[Hooks]:
     """The hooks of those applications of the pod that are defined by classes."""
     host = pod_host(context, pod, timeout=timeout)
-    found = (find_hooks(context.sources, pod, application, host, workload) for application in pod.applications)
-    return [hooks for hooks in found if hooks is not None]
+    candidates = (find_hooks(context.sources, pod, application, host, workload) for application in pod.applications)
+    return [hooks for hooks in candidates if hooks is not None]
 
 
 @dataclass(frozen=True, slots=True)
 class NameCheck:
-    """The first part of a pod, which checks the names of all parts, so that no part is created if one would fail."""
+    """Wraps a pod's first reconciler and checks all names, so that nothing is created if any name is taken."""
 
-    part: Reconciler
-    owners: Sequence[NameChecker]
+    reconciler: Reconciler
+    checkers: Sequence[NameChecker]
 
     async def probe(self) -> Sequence[Change]:
-        results = await asyncio.gather(*(owner.check_names() for owner in self.owners), return_exceptions=True)
+        results = await asyncio.gather(*(checker.check_names() for checker in self.checkers), return_exceptions=True)
         if failed := next((result for result in results if result is not None), None):
             raise failed
-        return await self.part.probe()
+        return await self.reconciler.probe()
 
     async def apply(self, changes: Sequence[Change], report: Report, /) -> None:
-        await self.part.apply(changes, report)
+        await self.reconciler.apply(changes, report)
 
 
 _Phase = tuple[str, str, Reconciler, float]
-"""A step's phase, title, part and deadline in seconds."""
+"""A step's phase, title, reconciler and deadline in seconds."""
 
 
 class Endpoints:
@@ -147,24 +151,24 @@ class Endpoints:
         self._pod = pod
 
     async def probe(self) -> Sequence[Change]:
-        found = await self._current()
+        endpoints = await self._current()
         before = endpoint_lines(self._context.recorded(self._pod.name))
-        after = endpoint_lines(found)
+        after = endpoint_lines(endpoints)
         if before == after and self._context.exists():
             return []
         return [Change("update", f"endpoints of {self._pod.name}", before=before, after=after)]
 
     async def apply(self, _: Sequence[Change], report: Report) -> None:
-        found = await self._current()
-        self._context.record(self._pod.name, found)
-        for endpoint in found:
+        endpoints = await self._current()
+        self._context.record(self._pod.name, endpoints)
+        for endpoint in endpoints:
             report(endpoint.summary)
         for application in self._pod.applications:
-            for line in application_lines(application, found):
+            for line in application_lines(application, endpoints):
                 report(line)
 
     async def _current(self) -> list[Endpoint]:
         services = await self._context.services()
-        found = pod_endpoints(self._pod, services, self._context.gateways(), self._context.tenant)
-        outer = self._context.tenant.is_shared or self._pod.has_hosts
-        return [*found, *(await external_endpoints(self._context, self._pod))] if outer else found
+        endpoints = pod_endpoints(self._pod, services, self._context.gateways(), self._context.tenant)
+        has_external = self._context.tenant.is_shared or self._pod.has_hosts
+        return [*endpoints, *(await external_endpoints(self._context, self._pod))] if has_external else endpoints

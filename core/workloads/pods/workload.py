@@ -29,7 +29,7 @@ from core.workloads.pods.plan_summary import changed_values, summarise_object
 from core.workloads.pods.rendering import API_VERSIONS, RECREATE, RESOURCES, Manifest, digest_of, workload_manifest
 from core.workloads.tenant import ID, MANAGED_BY, MANAGER
 
-_GONE_SECONDS = 90.0
+_DELETION_TIMEOUT = 90.0
 
 _ADOPTABLE = {
     "Deployment": ("ReplicaSet", "apps/v1", "replicasets"),
@@ -66,13 +66,13 @@ class Workload:
             rows = await self._context.lists.rows(path, AnyRow, f"{ID},{MANAGED_BY}!={MANAGER}")
             selected = self._context.tenant.replica_labels(self._pod.name).items()
             unowned = [row.metadata for row in rows if not row.metadata.owner_references]
-            if found := [
+            if adoptable := [
                 describe_object(kind, metadata.name, metadata.namespace)
                 for metadata in unowned
                 if selected <= metadata.labels.items()
             ]:
                 fix = f"remove its label {ID}, or give the component another name"
-                raise foreign_objects_error(found, self._context.name, fix)
+                raise foreign_objects_error(adoptable, self._context.name, fix)
 
     async def probe(self) -> Sequence[Change]:
         live = await self._live() if self._context.exists() else {}
@@ -93,21 +93,21 @@ class Workload:
         cluster = await self._context.cluster()
         live = await self._live()
         desired = self._desired(live, generate=True)
-        for kind in [found for found in live if not desired or found != desired["kind"]]:
+        for kind in [live_kind for live_kind in live if not desired or live_kind != desired["kind"]]:
             await _remove(cluster, kind, live[kind], report)
         if desired is not None:
             await self._update(cluster, desired, live.get(desired["kind"]), report)
 
     def _desired(self, live: Mapping[str, Object], *, generate: bool) -> Manifest | None:
         """The declared workload, with as many replicas as its autoscaler has chosen."""
-        present = live.get("Deployment", {}).get("spec", {}).get("replicas", 0)
+        current_replicas = live.get("Deployment", {}).get("spec", {}).get("replicas", 0)
         return workload_manifest(
-            self._pod, self._context.variables(self._pod, generate=generate), self._context.tenant, present
+            self._pod, self._context.variables(self._pod, generate=generate), self._context.tenant, current_replicas
         )
 
     async def _update(self, cluster: Cluster, desired: Manifest, live: Object | None, report: Report) -> None:
-        if live is not None and _still_rolls(desired, live):
-            live = await _stop_rolling(cluster, live, report)
+        if live is not None and _needs_recreate_strategy(desired, live):
+            live = await _switch_to_recreate(cluster, live, report)
         if live is not None and not _differs(desired, live):
             return
         await wait_for_previous_writers(cluster, self._context.tenant, self._pod)
@@ -128,10 +128,10 @@ class Workload:
     async def _live(self) -> dict[str, Object]:
         """The objects with the pod's name, by kind."""
         kinds = list(API_VERSIONS)
-        found = await asyncio.gather(*(self._of_kind(kind) for kind in kinds))
-        live = {kind: thing | {"kind": kind} for kind, thing in zip(kinds, found, strict=True) if thing}
-        for kind, thing in live.items():
-            self._check_owner(kind, thing)
+        workloads = await asyncio.gather(*(self._of_kind(kind) for kind in kinds))
+        live = {kind: workload | {"kind": kind} for kind, workload in zip(kinds, workloads, strict=True) if workload}
+        for kind, workload in live.items():
+            self._check_owner(kind, workload)
         return live
 
     async def _of_kind(self, kind: str) -> Object | None:
@@ -140,12 +140,14 @@ class Workload:
             return await (await self._context.cluster()).get(workload_path(kind, self._context.tenant.namespace, name))
         # Only Gondolier's bare pods matter, which are few; there may be thousands of others.
         labels = f"{self._context.tenant.pod_selector},!pod-template-hash" if kind == "Pod" else ""
-        found = await self._context.lists.rows(self._context.path(API_VERSIONS[kind], RESOURCES[kind]), dict, labels)
-        return next((thing for thing in found if thing["metadata"]["name"] == name), None)
+        workloads = await self._context.lists.rows(
+            self._context.path(API_VERSIONS[kind], RESOURCES[kind]), dict, labels
+        )
+        return next((workload for workload in workloads if workload["metadata"]["name"] == name), None)
 
-    def _check_owner(self, kind: str, thing: Object) -> None:
+    def _check_owner(self, kind: str, workload: Object) -> None:
         tenant = self._context.tenant
-        labels = labels_of(thing)
+        labels = labels_of(workload)
         if not tenant.owned_by(self._pod.name)(labels) and not self._context.leaves_manifest(
             kind, self._pod.name, labels
         ):
@@ -156,7 +158,9 @@ class Workload:
 def _changes(name: str, desired: Manifest | None, live: Mapping[str, Object]) -> list[Change]:
     kind = desired["kind"] if desired else ""
     changes = [
-        Change("delete", f"{other} {name}", before=summarise_object(live[other])) for other in live if other != kind
+        Change("delete", f"{live_kind} {name}", before=summarise_object(live[live_kind]))
+        for live_kind in live
+        if live_kind != kind
     ]
     if desired is None:
         return changes
@@ -169,7 +173,7 @@ def _changes(name: str, desired: Manifest | None, live: Mapping[str, Object]) ->
 def _update_change(name: str, desired: Manifest, live: Object) -> list[Change]:
     if not _differs(desired, live):
         return []
-    values = "".join(f"\nnew value of variable {each}" for each in changed_values(live, desired))
+    values = "".join(f"\nnew value of variable {variable}" for variable in changed_values(live, desired))
     return [
         Change(
             "update",
@@ -181,7 +185,7 @@ def _update_change(name: str, desired: Manifest, live: Object) -> list[Change]:
 
 
 def _differs(desired: Manifest, live: Object) -> bool:
-    if _digest(live) != digest_of(desired) or _still_rolls(desired, live):
+    if _digest(live) != digest_of(desired) or _needs_recreate_strategy(desired, live):
         return True
     if desired["kind"] == "Pod":
         # A bare pod that has ended, for example because it was evicted, is not restarted by Kubernetes.
@@ -189,13 +193,13 @@ def _differs(desired: Manifest, live: Object) -> bool:
     return bool(live["spec"].get("replicas", 1) != desired["spec"]["replicas"])
 
 
-def _still_rolls(desired: Manifest, live: Object) -> bool:
+def _needs_recreate_strategy(desired: Manifest, live: Object) -> bool:
     """Whether a Deployment with a writable claim would start a new pod before the old one has ended."""
-    wanted_type, live_type = (thing["spec"].get("strategy", {}).get("type") for thing in (desired, live))
+    wanted_type, live_type = (workload["spec"].get("strategy", {}).get("type") for workload in (desired, live))
     return bool(wanted_type == RECREATE and live_type != RECREATE)
 
 
-async def _stop_rolling(cluster: Cluster, live: Object, report: Report) -> Object:
+async def _switch_to_recreate(cluster: Cluster, live: Object, report: Report) -> Object:
     """Change only a Deployment's strategy, which restarts nothing.
 
     An apply cannot do it: it leaves the `rollingUpdate` that the server has filled in, which is invalid beside
@@ -213,9 +217,9 @@ def _digest(live: Object) -> str:
     return digest
 
 
-async def _remove(cluster: Cluster, kind: str, thing: Object, report: Report) -> None:
+async def _remove(cluster: Cluster, kind: str, workload: Object, report: Report) -> None:
     """Delete a workload with its pods, and wait until it is gone."""
-    metadata: dict[str, Any] = thing["metadata"]
+    metadata: dict[str, Any] = workload["metadata"]
     await remove_workload(cluster, kind, metadata["namespace"], metadata["name"], metadata["uid"])
     report(f"{kind} {metadata['name']} removed")
 
@@ -229,7 +233,7 @@ async def remove_workload(cluster: Cluster, kind: str, namespace: str, name: str
     collection = paths.collection(API_VERSIONS[kind], RESOURCES[kind], namespace)
     await cluster.delete(workload_path(kind, namespace, name), uid=uid, propagation="Foreground")
     try:
-        async with asyncio.timeout(_GONE_SECONDS):
+        async with asyncio.timeout(_DELETION_TIMEOUT):
             await wait_until_deleted(cluster, collection, name, uid)
     except TimeoutError:
         raise Transient(

@@ -111,7 +111,7 @@ async def test_only_root_with_the_key_given_at_creation_may_log_in(
 async def test_the_host_key_is_wrong_while_the_fault_is_active(link: Connection, world: World) -> None:
     world.faults.inject("wrong-host-key", "env", "m1")
     await _settled(world)
-    with pytest.raises(WrongHostKey, match="presented another host key"):
+    with pytest.raises(WrongHostKey, match="presented a different host key"):
         await link.run("true")
     world.faults.clear()
     await _settled(world)

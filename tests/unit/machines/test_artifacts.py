@@ -66,7 +66,7 @@ async def test_a_program_is_fetched_once_from_a_local_mirror(artifacts_of: Artif
     assert path.read_bytes() == program("kubelet")
     published.unlink()
     (known,) = artifacts_of().cached_programs(binary, "x86_64") or ()
-    assert (known.path, known.place, known.sha256) == (binary.path, KUBELET, sha256(program("kubelet")))
+    assert (known.path, known.cache_path, known.sha256) == (binary.path, KUBELET, sha256(program("kubelet")))
     assert await artifacts_of().fetch("kubelet", "1", "amd64") == path
 
 
@@ -78,7 +78,7 @@ async def test_archive_members_are_named_without_the_top_directory(
     artifacts = artifacts_of(f"file://{mirror}")
     (etcd,) = await artifacts.programs(Binary("/usr/local/bin/etcd", "etcd", "1", "etcd"), "x86_64")
     assert etcd.local.read_bytes() == program("etcd")
-    assert etcd.local == tmp_path / "cache" / etcd.place
+    assert etcd.local == tmp_path / "cache" / etcd.cache_path
     folder = await artifacts.programs(Binary("/opt/etcd", "etcd", "1", "doc/"), "x86_64")
     assert [item.path for item in folder] == ["/opt/etcd/README.md"]
     with pytest.raises(

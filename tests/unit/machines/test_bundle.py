@@ -54,7 +54,7 @@ async def test_a_pin_of_the_settings_holds_for_a_bundle(file: Path, tmp_path: Pa
 def test_a_changed_member_never_arrives_whole(file: Path) -> None:
     rewrite(file, {MEMBER: PROGRAM[:-1] + b"!"})
     arrived = bytearray()
-    with pytest.raises(Refusal, match="has another SHA-256"):
+    with pytest.raises(Refusal, match="does not match the SHA-256"):
         for piece in Bundle(file).chunks(MEMBER):
             arrived += piece
     assert len(arrived) < len(PROGRAM)
@@ -70,7 +70,7 @@ def test_a_file_that_changed_since_its_check_is_checked_again(file: Path, tmp_pa
 @pytest.mark.parametrize("length", [0, 10, 300_000, -30])
 def test_a_copy_that_was_cut_short_is_refused(file: Path, tmp_path: Path, length: int) -> None:
     file.write_bytes(file.read_bytes()[:length])
-    with pytest.raises(Refusal, match="damaged, or this is none"):
+    with pytest.raises(Refusal, match="damaged, or not a bundle"):
         Bundle(file).verify(tmp_path)
 
 
@@ -81,7 +81,7 @@ def test_other_files_are_refused_with_the_cause(file: Path, tmp_path: Path) -> N
     with pytest.raises(Refusal, match="this Gondolier cannot read"):
         Bundle(file).verify(tmp_path)
     ZipFile(file, "w").close()
-    with pytest.raises(Refusal, match="no bundle of Gondolier"):
+    with pytest.raises(Refusal, match="not a Gondolier bundle"):
         Bundle(file).verify(tmp_path)
 
 

@@ -45,8 +45,8 @@ def test_only_versions_are_taken_from_a_table(tmp_path: Path) -> None:
     ("content", "reason"),
     [
         (b"<html>", "has no `kubernetes`"),
-        (b"a: [", "no version table"),
-        (b"\xff\xfe\x00", "no version table"),
+        (b"a: [", "not a version table"),
+        (b"\xff\xfe\x00", "not a version table"),
         (TABLE.replace("    runc:", "    crun:").encode(), "incomplete"),
         (TABLE.replace(f"kubernetes: {PATCH}", "kubernetes: 1.35.99").encode(), r"Kubernetes 1\.35\.99 for 1\.36"),
         (TABLE.replace(f"kubernetes: {PATCH}", "kubernetes: ../../x").encode(), "no valid version of kubernetes"),
