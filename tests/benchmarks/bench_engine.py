@@ -19,7 +19,7 @@ from core.engine.run import Order
 from core.engine.step import Change, Graph, Report, Step
 from core.store import Store
 from tests.benchmarks.calibration import calibrate
-from tests.unit.engine.orders import run
+from tests.unit.engine.runs import run
 
 MOST_MS = 20.0
 _STEPS = 1000

@@ -117,5 +117,5 @@ async def test_cancelling_the_calling_task_records_the_running_steps(store: Stor
     with pytest.raises(asyncio.CancelledError):
         await task
     await running._journal.close()
-    written = [(entry.step, entry.event) for entry in store.journal.of(1)]
-    assert sorted(written) == [("a", "cancelled"), ("a", "intent"), ("b", "skipped")]
+    entries = [(entry.step, entry.event) for entry in store.journal.of(1)]
+    assert sorted(entries) == [("a", "cancelled"), ("a", "intent"), ("b", "skipped")]

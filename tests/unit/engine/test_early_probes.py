@@ -9,20 +9,20 @@ from core.engine.run import Order
 from core.engine.step import Change, Report, Step
 from core.store import Store
 from tests.unit.engine.doubles import Act, Time, World, stage
-from tests.unit.engine.orders import run
+from tests.unit.engine.runs import run
 
 ORDER = Order("lab", "deploy", "one", owner="ann")
 
 
 async def test_a_run_without_changes_probes_all_steps_in_parallel(store: Store) -> None:
     """Each probe waits until all have started, so sequential probes would never finish."""
-    begun: list[str] = []
+    started: list[str] = []
     all_begun = asyncio.Event()
 
     def step(name: str, *requires: str) -> Step:
         async def probe() -> Sequence[Change]:
-            begun.append(name)
-            if len(begun) == 3:
+            started.append(name)
+            if len(started) == 3:
                 all_begun.set()
             await all_begun.wait()
             return ()
@@ -34,7 +34,7 @@ async def test_a_run_without_changes_probes_all_steps_in_parallel(store: Store) 
 
     async with asyncio.timeout(20):
         result = await run(store, ORDER, [stage(step("a"), step("b", "a"), step("c", "b"))])
-    assert (result.counts, begun) == ({"unchanged": 3}, ["a", "b", "c"])
+    assert (result.counts, started) == ({"unchanged": 3}, ["a", "b", "c"])
 
 
 async def test_dependants_of_a_changed_step_are_probed_again(store: Store, world: World) -> None:

@@ -92,35 +92,35 @@ async def test_a_closed_subscription_gets_no_events() -> None:
 
 
 async def test_a_listener_function_gets_all_events_in_order() -> None:
-    bus, got = Bus(), list[Event]()
-    bus.listen(got.append)
-    assert await heard(bus) == got
+    bus, received = Bus(), list[Event]()
+    bus.listen(received.append)
+    assert await heard(bus) == received
 
 
 async def test_a_failing_listener_affects_no_other_events(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    bus, got = Bus(), list[Event]()
+    bus, received = Bus(), list[Event]()
 
     def fail_once(event: Event) -> None:
-        got.append(event)
-        if len(got) == 1:
+        received.append(event)
+        if len(received) == 1:
             raise RuntimeError("listener's own mistake")
 
     bus.listen(fail_once)
     with caplog.at_level(logging.ERROR):
         assert len(await heard(bus)) == 5
-    assert len(got) == 5
+    assert len(received) == 5
     assert "a listener failed on StepStarted" in caplog.text
 
 
 async def test_a_blocking_listener_does_not_block_others_and_learns_what_it_missed() -> None:
-    bus, got, entered, gate = Bus(), list[Event](), threading.Event(), threading.Event()
+    bus, received, entered, gate = Bus(), list[Event](), threading.Event(), threading.Event()
 
     def block(event: Event) -> None:
         entered.set()
         gate.wait()
-        got.append(event)
+        received.append(event)
 
     bus.listen(block, size=2)
     bus.publish(started(100))
@@ -129,7 +129,7 @@ async def test_a_blocking_listener_does_not_block_others_and_learns_what_it_miss
         bus.publish(started(number))
     gate.set()
     await bus.close()
-    assert got[0] == started(100)
-    missed = [event.count for event in got if isinstance(event, EventsMissed)]
-    assert len(got) - 1 - len(missed) + sum(missed) == 10
-    assert got[-1] == started(9)
+    assert received[0] == started(100)
+    missed = [event.count for event in received if isinstance(event, EventsMissed)]
+    assert len(received) - 1 - len(missed) + sum(missed) == 10
+    assert received[-1] == started(9)

@@ -49,9 +49,9 @@ def answer(process: subprocess.Popen[str]) -> str:
 
 
 def record(store: Store) -> LockRecord:
-    found = store.locks.holder("lab")
-    assert found
-    return found
+    holder = store.locks.holder("lab")
+    assert holder
+    return holder
 
 
 def test_a_held_environment_is_refused_with_owner_host_process_and_age(store: Store) -> None:
@@ -62,18 +62,18 @@ def test_a_held_environment_is_refused_with_owner_host_process_and_age(store: St
 
 def test_a_released_environment_is_free_and_others_are_never_held(store: Store) -> None:
     store.environments.create("other")
-    held = acquire(store, "lab", "ann")
+    first_lock = acquire(store, "lab", "ann")
     acquire(store, "other", "ann")
-    held.release()
+    first_lock.release()
     assert live_holder(store, "lab") is None
     assert acquire(store, "lab", "bob").record.owner == "bob"
 
 
 def test_releasing_after_a_take_over_leaves_the_new_holder(store: Store) -> None:
-    held = acquire(store, "lab", "ann")
-    store.locks.put(replace(held.record, token="another", owner="bob"))
-    held.release()
-    assert not held.beat()
+    first_lock = acquire(store, "lab", "ann")
+    store.locks.put(replace(first_lock.record, token="another", owner="bob"))
+    first_lock.release()
+    assert not first_lock.beat()
     assert record(store).owner == "bob"
 
 
@@ -98,8 +98,8 @@ def test_a_killed_holder_is_replaced_and_its_deployment_is_interrupted(store: St
         acquire(store, "lab", "ann")
     process.send_signal(signal.SIGKILL)
     process.communicate()
-    taken = acquire(store, "lab", "ann")
-    assert [(one.number, one.state) for one in taken.interrupted] == [(1, "running")]
+    new_lock = acquire(store, "lab", "ann")
+    assert [(run.number, run.state) for run in new_lock.interrupted] == [(1, "running")]
     assert store.deployments.numbered("lab", 1).state == "interrupted"
     assert store.environments.require("lab").status == "deploy failure"
 
@@ -115,29 +115,29 @@ def test_a_zombie_holder_counts_as_dead(store: Store) -> None:
 
 
 def test_only_deployments_of_dead_runs_are_marked_interrupted(store: Store) -> None:
-    held = acquire(store, "lab", "ann")
+    first_lock = acquire(store, "lab", "ann")
     store.deployments.begin("lab", "deploy", "one", "ann")
     assert mark_interrupted(store, "lab") == ()
-    store.locks.put(replace(held.record, process=held.record.process - 100))
-    assert [one.number for one in mark_interrupted(store, "lab")] == [1]
+    store.locks.put(replace(first_lock.record, process=first_lock.record.process - 100))
+    assert [run.number for run in mark_interrupted(store, "lab")] == [1]
     assert store.environments.require("lab").status == "deploy failure"
     assert store.locks.holder("lab") is None
 
 
 def test_a_later_process_with_the_same_number_is_not_the_holder(store: Store) -> None:
-    held = acquire(store, "lab", "ann").record
-    assert not is_stale(held)
-    assert is_stale(replace(held, process=held.process - 100))
+    holder = acquire(store, "lab", "ann").record
+    assert not is_stale(holder)
+    assert is_stale(replace(holder, process=holder.process - 100))
 
 
 def test_a_holder_on_another_host_is_dead_after_missed_heartbeats(
     store: Store, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    held = replace(acquire(store, "lab", "ann").record, host="elsewhere", pid=2**22 + 1, heartbeat=1000.0)
+    holder = replace(acquire(store, "lab", "ann").record, host="elsewhere", pid=2**22 + 1, heartbeat=1000.0)
     monkeypatch.setattr("core.engine.lock.time.time", lambda: 1000.0 + SILENCE_SECONDS)
-    assert not is_stale(held)
+    assert not is_stale(holder)
     monkeypatch.setattr("core.engine.lock.time.time", lambda: 1001.0 + SILENCE_SECONDS)
-    assert is_stale(held)
+    assert is_stale(holder)
 
 
 def test_a_live_process_of_this_host_is_never_stale_however_silent(store: Store) -> None:
@@ -145,9 +145,9 @@ def test_a_live_process_of_this_host_is_never_stale_however_silent(store: Store)
 
 
 def test_a_beat_updates_the_heartbeat(store: Store) -> None:
-    held = acquire(store, "lab", "ann")
-    store.locks.put(replace(held.record, heartbeat=1.0))
-    assert held.beat()
+    first_lock = acquire(store, "lab", "ann")
+    store.locks.put(replace(first_lock.record, heartbeat=1.0))
+    assert first_lock.beat()
     assert record(store).heartbeat > 1.0
 
 

@@ -15,7 +15,7 @@ from tests.unit.engine.doubles import World
 async def test_a_plan_has_every_step_in_order_with_its_changes(world: World) -> None:
     world.made.add("a")
     planned = await plan(Graph.of([world.step("b", "a"), world.step("a")]))
-    assert [(one.step.id, one.changes, one.trouble) for one in planned] == [
+    assert [(planned_step.step.id, planned_step.changes, planned_step.trouble) for planned_step in planned] == [
         ("a", (), ""),
         ("b", (Change("create", "thing b"),), ""),
     ]
@@ -29,7 +29,7 @@ async def test_a_failed_probe_is_reported_and_the_plan_continues(world: World) -
         world.step("c"),
     ]
     planned = await plan(Graph.of(steps))
-    assert [one.trouble for one in planned] == ["kube-1: no answer", "KeyError: 'token=[hidden]'", ""]
+    assert [planned_step.trouble for planned_step in planned] == ["kube-1: no answer", "KeyError: 'token=[hidden]'", ""]
     assert len(planned[2].changes) == 1
 
 
@@ -43,7 +43,7 @@ async def test_only_steps_with_changes_give_advice(world: World) -> None:
     world.made.add("b")
     steps = [replace(world.step(name), advice=advice) for name in ("a", "b")]
     planned = await plan(Graph.of([*steps, replace(world.step("c"), advice=failing)]))
-    assert [(one.advice, one.trouble, len(one.changes)) for one in planned] == [
+    assert [(planned_step.advice, planned_step.trouble, len(planned_step.changes)) for planned_step in planned] == [
         (("think twice",), "", 1),
         ((), "", 0),
         ((), "no answer", 1),
@@ -58,7 +58,7 @@ async def test_only_steps_with_changes_lose_something(world: World) -> None:
 
     world.made.add("b")
     planned = await plan(Graph.of(replace(world.step(name), losses=losses) for name in ("a", "b")))
-    assert [one.losses for one in planned] == [(loss,), ()]
+    assert [planned_step.losses for planned_step in planned] == [(loss,), ()]
 
 
 async def test_a_probe_that_hangs_ends_at_its_deadline() -> None:

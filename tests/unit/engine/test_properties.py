@@ -27,13 +27,13 @@ def needs(drawn: Drawn, number: int) -> set[int]:
     return {need for need in drawn[number][0] if need < number}
 
 
-def spoiled(drawn: Drawn) -> set[int]:
+def blocked(drawn: Drawn) -> set[int]:
     """The indexes of steps that require a failing one, directly or indirectly."""
-    found: set[int] = set()
+    affected: set[int] = set()
     for number in range(len(drawn)):
-        if any(need in found or drawn[need][1] == "f" for need in needs(drawn, number)):
-            found.add(number)
-    return found
+        if any(need in affected or drawn[need][1] == "f" for need in needs(drawn, number)):
+            affected.add(number)
+    return affected
 
 
 async def run(drawn: Drawn, world: World, home: Path) -> Result:
@@ -58,7 +58,7 @@ def test_steps_that_do_not_depend_on_a_failure_finish_in_order(drawn: Drawn) -> 
     world = World(made={str(number) for number, (_, kind) in enumerate(drawn) if kind == "o"})
     with tempfile.TemporaryDirectory() as home:
         result = asyncio.run(run(drawn, world, Path(home)))
-    blocked = spoiled(drawn)
+    blocked = blocked(drawn)
     for number, (_, kind) in enumerate(drawn):
         outcome = {"w": "done", "t": "done", "f": "failed", "o": "unchanged"}[kind]
         assert result.endings[str(number)].outcome == ("skipped" if number in blocked else outcome)

@@ -16,7 +16,7 @@ from core.engine.step import Graph, Report
 from core.store import Store
 from core.support.errors import Refusal, Trouble
 from tests.unit.engine.doubles import Time, World, stage
-from tests.unit.engine.orders import run
+from tests.unit.engine.runs import run
 
 ORDER = Order("lab", "deploy", "one", owner="ann")
 
@@ -80,11 +80,11 @@ async def test_an_error_while_building_a_graph_fails_the_run(store: Store, error
 
 
 async def test_a_second_run_is_refused_and_leaves_no_trace(store: Store, world: World) -> None:
-    held = acquire(store, "lab", "bob")
+    other_lock = acquire(store, "lab", "bob")
     with pytest.raises(Refusal, match="a run by bob"):
         await run(store, ORDER, [stage(world.step("a"))])
     assert (store.deployments.list("lab"), world.log) == ([], [])
-    held.release()
+    other_lock.release()
 
 
 async def test_a_stale_draft_is_refused_and_the_lock_given_back(store: Store, world: World) -> None:

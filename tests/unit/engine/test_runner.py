@@ -86,7 +86,7 @@ async def test_a_failed_step_only_stops_its_dependants(world: World, run_steps: 
         "friend": "done",
         "grandchild": "skipped",
     }
-    assert (result.state, [(one.step, one.text) for one in result.failed]) == (
+    assert (result.state, [(failure.step, failure.text) for failure in result.failed]) == (
         "failed",
         [("bad", "m-bad: no room – make room")],
     )
@@ -210,9 +210,11 @@ async def test_contents_of_changes_are_never_journalled(world: World, run_steps:
         return () if "a" in world.made else (Change("update", "file /etc/x", "old-content", "new-content"),)
 
     await run_steps(type(step)(**{name: getattr(step, name) for name in step.__slots__} | {"probe": probe}))
-    written = store.home.joinpath("gondolier.db").read_bytes() + store.home.joinpath("gondolier.db-wal").read_bytes()
-    assert b"file /etc/x" in written
-    assert b"-content" not in written
+    database_bytes = (
+        store.home.joinpath("gondolier.db").read_bytes() + store.home.joinpath("gondolier.db-wal").read_bytes()
+    )
+    assert b"file /etc/x" in database_bytes
+    assert b"-content" not in database_bytes
 
 
 async def test_an_empty_graph_succeeds(run_steps: RunSteps) -> None:

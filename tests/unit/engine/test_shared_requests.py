@@ -10,7 +10,7 @@ import pytest
 from core.support.shared_requests import BatchedRequests, SharedRequest
 
 
-class Asked:
+class Server:
     """Counts requests; each one returns when `go` is set."""
 
     def __init__(self) -> None:
@@ -27,21 +27,21 @@ class Asked:
 
 
 async def test_later_callers_share_the_next_request() -> None:
-    asked = Asked()
-    together = SharedRequest(asked)
+    server = Server()
+    together = SharedRequest(server)
     early = [asyncio.create_task(together.answer()) for _ in range(5)]
-    while not asked.count:
+    while not server.count:
         await asyncio.sleep(0)
     late = [asyncio.create_task(together.answer()) for _ in range(5)]
     await asyncio.sleep(0)
-    asked.go.set()
+    server.go.set()
     assert await asyncio.gather(*early, *late) == [1] * 5 + [2] * 5
 
 
 async def test_a_failure_only_affects_callers_of_the_same_request() -> None:
-    asked = Asked()
-    asked.go.set()
-    together = SharedRequest(asked)
+    server = Server()
+    server.go.set()
+    together = SharedRequest(server)
     assert [await together.answer(), await together.answer()] == [1, 2]
     with pytest.raises(ValueError, match="the third"):
         await together.answer()
@@ -49,13 +49,13 @@ async def test_a_failure_only_affects_callers_of_the_same_request() -> None:
 
 
 async def test_a_cancelled_caller_does_not_affect_the_others() -> None:
-    asked = Asked()
-    together = SharedRequest(asked)
+    server = Server()
+    together = SharedRequest(server)
     first, second = (asyncio.create_task(together.answer()) for _ in range(2))
-    while not asked.count:
+    while not server.count:
         await asyncio.sleep(0)
     first.cancel()
-    asked.go.set()
+    server.go.set()
     assert await second == 1
 
 
@@ -81,23 +81,23 @@ async def test_a_request_contains_the_questions_of_all_its_callers() -> None:
 
 async def test_an_abandoned_request_is_cancelled() -> None:
     ended: list[str] = []
-    asked = Asked()
+    server = Server()
 
     async def ask() -> int:
         try:
-            return await asked()
+            return await server()
         finally:
             ended.append("over")
 
     together = SharedRequest(ask)
     running = asyncio.create_task(together.answer())
-    while not asked.count:
+    while not server.count:
         await asyncio.sleep(0)
     waiting = asyncio.create_task(together.answer())
     await asyncio.sleep(0)
     for task in (waiting, running):
         task.cancel()
     await asyncio.wait([running, waiting])
-    asked.go.set()
+    server.go.set()
     assert await together.answer() == 2
     assert ended == ["over", "over"]

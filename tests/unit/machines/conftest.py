@@ -12,7 +12,7 @@ import pytest
 from core.machines.ssh.connections import Connections
 from tests.unit.machines.agent import Agent
 from tests.unit.machines.sshd import SSHD, Sshd
-from tests.unit.machines.visitor import Visitor
+from tests.unit.machines.temporary_user import TemporaryUser
 
 SshdMaker = Callable[..., Sshd]
 
@@ -29,17 +29,17 @@ def new_sshd(tmp_path: Path) -> Iterator[SshdMaker]:
     """Starts sshds with their own keys."""
     if not SSHD.exists() or os.geteuid() != 0:
         pytest.skip("needs root and Debian's openssh-server")
-    made: list[Sshd] = []
+    servers: list[Sshd] = []
 
-    def make(visitor: Visitor | None = None, **environment: str) -> Sshd:
-        folder = tmp_path / f"sshd{len(made)}"
+    def make(temporary_user: TemporaryUser | None = None, **environment: str) -> Sshd:
+        folder = tmp_path / f"sshd{len(servers)}"
         folder.mkdir()
-        made.append(Sshd(folder, environment, visitor))
-        made[-1].start()
-        return made[-1]
+        servers.append(Sshd(folder, environment, temporary_user))
+        servers[-1].start()
+        return servers[-1]
 
     yield make
-    for sshd in made:
+    for sshd in servers:
         sshd.stop()
 
 
@@ -54,11 +54,11 @@ def agent(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Agent]:
     """The SSH agent of the current user."""
     if shutil.which("ssh-agent") is None:
         pytest.skip("needs openssh-client")
-    made = Agent(tmp_path / "agent.sock")
-    made.start()
-    monkeypatch.setenv("SSH_AUTH_SOCK", str(made.socket))
-    yield made
-    made.stop()
+    ssh_agent = Agent(tmp_path / "agent.sock")
+    ssh_agent.start()
+    monkeypatch.setenv("SSH_AUTH_SOCK", str(ssh_agent.socket))
+    yield ssh_agent
+    ssh_agent.stop()
 
 
 @pytest.fixture

@@ -32,20 +32,20 @@ class MirrorServer:
 
     def asked(self, ending: str) -> list[str]:
         """The requested ranges of files with this suffix, "" for whole files."""
-        return [wanted for path, wanted in self.seen if path.endswith(ending)]
+        return [byte_range for path, byte_range in self.seen if path.endswith(ending)]
 
     async def _answer(self, request: web.Request) -> web.StreamResponse:
-        wanted = request.headers.get("Range", "")
-        self.seen.append((request.path, wanted))
+        byte_range = request.headers.get("Range", "")
+        self.seen.append((request.path, byte_range))
         path = self.root / request.match_info["path"]
         if self.status:
             return web.Response(status=self.status)
         if not path.is_file():
             return web.Response(status=404)
-        return await self._send(request, path.read_bytes(), wanted)
+        return await self._send(request, path.read_bytes(), byte_range)
 
-    async def _send(self, request: web.Request, content: bytes, wanted: str) -> web.StreamResponse:
-        start = int(wanted.removeprefix("bytes=").rstrip("-")) if wanted and self.ranges else 0
+    async def _send(self, request: web.Request, content: bytes, byte_range: str) -> web.StreamResponse:
+        start = int(byte_range.removeprefix("bytes=").rstrip("-")) if byte_range and self.ranges else 0
         if start and start >= len(content):
             return web.Response(status=416, headers={"Content-Range": f"bytes */{len(content)}"})
         headers = {"Content-Range": f"bytes {start}-{len(content) - 1}/{len(content)}"} if start else {}

@@ -15,7 +15,7 @@ import asyncssh
 
 from core.machines.ssh.access import Access
 from tests.ports import free_port
-from tests.unit.machines.visitor import NAME, Visitor
+from tests.unit.machines.temporary_user import NAME, TemporaryUser
 
 SSHD = Path("/usr/sbin/sshd")
 
@@ -24,12 +24,12 @@ SSHD = Path("/usr/sbin/sshd")
 class Sshd:
     """An sshd with keys of its own. `environment` is what commands see; `port` stays over stop and start.
 
-    With a `visitor` it knows one user more, who is the one to log in.
+    With a `temporary_user` it knows one user more, who is the one to log in.
     """
 
     folder: Path
     environment: Mapping[str, str] = field(default_factory=dict)
-    visitor: Visitor | None = None
+    temporary_user: TemporaryUser | None = None
     port: int = 0
     process: subprocess.Popen[bytes] | None = None
 
@@ -38,7 +38,7 @@ class Sshd:
         if not self.port:
             self._prepare()
         command = [str(SSHD), "-f", f"{self.folder}/sshd_config", "-D", "-E", f"{self.folder}/sshd.log"]
-        before = self.visitor.command(self.folder) if self.visitor else []
+        before = self.temporary_user.command(self.folder) if self.temporary_user else []
         self.process = subprocess.Popen([*before, *command], stdin=subprocess.DEVNULL)
         while self.process.poll() is None:
             if self._answers():
@@ -66,7 +66,7 @@ class Sshd:
     def access(self, name: str = "m1", jump: Access | None = None) -> Access:
         """The connection details."""
         public = (self.folder / "host.pub").read_text()
-        user = NAME if self.visitor else getpass.getuser()
+        user = NAME if self.temporary_user else getpass.getuser()
         return Access(name, "127.0.0.1", self.port, user, public, self.folder / "login", jump)
 
     def _prepare(self) -> None:

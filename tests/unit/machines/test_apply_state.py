@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from core.engine.step import Level
-from core.machines import apply_state as enacting
+from core.machines import apply_state as apply_module
 from core.machines.apply_state import apply_state
 from core.machines.artifacts import Artifacts
 from core.machines.difference import diff
@@ -50,9 +50,9 @@ async def machine(new_sshd: SshdMaker, fakes: Path) -> AsyncIterator[Connection]
 
 @pytest.fixture
 async def artifacts(tmp_path: Path) -> AsyncIterator[Artifacts]:
-    found = Artifacts(tmp_path / "cache", [f"file://{tmp_path}/mirror"], table())
-    yield found
-    await found.close()
+    cache = Artifacts(tmp_path / "cache", [f"file://{tmp_path}/mirror"], table())
+    yield cache
+    await cache.close()
 
 
 @pytest.fixture
@@ -101,7 +101,7 @@ async def test_programs_are_copied_from_a_mounted_cache(
     machine: Connection, artifacts: Artifacts, lines: Lines, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     publish(tmp_path / "mirror", "127.0.0.1:9/v1/amd64/kubelet", program("kubelet"))
-    monkeypatch.setattr(enacting, "CACHE_ON_MACHINE", str(tmp_path / "cache"))
+    monkeypatch.setattr(apply_module, "CACHE_ON_MACHINE", str(tmp_path / "cache"))
     desired_state = DesiredState(binaries=(Binary(f"{tmp_path}/bin/kubelet", "kubelet", "1"),))
     await apply_state(machine, desired_state, await gather(machine, desired_state), artifacts, lines)
     assert (tmp_path / "bin/kubelet").read_bytes() == program("kubelet")

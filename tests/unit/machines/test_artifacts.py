@@ -46,14 +46,14 @@ ArtifactsOf = Callable[..., Artifacts]
 @pytest.fixture
 async def artifacts_of(tmp_path: Path) -> AsyncIterator[ArtifactsOf]:
     """Creates `Artifacts` with the mirrors and pins of a test, and closes them."""
-    made: list[Artifacts] = []
+    caches: list[Artifacts] = []
 
     def make(*mirrors: str, cache: str = "cache", **pins: str) -> Artifacts:
-        made.append(Artifacts(tmp_path / cache, mirrors, table(**pins)))
-        return made[-1]
+        caches.append(Artifacts(tmp_path / cache, mirrors, table(**pins)))
+        return caches[-1]
 
     yield make
-    for artifacts in made:
+    for artifacts in caches:
         await artifacts.close()
 
 
@@ -65,8 +65,8 @@ async def test_a_program_is_fetched_once_from_a_local_mirror(artifacts_of: Artif
     path = await artifacts.fetch("kubelet", "1", "x86_64")
     assert path.read_bytes() == program("kubelet")
     published.unlink()
-    (known,) = artifacts_of().cached_programs(binary, "x86_64") or ()
-    assert (known.path, known.cache_path, known.sha256) == (binary.path, KUBELET, sha256(program("kubelet")))
+    (cached,) = artifacts_of().cached_programs(binary, "x86_64") or ()
+    assert (cached.path, cached.cache_path, cached.sha256) == (binary.path, KUBELET, sha256(program("kubelet")))
     assert await artifacts_of().fetch("kubelet", "1", "amd64") == path
 
 
@@ -210,8 +210,10 @@ async def test_a_pin_is_required_without_a_published_checksum(artifacts_of: Arti
 
 async def test_simultaneous_requests_share_one_download(artifacts_of: ArtifactsOf, server: MirrorServer) -> None:
     publish(server.root, KUBELET, program("kubelet"))
-    one, two = artifacts_of(server.url), artifacts_of(server.url)
-    await asyncio.gather(*(each.fetch("kubelet", "1", arch) for each in (one, two) for arch in ("x86_64", "amd64") * 3))
+    first, second = artifacts_of(server.url), artifacts_of(server.url)
+    await asyncio.gather(
+        *(client.fetch("kubelet", "1", arch) for client in (first, second) for arch in ("x86_64", "amd64") * 3)
+    )
     assert len(server.asked("kubelet")) == 1
 
 
@@ -233,7 +235,7 @@ async def test_an_unwritable_cache_is_reported(artifacts_of: ArtifactsOf, tmp_pa
 
 
 @pytest.mark.parametrize(
-    ("text", "found"),
+    ("text", "expected"),
     [
         ("A" * 64, "a" * 64),
         (f"{'b' * 64}  kubelet\n", "b" * 64),
@@ -244,8 +246,8 @@ async def test_an_unwritable_cache_is_reported(artifacts_of: ArtifactsOf, tmp_pa
         ("abc  kubelet", None),
     ],
 )
-def test_a_publishers_checksum_is_read_in_its_usual_forms(text: str, found: str | None) -> None:
-    assert find_checksum(text, "kubelet") == found
+def test_a_publishers_checksum_is_read_in_its_usual_forms(text: str, expected: str | None) -> None:
+    assert find_checksum(text, "kubelet") == expected
 
 
 def test_mirrors_of_the_variable_come_before_the_configured_ones() -> None:

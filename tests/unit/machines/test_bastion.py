@@ -15,7 +15,7 @@ from tests.unit.machines.conftest import SshdMaker
 from tests.unit.machines.sshd import Sshd
 
 
-def ways(bastion: Sshd, machine: Sshd, pinned: Path) -> MachineAccess:
+def machine_access(bastion: Sshd, machine: Sshd, pinned: Path) -> MachineAccess:
     """The addresses of an environment with one machine; `pinned` is the public host key of its bastion."""
     entry = bastion.access()
     provider = {
@@ -45,16 +45,16 @@ def ways(bastion: Sshd, machine: Sshd, pinned: Path) -> MachineAccess:
 
 async def test_a_machine_is_reached_through_the_bastion_at_its_fixed_address(new_sshd: SshdMaker) -> None:
     bastion, machine = new_sshd(), new_sshd()
-    pool = Connections(ways(bastion, machine, bastion.folder / "host.pub").access)
-    done = await (await pool.get("kube-1")).run("echo $SSH_CONNECTION")
-    assert done.stdout.endswith(f"127.0.0.1 {machine.port}\n")
+    pool = Connections(machine_access(bastion, machine, bastion.folder / "host.pub").access)
+    completed = await (await pool.get("kube-1")).run("echo $SSH_CONNECTION")
+    assert completed.stdout.endswith(f"127.0.0.1 {machine.port}\n")
     assert "Accepted publickey" in (bastion.folder / "sshd.log").read_text()
     await pool.close()
 
 
 async def test_a_bastion_with_another_host_key_is_refused_and_named(new_sshd: SshdMaker) -> None:
     bastion, machine = new_sshd(), new_sshd()
-    pool = Connections(ways(bastion, machine, machine.folder / "host.pub").access)
+    pool = Connections(machine_access(bastion, machine, machine.folder / "host.pub").access)
     with pytest.raises(WrongHostKey, match=r"bastion 127\.0\.0\.1"):
         await (await pool.get("kube-1")).run("true")
     assert "Accepted publickey" not in (machine.folder / "sshd.log").read_text()

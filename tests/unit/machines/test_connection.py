@@ -23,8 +23,8 @@ from tests.unit.machines.sshd import Sshd
 
 async def test_a_command_gives_status_and_both_outputs(connections: Connections) -> None:
     machine = await connections.get("m1")
-    done = await machine.run("echo out; echo err >&2; exit 3", check=False)
-    assert (done.status, done.stdout, done.stderr) == (3, "out\n", "err\n")
+    completed = await machine.run("echo out; echo err >&2; exit 3", check=False)
+    assert (completed.status, completed.stdout, completed.stderr) == (3, "out\n", "err\n")
 
 
 async def test_commands_that_are_cancelled_as_they_start_leave_no_session(connections: Connections) -> None:
@@ -48,15 +48,17 @@ async def test_a_failed_command_is_reported_with_machine_status_and_output(conne
 
 async def test_input_reaches_the_command_without_appearing_in_the_process_list(connections: Connections) -> None:
     machine = await connections.get("m1")
-    done = await machine.run("cat; tr '\\0' ' ' < /proc/$PPID/cmdline; tr '\\0' ' ' < /proc/$$/cmdline", stdin="s3cret")
-    assert done.stdout.startswith("s3cret")
-    assert done.stdout.count("s3cret") == 1
+    completed = await machine.run(
+        "cat; tr '\\0' ' ' < /proc/$PPID/cmdline; tr '\\0' ' ' < /proc/$$/cmdline", stdin="s3cret"
+    )
+    assert completed.stdout.startswith("s3cret")
+    assert completed.stdout.count("s3cret") == 1
 
 
 async def test_many_commands_share_one_connection(connections: Connections, sshd: Sshd) -> None:
     machine = await connections.get("m1")
-    done = await asyncio.gather(*(machine.run(f"echo {number}") for number in range(25)))
-    assert [answer.stdout for answer in done] == [f"{number}\n" for number in range(25)]
+    completions = await asyncio.gather(*(machine.run(f"echo {number}") for number in range(25)))
+    assert [answer.stdout for answer in completions] == [f"{number}\n" for number in range(25)]
     assert (sshd.folder / "sshd.log").read_text().count("Accepted publickey") == 1
 
 
@@ -66,8 +68,8 @@ async def test_a_temporarily_refused_session_is_retried(connections: Connections
         configuration.write("MaxSessions 3\n")
     sshd.start()
     machine = await connections.get("m1")
-    done = await asyncio.gather(*(machine.run(f"echo {number}") for number in range(8)))
-    assert [answer.stdout for answer in done] == [f"{number}\n" for number in range(8)]
+    completions = await asyncio.gather(*(machine.run(f"echo {number}") for number in range(8)))
+    assert [answer.stdout for answer in completions] == [f"{number}\n" for number in range(8)]
 
 
 async def test_a_command_timeout_counts_as_unreachable(connections: Connections) -> None:
@@ -232,8 +234,8 @@ async def test_a_machine_behind_a_jump_host_is_reached_through_it(new_sshd: Sshd
     gate, inner = new_sshd(), new_sshd()
     pool = Connections(lambda name: inner.access(name, jump=gate.access("gate")))
     # The variable contains the client's address and port as seen by the inner sshd.
-    done = await (await pool.get("inner")).run("echo $SSH_CONNECTION")
-    assert done.stdout.endswith(f"127.0.0.1 {inner.port}\n")
+    completed = await (await pool.get("inner")).run("echo $SSH_CONNECTION")
+    assert completed.stdout.endswith(f"127.0.0.1 {inner.port}\n")
     assert "Accepted publickey" in (gate.folder / "sshd.log").read_text()
     gate.stop()
     with pytest.raises(Unreachable, match="gate: "):
@@ -291,15 +293,15 @@ asyncio.run(main())
 """
 
 
-@pytest.mark.parametrize(("home", "said"), [({"HOME": "/"}, "in\n"), ({}, "")])
-def test_a_user_without_a_name_can_log_in(sshd: Sshd, home: dict[str, str], said: str) -> None:
+@pytest.mark.parametrize(("home", "message"), [({"HOME": "/"}, "in\n"), ({}, "")])
+def test_a_user_without_a_name_can_log_in(sshd: Sshd, home: dict[str, str], message: str) -> None:
     access = sshd.access()
     place = [str(access.port), access.host_key, str(access.login_key)]
-    done = subprocess.run(
+    completed = subprocess.run(
         [sys.executable, "-c", _STRANGER, *place], env=home, capture_output=True, text=True, check=False
     )
-    assert done.stdout == said, done.stderr
-    assert bool(said) or "cannot find the home directory: Could not determine home directory" in done.stderr
+    assert completed.stdout == message, completed.stderr
+    assert bool(message) or "cannot find the home directory: Could not determine home directory" in completed.stderr
 
 
 def test_nothing_of_ssh_or_http_is_imported_before_it_is_used() -> None:
@@ -307,8 +309,8 @@ def test_nothing_of_ssh_or_http_is_imported_before_it_is_used() -> None:
         "import sys, core.machines.state, core.machines.steps\n"
         "print([name for name in ('asyncssh', 'aiohttp') if name in sys.modules])"
     )
-    done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert done.stdout == "[]\n"
+    completed = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
+    assert completed.stdout == "[]\n"
 
 
 async def test_a_port_that_only_the_machine_reaches_is_reached_through_it(connections: Connections) -> None:

@@ -40,9 +40,9 @@ RIGHT = Facts(
 
 @pytest.fixture
 async def artifacts(tmp_path: Path) -> AsyncIterator[Artifacts]:
-    found = Artifacts(tmp_path / "cache", [f"file://{tmp_path}/mirror"], table())
-    yield found
-    await found.close()
+    cache = Artifacts(tmp_path / "cache", [f"file://{tmp_path}/mirror"], table())
+    yield cache
+    await cache.close()
 
 
 def with_path(file: File, fact: PathFact) -> Facts:
@@ -159,8 +159,8 @@ def test_a_reloaded_unit_counts_from_its_reload(artifacts: Artifacts) -> None:
 def test_a_units_state_decides_what_it_needs(
     artifacts: Artifacts, unit: Unit, fact: UnitFact, action: str | None
 ) -> None:
-    found = diff(DesiredState(units=(unit,)), Facts(units={"a": fact}), artifacts)
-    assert [change.action for change in found] == ([action] if action else [])
+    changes = diff(DesiredState(units=(unit,)), Facts(units={"a": fact}), artifacts)
+    assert [change.action for change in changes] == ([action] if action else [])
 
 
 def test_units_are_combined_into_one_command_per_verb_and_systemd_reloads_once(artifacts: Artifacts) -> None:
@@ -177,7 +177,7 @@ def test_units_are_combined_into_one_command_per_verb_and_systemd_reloads_once(a
 
 
 @pytest.mark.parametrize(
-    ("fact", "kept", "differs"),
+    ("fact", "boot_value", "differs"),
     [
         (SysctlFact("1", True), "1", False),
         (SysctlFact("1", True), None, True),
@@ -189,9 +189,9 @@ def test_units_are_combined_into_one_command_per_verb_and_systemd_reloads_once(a
     ],
 )
 def test_a_kernel_setting_must_be_set_now_and_after_the_next_boot(
-    artifacts: Artifacts, fact: SysctlFact | None, kept: str | None, differs: bool
+    artifacts: Artifacts, fact: SysctlFact | None, boot_value: str | None, differs: bool
 ) -> None:
-    facts = Facts(sysctls={"a.b": fact} if fact else {}, boot_sysctls={"a.b": kept} if kept else {})
+    facts = Facts(sysctls={"a.b": fact} if fact else {}, boot_sysctls={"a.b": boot_value} if boot_value else {})
     assert bool(diff(DesiredState(sysctls={"a.b": "1"}), facts, artifacts)) is differs
 
 

@@ -146,29 +146,29 @@ async def test_kernel_settings_and_packages_of_a_real_machine(connections: Conne
 
 async def test_gathering_needs_one_command(connections: Connections, monkeypatch: pytest.MonkeyPatch) -> None:
     machine = await connections.get("m1")
-    told: list[str] = []
+    reported: list[str] = []
     feed = machine.feed
 
     async def counted(command: str, *rest: object, **options: object) -> object:
-        told.append(command)
+        reported.append(command)
         return await feed(command, *rest, **options)  # type: ignore[arg-type]
 
     monkeypatch.setattr(machine, "feed", counted)
     await gather(machine, DesiredState(packages=("coreutils",), files=(File("/etc/hosts", b""),)))
-    assert len(told) == 1
+    assert len(reported) == 1
 
 
 async def test_simultaneous_requests_for_facts_are_combined(
     connections: Connections, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     machine = await connections.get("m1")
-    asked: list[str] = []
+    sent_requests: list[str] = []
     feed = machine.feed
 
     async def counted(command: str, pieces: Iterable[bytes], *, timeout: float = 60) -> Completed:
-        said = list(pieces)
-        asked.append(b"".join(said).decode())
-        return await feed(command, said, timeout=timeout)
+        request_chunks = list(pieces)
+        sent_requests.append(b"".join(request_chunks).decode())
+        return await feed(command, request_chunks, timeout=timeout)
 
     monkeypatch.setattr(machine, "feed", counted)
     path = tmp_path / "shared"
@@ -179,19 +179,19 @@ async def test_simultaneous_requests_for_facts_are_combined(
     )
     one, other = states
     first, second, host = await asyncio.gather(gather(machine, one), gather(machine, other), gather_host(machine))
-    assert len(asked) == 1
+    assert len(sent_requests) == 1
     assert host.kernel == platform.release()
-    assert asked[0].count(f"path {path}\n") == 1
+    assert sent_requests[0].count(f"path {path}\n") == 1
     assert first.paths[str(path)].sha256 == second.paths[str(path)].sha256 == hashlib.sha256(b"found").hexdigest()
     assert first.sysctls["net.ipv4.tcp_rmem"] == second.sysctls["net/ipv4/tcp_rmem"]
     assert "coreutils" in second.packages
 
 
 def test_combined_states_keep_all_reads() -> None:
-    one = DesiredState(packages=("socat",), units=(Unit("etcd.service", reads=("/etc/a",)),))
+    first = DesiredState(packages=("socat",), units=(Unit("etcd.service", reads=("/etc/a",)),))
     two = DesiredState(packages=("socat", "ipset"), units=(Unit("x.service"), Unit("etcd.service", reads=("/etc/b",))))
-    assert combine([one]) == one
-    assert list(requests(combine([one, two]))) == [
+    assert combine([first]) == first
+    assert list(requests(combine([first, two]))) == [
         "path /etc/a",
         "path /etc/b",
         "unit etcd.service",
@@ -216,8 +216,10 @@ async def test_the_facts_about_this_computer(connections: Connections) -> None:
     assert host.free_root > 0
     assert host.memory > 1 << 28
     assert "127.0.0.53" not in host.nameservers
-    ways = [line.split()[0] for line in Path("/proc/net/route").read_text().splitlines()[1:] if "\t00000000\t" in line]
-    assert host.mtu == (int(Path(f"/sys/class/net/{ways[0]}/mtu").read_text()) if ways else 0)
+    interfaces = [
+        line.split()[0] for line in Path("/proc/net/route").read_text().splitlines()[1:] if "\t00000000\t" in line
+    ]
+    assert host.mtu == (int(Path(f"/sys/class/net/{interfaces[0]}/mtu").read_text()) if interfaces else 0)
 
 
 _ELSEWHERE = """
@@ -233,7 +235,7 @@ echo host | sh -c "$3"
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="needs root, for a file system of its own")
 @pytest.mark.parametrize(
-    ("own", "behind", "found"),
+    ("stub_config", "behind", "expected"),
     [
         ("nameserver 10.0.0.1\nnameserver\t10.0.0.2\n", "", ("/etc/resolv.conf", "10.0.0.1", "10.0.0.2")),
         ("nameserver 10.0.0.1\n", "nameserver 10.0.0.9\n", ("/etc/resolv.conf", "10.0.0.1")),
@@ -241,20 +243,24 @@ echo host | sh -c "$3"
         ("nameserver 127.0.0.1\n", "", ("/etc/resolv.conf", "127.0.0.1")),
     ],
 )
-def test_the_servers_behind_systemds_own_resolver_are_found(own: str, behind: str, found: tuple[str, ...]) -> None:
+def test_the_servers_behind_systemds_own_resolver_are_found(
+    stub_config: str, behind: str, expected: tuple[str, ...]
+) -> None:
     apart = ("unshare", "--mount", "--propagation", "private", "sh", "-ec", _ELSEWHERE, "sh")
-    done = subprocess.run([*apart, own, behind, script("facts.sh")], capture_output=True, text=True, check=True)
-    host = parse_host_facts(done.stdout)
-    assert (host.resolv_conf, *host.nameservers) == found
+    completed = subprocess.run(
+        [*apart, stub_config, behind, script("facts.sh")], capture_output=True, text=True, check=True
+    )
+    host = parse_host_facts(completed.stdout)
+    assert (host.resolv_conf, *host.nameservers) == expected
 
 
 def test_the_providers_data_on_a_machine_is_part_of_its_facts() -> None:
-    said = {
+    host_rows = {
         "kernel": "6.1", "hostname": "n", "machine-id": "m", "boot-id": "b", "uptime": "9.5", "processors": "2",
         "memory": "1024", "free./": "10", "free./var/lib": "20", "cgroup": "cgroup2fs", "mtu": "1450",
         "machine": "eyJjZ3JvdXBfcm9vdCI6ICIvbjEifQ==",
     }  # fmt: skip
-    lines = ["clock\t1.5", "arch\taarch64", *(f"host\t{key}\t{value}" for key, value in said.items())]
+    lines = ["clock\t1.5", "arch\taarch64", *(f"host\t{key}\t{value}" for key, value in host_rows.items())]
     lines += ["host\tnameserver\t10.0.0.1", "host\tnameserver\t10.0.0.2"]
     host = parse_host_facts("\n".join(lines))
     assert (host.machine, host.nameservers, host.cgroup_v1) == ({"cgroup_root": "/n1"}, ("10.0.0.1", "10.0.0.2"), False)

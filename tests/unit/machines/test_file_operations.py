@@ -138,11 +138,11 @@ def test_invalid_owners_are_refused() -> None:
 
 
 def test_a_full_disk_is_reported_with_path_and_usage() -> None:
-    said = (
+    stderr = (
         "head: error writing 'standard output': No space left on device\n"
         "failed\t/var/lib/x\nusage\t/dev/vda1 9.8G 9.8G 0 100% /var\n"
     )
-    trouble = file_operation_error("kube-1", Completed(1, "", said))
+    trouble = file_operation_error("kube-1", Completed(1, "", stderr))
     assert str(trouble) == (
         "kube-1: /var/lib/x cannot be written: no space left on the device "
         "(100% of 9.8G used on /var, 0 free) – free up disk space"

@@ -22,7 +22,7 @@ from core.machines.ssh.login_keys import PassphraseNeeded, login_keys
 from core.support.errors import Refusal
 from tests.unit.machines.agent import Agent
 from tests.unit.machines.sshd import Sshd
-from tests.unit.machines.visitor import UID
+from tests.unit.machines.temporary_user import UID
 
 PASSPHRASE = "Zwölf Boxkämpfer"
 
@@ -155,33 +155,33 @@ async def test_public_keys_and_certificates_are_not_accepted_as_private_keys(ssh
         sshd.folder / "card"
     )
     access = sshd.access()
-    said = await _refused(dataclasses.replace(access, login_key=sshd.folder / "login.pub"))
-    assert "login.pub is a public key – use the private key" in said
-    said = await _refused(dataclasses.replace(access, login_key=sshd.folder / "card"))
-    assert "card is a certificate – use the private key that it belongs to" in said
+    message = await _refused(dataclasses.replace(access, login_key=sshd.folder / "login.pub"))
+    assert "login.pub is a public key – use the private key" in message
+    message = await _refused(dataclasses.replace(access, login_key=sshd.folder / "card"))
+    assert "card is a certificate – use the private key that it belongs to" in message
 
 
 async def test_a_key_on_a_token_is_used_through_the_agent(sshd: Sshd) -> None:
     path = sshd.folder / "token"
     path.write_bytes(_SKEd25519Key(bytes(range(32)), "ssh:", 1, b"handle").export_private_key())
-    said = await _refused(dataclasses.replace(sshd.access(), login_key=path))
-    assert f"token is on a security token – add it to the SSH agent with `ssh-add {path}`" in said
+    message = await _refused(dataclasses.replace(sshd.access(), login_key=path))
+    assert f"token is on a security token – add it to the SSH agent with `ssh-add {path}`" in message
 
 
 async def test_an_unreadable_key_is_reported_with_a_fix(sshd: Sshd) -> None:
     access = sshd.access()
     os.seteuid(UID)
     try:
-        said = await _refused(access)
+        message = await _refused(access)
     finally:
         os.seteuid(0)
-    assert "cannot be read: Permission denied – change its owner with `chown` and run `chmod 600 " in said
+    assert "cannot be read: Permission denied – change its owner with `chown` and run `chmod 600 " in message
 
 
 async def test_an_agent_variable_removed_by_sudo_is_reported(sshd: Sshd, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SUDO_USER", "ada")
-    said = await _refused(dataclasses.replace(sshd.access(), login_key=None, agent=True))
-    assert "sudo --preserve-env=SSH_AUTH_SOCK" in said
+    message = await _refused(dataclasses.replace(sshd.access(), login_key=None, agent=True))
+    assert "sudo --preserve-env=SSH_AUTH_SOCK" in message
 
 
 @given(st.data())

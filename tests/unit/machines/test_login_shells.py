@@ -14,7 +14,7 @@ from core.machines.ssh.errors import LoginRefused
 from core.machines.state import File
 from core.support.errors import Trouble
 from tests.unit.machines.conftest import SshdMaker
-from tests.unit.machines.visitor import PASSWORD, Visitor
+from tests.unit.machines.temporary_user import PASSWORD, TemporaryUser
 
 GREETING = "echo Welcome to prod-7; sh -c 'echo mind the gap >&2'; printf =="
 AWKWARD = """printf '%s\\n' "it's" 'a\\\\b' "!x" 'ü'  # a comment
@@ -29,9 +29,9 @@ pytestmark = pytest.mark.skipif(shutil.which("sudo") is None, reason="needs Debi
 async def test_output_of_the_login_shell_is_ignored(new_sshd: SshdMaker, tmp_path: Path, shell: str) -> None:
     if shutil.which(shell) is None:
         pytest.skip(f"needs {shell}")
-    machine = Connection(new_sshd(Visitor(shell, greeting=GREETING), SHLVL="0").access())
-    done = await machine.run(AWKWARD)
-    assert (done.stdout, done.stderr) == ("it's\na\\\\b\n!x\nü\n0\n", "only this\n")
+    machine = Connection(new_sshd(TemporaryUser(shell, greeting=GREETING), SHLVL="0").access())
+    completed = await machine.run(AWKWARD)
+    assert (completed.stdout, completed.stderr) == ("it's\na\\\\b\n!x\nü\n0\n", "only this\n")
     file = File(f"{tmp_path}/file", b"\x00\xff\n", 0o600)
     assert await machine.read(file.path) is None
     await machine.put(file)
@@ -41,19 +41,19 @@ async def test_output_of_the_login_shell_is_ignored(new_sshd: SshdMaker, tmp_pat
 
 
 async def test_only_sudo_gets_the_password(new_sshd: SshdMaker) -> None:
-    access = new_sshd(Visitor(rights=WITH_PASSWORD)).access()
+    access = new_sshd(TemporaryUser(rights=WITH_PASSWORD)).access()
     machine = Connection(dataclasses.replace(access, sudo_password=PASSWORD))
-    done = await machine.run("id -u; cat; tr '\\0' '\\n' </proc/$PPID/cmdline; env", stdin="input\n")
-    assert done.stdout.startswith("0\ninput\n")
-    assert PASSWORD not in done.stdout
+    completed = await machine.run("id -u; cat; tr '\\0' '\\n' </proc/$PPID/cmdline; env", stdin="input\n")
+    assert completed.stdout.startswith("0\ninput\n")
+    assert PASSWORD not in completed.stdout
     assert [line async for line in machine.stream("id -u")] == ["0"]
     assert PASSWORD not in repr(machine.access)
     await machine.close()
 
 
 async def test_the_user_of_a_jump_host_needs_no_sudo(new_sshd: SshdMaker) -> None:
-    jump = new_sshd(Visitor(rights="", greeting=GREETING)).access("jump")
-    inner = new_sshd(Visitor(rights=WITH_PASSWORD, greeting=GREETING)).access("inner", jump)
+    jump = new_sshd(TemporaryUser(rights="", greeting=GREETING)).access("jump")
+    inner = new_sshd(TemporaryUser(rights=WITH_PASSWORD, greeting=GREETING)).access("inner", jump)
     pool = Connections(lambda _: dataclasses.replace(inner, sudo_password=PASSWORD))
     machine = await pool.get("inner")
     assert (await machine.run("id -u; cat", stdin="input")).stdout == "0\ninput"
@@ -62,7 +62,7 @@ async def test_the_user_of_a_jump_host_needs_no_sudo(new_sshd: SshdMaker) -> Non
 
 
 async def test_an_unneeded_sudo_password_is_not_passed_to_the_command(new_sshd: SshdMaker) -> None:
-    machine = Connection(dataclasses.replace(new_sshd(Visitor()).access(), sudo_password=PASSWORD))
+    machine = Connection(dataclasses.replace(new_sshd(TemporaryUser()).access(), sudo_password=PASSWORD))
     assert (await machine.run("cat", stdin="input")).stdout == "input"
     await machine.close()
 
@@ -94,14 +94,14 @@ async def test_an_unneeded_sudo_password_is_not_passed_to_the_command(new_sshd: 
 async def test_a_refusal_by_sudo_is_reported_with_a_fix(
     new_sshd: SshdMaker, rights: str, password: str | None, words: str
 ) -> None:
-    machine = Connection(dataclasses.replace(new_sshd(Visitor(rights=rights)).access(), sudo_password=password))
+    machine = Connection(dataclasses.replace(new_sshd(TemporaryUser(rights=rights)).access(), sudo_password=password))
     with pytest.raises(LoginRefused, match=f"visitor cannot become root with sudo: .*{words}"):
         await machine.run("true")
     await machine.close()
 
 
 async def test_a_wrong_password_is_not_tried_with_every_command(new_sshd: SshdMaker) -> None:
-    sshd = new_sshd(Visitor(rights=WITH_PASSWORD))
+    sshd = new_sshd(TemporaryUser(rights=WITH_PASSWORD))
     machine = Connection(dataclasses.replace(sshd.access(), sudo_password="guessed"))
     with pytest.raises(LoginRefused, match="the password is wrong"):
         await machine.run("true")
@@ -112,7 +112,7 @@ async def test_a_wrong_password_is_not_tried_with_every_command(new_sshd: SshdMa
 
 
 async def test_a_machine_without_sudo_is_named(new_sshd: SshdMaker) -> None:
-    sshd = new_sshd(Visitor(), PATH="/mnt")
+    sshd = new_sshd(TemporaryUser(), PATH="/mnt")
     (sshd.folder / "home/env").symlink_to("/usr/bin/env")
     machine = Connection(sshd.access())
     with pytest.raises(LoginRefused, match="install sudo on the machine, or log in as root"):

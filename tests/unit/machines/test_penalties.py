@@ -22,11 +22,11 @@ async def penalties(sshd: Sshd, monkeypatch: pytest.MonkeyPatch) -> AsyncIterato
     (sshd.folder / "authorized_keys").rename(sshd.folder / "later")
     for name in ("REFUSAL_PAUSE", "_FIRST_PAUSE", "_LONGEST_PAUSE"):
         monkeypatch.setattr(connection, name, getattr(connection, name) / PACE)
-    made = Penalties(sshd)
-    await made.start()
-    yield made
-    if made.server:
-        made.server.close()
+    proxy = Penalties(sshd)
+    await proxy.start()
+    yield proxy
+    if proxy.server:
+        proxy.server.close()
 
 
 def _access(penalties: Penalties) -> Access:
@@ -36,8 +36,8 @@ def _access(penalties: Penalties) -> Access:
 async def test_waiting_for_a_late_key_causes_no_penalty(penalties: Penalties) -> None:
     machine = Connection(_access(penalties))
     waiting = asyncio.create_task(machine.wait(60))
-    done, _ = await asyncio.wait([waiting], timeout=4)
-    assert not done
+    finished, _ = await asyncio.wait([waiting], timeout=4)
+    assert not finished
     (penalties.sshd.folder / "later").rename(penalties.sshd.folder / "authorized_keys")
     await waiting
     assert (await machine.run("echo in")).stdout == "in\n"

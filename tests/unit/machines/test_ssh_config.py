@@ -40,12 +40,12 @@ def _machine(sshd: Sshd, **fields: object) -> InventoryMachine:
     return InventoryMachine.model_validate({"address": "web-1", "ssh_config": True, "host_key": pinned, **fields})
 
 
-def _host(sshd: Sshd, name: str = "web-1", more: str = "") -> str:
-    lines = f"HostName 127.0.0.1\nPort {sshd.port}\nUser {getpass.getuser()}\nIdentityFile {sshd.folder}/login\n{more}"
+def _host(sshd: Sshd, name: str = "web-1", extra: str = "") -> str:
+    lines = f"HostName 127.0.0.1\nPort {sshd.port}\nUser {getpass.getuser()}\nIdentityFile {sshd.folder}/login\n{extra}"
     return f"Host {name}\n{lines}\n"
 
 
-async def _way_in(machine: InventoryMachine) -> str:
+async def _declared_access(machine: InventoryMachine) -> str:
     """The port that we are at, as the machine says it."""
     connection = Connection(declared_access("m1", machine))
     try:
@@ -56,7 +56,7 @@ async def _way_in(machine: InventoryMachine) -> str:
 
 async def test_an_entry_provides_address_user_and_key(sshd: Sshd, configure: Configure) -> None:
     configure(_host(sshd))
-    assert await _way_in(_machine(sshd)) == str(sshd.port)
+    assert await _declared_access(_machine(sshd)) == str(sshd.port)
 
 
 async def test_the_document_takes_precedence_over_the_entry(sshd: Sshd, configure: Configure) -> None:
@@ -64,18 +64,18 @@ async def test_the_document_takes_precedence_over_the_entry(sshd: Sshd, configur
     assert resolve_login(_machine(sshd)) == SshHost("web-1.example.org", 2222, "ada")
     assert resolve_login(_machine(sshd, port=22, user="root")) == SshHost("web-1.example.org", 22, "root")
     configure(f"Host web-1\nHostName 127.0.0.1\nPort 1\nUser ada\nIdentityFile {sshd.folder}/host\n")
-    own = {"port": sshd.port, "user": getpass.getuser(), "key_file": f"{sshd.folder}/login"}
-    assert await _way_in(_machine(sshd, **own)) == str(sshd.port)
+    fields = {"port": sshd.port, "user": getpass.getuser(), "key_file": f"{sshd.folder}/login"}
+    assert await _declared_access(_machine(sshd, **fields)) == str(sshd.port)
 
 
 async def test_a_machine_is_reached_over_the_jumps_of_its_entry(new_sshd: SshdMaker, configure: Configure) -> None:
     jump, inner = new_sshd(), new_sshd()
     configure(_host(inner, more="ProxyJump entry") + _host(jump, "entry"))
     with pytest.raises(LoginRefused, match=r"cannot connect as configured in ~/.ssh/config: .*`ssh web-1` works"):
-        await _way_in(_machine(inner))
-    known = f"[127.0.0.1]:{jump.port} {(jump.folder / 'host.pub').read_text(encoding='utf-8')}"
-    Path("~/.ssh/known_hosts").expanduser().write_text(known, encoding="utf-8")
-    assert await _way_in(_machine(inner)) == str(inner.port)
+        await _declared_access(_machine(inner))
+    known_hosts_line = f"[127.0.0.1]:{jump.port} {(jump.folder / 'host.pub').read_text(encoding='utf-8')}"
+    Path("~/.ssh/known_hosts").expanduser().write_text(known_hosts_line, encoding="utf-8")
+    assert await _declared_access(_machine(inner)) == str(inner.port)
     assert "Accepted publickey" in (jump.folder / "sshd.log").read_text(encoding="utf-8")
 
 
@@ -83,34 +83,36 @@ async def test_the_host_key_stays_pinned(new_sshd: SshdMaker, configure: Configu
     sshd, other = new_sshd(), new_sshd()
     configure(_host(sshd, more="StrictHostKeyChecking no\nUserKnownHostsFile /dev/null"))
     with pytest.raises(WrongHostKey):
-        await _way_in(_machine(other))
+        await _declared_access(_machine(other))
 
 
 async def test_the_agent_logs_in_where_the_entry_has_no_key(sshd: Sshd, agent: Agent, configure: Configure) -> None:
     configure(f"Host web-1\nHostName 127.0.0.1\nPort {sshd.port}\nUser {getpass.getuser()}\n")
     with pytest.raises(LoginRefused, match=r"does not accept any key from ~/.ssh/config or the SSH agent"):
-        await _way_in(_machine(sshd))
+        await _declared_access(_machine(sshd))
     agent.add(sshd.folder / "login")
-    assert await _way_in(_machine(sshd)) == str(sshd.port)
+    assert await _declared_access(_machine(sshd)) == str(sshd.port)
 
 
 @pytest.mark.parametrize("wrong", ["Port many", "IdentityFile /nowhere/key", "ProxyJump"])
 async def test_an_invalid_entry_is_reported(sshd: Sshd, configure: Configure, wrong: str) -> None:
     configure(f"Host web-1\n{wrong}\nHostName 127.0.0.1\n")
     with pytest.raises(Refusal, match=r"its entry in ~/.ssh/config is not valid: ") as caught:
-        await _way_in(_machine(sshd))
+        await _declared_access(_machine(sshd))
     assert "/nowhere/key" in str(caught.value) or "line 2" in str(caught.value)
 
 
 def test_ssh_uses_the_same_entry(new_sshd: SshdMaker, configure: Configure, tmp_path: Path) -> None:
     jump, inner = new_sshd(), new_sshd()
-    known = f"[127.0.0.1]:{jump.port} {(jump.folder / 'host.pub').read_text(encoding='utf-8')}"
-    (tmp_path / ".ssh/known_hosts").write_text(known, encoding="utf-8")
+    known_hosts_line = f"[127.0.0.1]:{jump.port} {(jump.folder / 'host.pub').read_text(encoding='utf-8')}"
+    (tmp_path / ".ssh/known_hosts").write_text(known_hosts_line, encoding="utf-8")
     # ssh(1) takes its user's home from the passwd file, not from HOME.
     configure(
         _host(inner, more="ProxyJump entry") + _host(jump, "entry", f"UserKnownHostsFile {tmp_path}/.ssh/known_hosts")
     )
     command = ssh_command(declared_access("m1", _machine(inner)), tmp_path / "known")
     command[1:1] = ["-F", str(tmp_path / ".ssh/config")]
-    done = subprocess.run([*command, "echo $SSH_CONNECTION"], capture_output=True, text=True, timeout=30, check=False)
-    assert done.stdout.split()[-1:] == [str(inner.port)], done.stderr
+    completed = subprocess.run(
+        [*command, "echo $SSH_CONNECTION"], capture_output=True, text=True, timeout=30, check=False
+    )
+    assert completed.stdout.split()[-1:] == [str(inner.port)], completed.stderr

@@ -59,9 +59,9 @@ def quiet(text: str, level: Level = "info") -> None:
 
 async def test_a_step_is_unchanged_after_it_was_applied(bench: Bench) -> None:
     step = bench.step()
-    found = await step.probe()
-    assert found == [Change("create", f"file {bench.file.path}", after="hello\n")]
-    await step.apply(found, quiet)
+    changes = await step.probe()
+    assert changes == [Change("create", f"file {bench.file.path}", after="hello\n")]
+    await step.apply(changes, quiet)
     assert await step.probe() == []
     assert (step.id, step.target, step.deadline, step.requires) == (
         "alpha/m1/hello", "m1", 7, frozenset({"alpha/m1/ssh"}),

@@ -14,5 +14,5 @@ for module in ("asyncssh.crypto.misc", "core.machines.ssh.transport"):
 
 
 def test_only_the_dsa_warning_of_asyncssh_is_hidden() -> None:
-    done = subprocess.run([sys.executable, "-c", _WARNED], capture_output=True, text=True, timeout=60, check=True)
-    assert [line.split(":")[0] for line in done.stderr.splitlines()] == ["core.machines.ssh.transport"]
+    completed = subprocess.run([sys.executable, "-c", _WARNED], capture_output=True, text=True, timeout=60, check=True)
+    assert [line.split(":")[0] for line in completed.stderr.splitlines()] == ["core.machines.ssh.transport"]

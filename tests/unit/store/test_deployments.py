@@ -32,7 +32,7 @@ def test_deployments_are_numbered_within_their_environment(store: Store, deploym
     assert store.deployments.begin("other", "deploy", "x", "bob").number == 1
     store.deployments.end(deployment.id, "succeeded")
     second = store.deployments.begin("lab", "scale-workers-up", "two", "bob")
-    assert [(one.number, one.action, one.owner) for one in store.deployments.list("lab")] == [
+    assert [(run.number, run.action, run.owner) for run in store.deployments.list("lab")] == [
         (2, "scale-workers-up", "bob"),
         (1, "deploy", "ann"),
     ]
@@ -57,11 +57,11 @@ def test_a_deployment_updates_the_environments_status(
     store: Store, deleting: bool, ending: Ending, status: str
 ) -> None:
     store.environments.create("lab")
-    begun = store.deployments.begin("lab", "deploy", "one", "ann", deleting=deleting)
+    started = store.deployments.begin("lab", "deploy", "one", "ann", deleting=deleting)
     assert store.environments.require("lab").status == ("deleting" if deleting else "deploying")
-    store.deployments.end(begun.id, ending)
+    store.deployments.end(started.id, ending)
     assert store.environments.require("lab").status == status
-    assert store.deployments.require(begun.id).state == ending
+    assert store.deployments.require(started.id).state == ending
 
 
 def test_after_a_deletion_nothing_is_deployed(store: Store) -> None:
@@ -79,7 +79,7 @@ def test_the_version_counts_changed_documents_only(store: Store, deployment: Dep
 
 
 def test_an_outcome_is_recorded_once(store: Store, deployment: Deployment) -> None:
-    assert [one.number for one in store.deployments.interrupt("lab")] == [1]
+    assert [run.number for run in store.deployments.interrupt("lab")] == [1]
     store.deployments.end(deployment.id, "succeeded")
     assert store.deployments.require(deployment.id).state == "interrupted"
     assert store.environments.require("lab").status == "deploy failure"
@@ -87,7 +87,7 @@ def test_an_outcome_is_recorded_once(store: Store, deployment: Deployment) -> No
 
 def test_followers_read_the_lines_after_the_last_one_they_have(store: Store, deployment: Deployment) -> None:
     store.lines.append([line(deployment, number) for number in (1, 2, 3)])
-    assert [one.number for one in store.lines.after(deployment.id, 1)] == [2, 3]
+    assert [stored_line.number for stored_line in store.lines.after(deployment.id, 1)] == [2, 3]
     assert store.lines.last_number(deployment.id) == 3
     assert store.lines.after(deployment.id, 3) == []
 
@@ -97,25 +97,28 @@ def test_a_components_lines_are_read_over_all_deployments_in_order(store: Store,
     store.deployments.end(deployment.id, "succeeded")
     second = store.deployments.begin("lab", "deploy", "one", "ann")
     store.lines.append([line(second, 1)])
-    found = store.lines.of_component("lab", "alpha", most=2)
-    assert [(one.deployment, one.number) for one in found] == [(deployment.id, 3), (second.id, 1)]
+    newest = store.lines.of_component("lab", "alpha", most=2)
+    assert [(stored_line.deployment, stored_line.number) for stored_line in newest] == [
+        (deployment.id, 3),
+        (second.id, 1),
+    ]
 
 
 def test_an_intent_without_an_outcome_is_unfinished(store: Store, deployment: Deployment) -> None:
     events = [("a", "intent"), ("b", "intent"), ("c", "unchanged"), ("a", "done"), ("d", "intent"), ("d", "failed")]
     store.journal.append(deployment.id, [entry(deployment, step, event) for step, event in events])  # type: ignore[arg-type]
-    assert [one.step for one in store.journal.unfinished(deployment.id)] == ["b"]
+    assert [intent.step for intent in store.journal.unfinished(deployment.id)] == ["b"]
 
 
 def test_a_second_attempt_without_an_outcome_is_unfinished(store: Store, deployment: Deployment) -> None:
     first = [entry(deployment, "a", "intent"), entry(deployment, "a", "failed")]
     store.journal.append(deployment.id, [*first, replace(first[0], attempt=2)])
-    assert [(one.step, one.attempt) for one in store.journal.unfinished(deployment.id)] == [("a", 2)]
+    assert [(intent.step, intent.attempt) for intent in store.journal.unfinished(deployment.id)] == [("a", 2)]
 
 
 def test_past_durations_are_medians_of_what_changed_something(store: Store, deployment: Deployment) -> None:
-    done = [entry(deployment, name, "done", seconds) for name, seconds in (("a", 1.0), ("b", 5.0), ("c", 90.0))]
-    store.journal.append(deployment.id, [*done, entry(deployment, "d", "unchanged", 0.0)])
+    finished = [entry(deployment, name, "done", seconds) for name, seconds in (("a", 1.0), ("b", 5.0), ("c", 90.0))]
+    store.journal.append(deployment.id, [*finished, entry(deployment, "d", "unchanged", 0.0)])
     assert store.journal.durations("lab") == {"etcd": 5.0}
     assert store.journal.durations("other") == {}
 

@@ -54,7 +54,7 @@ def test_a_write_that_fails_leaves_the_old_key_and_no_draft(tmp_path: Path, monk
     with pytest.raises(Trouble, match="No space left") as caught:
         write_private(path, b"new-secret")
     assert "new-secret" not in str(caught.value)
-    assert [(one.name, one.read_bytes()) for one in tmp_path.iterdir()] == [("ca.key", b"old")]
+    assert [(child.name, child.read_bytes()) for child in tmp_path.iterdir()] == [("ca.key", b"old")]
 
 
 def test_a_missing_key_is_none(tmp_path: Path) -> None:

@@ -12,12 +12,12 @@ def test_operations_are_found_by_column_and_text(store: Store) -> None:
     second = store.operations.begin("me", "drain", environment="lab", cluster="alpha", subject="Node kube-2")
     store.operations.end(first, "succeeded", "1 → 2 replicas", "")
     store.operations.end(second, "failed", "", "A budget holds web-1")
-    assert [one.action for one in store.operations.find()] == ["drain", "scale"]
-    assert [one.id for one in store.operations.find(result="failed")] == [second]
-    assert [one.id for one in store.operations.find(text="BUDGET")] == [second]
-    assert [one.id for one in store.operations.find(action="scale", cluster="alpha")] == [first]
+    assert [operation.action for operation in store.operations.find()] == ["drain", "scale"]
+    assert [operation.id for operation in store.operations.find(result="failed")] == [second]
+    assert [operation.id for operation in store.operations.find(text="BUDGET")] == [second]
+    assert [operation.id for operation in store.operations.find(action="scale", cluster="alpha")] == [first]
     assert store.operations.find(text="50%") == []
-    assert [one.id for one in store.operations.find(most=1)] == [second]
+    assert [operation.id for operation in store.operations.find(most=1)] == [second]
     assert store.operations.find(since=store.operations.find()[0].started + 1) == []
 
 
@@ -39,7 +39,7 @@ def test_a_finished_operation_is_not_marked_interrupted(store: Store) -> None:
     store.operations.end(ended, "succeeded", "1 → 2 replicas", "")
     for number in (ended, left):
         store.operations.interrupt(number, "gone")
-    assert [(one.result, one.error, one.pid) for one in store.operations.find()] == [
+    assert [(operation.result, operation.error, operation.pid) for operation in store.operations.find()] == [
         ("interrupted", "gone", 7),
         ("succeeded", "", 0),
     ]

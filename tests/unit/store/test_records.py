@@ -44,7 +44,12 @@ def test_machines_are_listed_by_component_role_and_index(store: Store) -> None:
     workers = [replace(KUBE, name=name, role="worker", index=10 - index) for name, index in names.items()]
     for machine in (*workers, replace(KUBE, name="beta-1", component="beta"), KUBE):
         store.machines.upsert(replace(machine, name="kube-0") if machine is KUBE else machine)
-    assert [one.name for one in store.machines.list("lab", "alpha")] == ["kube-0", "kube-1", "kube-2", "kube-10"]
+    assert [machine_record.name for machine_record in store.machines.list("lab", "alpha")] == [
+        "kube-0",
+        "kube-1",
+        "kube-2",
+        "kube-10",
+    ]
     assert store.machines.list("lab")[-1].name == "beta-1"
 
 

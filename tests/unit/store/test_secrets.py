@@ -58,11 +58,11 @@ def test_a_variable_that_is_not_set_or_empty_is_refused(monkeypatch: pytest.Monk
 
 
 def test_an_invalid_secret_is_reported_without_its_content(tmp_path: Path) -> None:
-    with pytest.raises(Refusal, match=r"/password .*not valid UTF-8.* – save the file with the encoding") as told:
+    with pytest.raises(Refusal, match=r"/password .*not valid UTF-8.* – save the file with the encoding") as caught:
         read_secret(in_file(tmp_path, SECRET.encode("latin-1")))
-    assert "Schl" not in repr(told.value) + str(told.value)
-    assert redact(str(told.value)) == str(told.value)
-    assert told.value.__cause__ is None
+    assert "Schl" not in repr(caught.value) + str(caught.value)
+    assert redact(str(caught.value)) == str(caught.value)
+    assert caught.value.__cause__ is None
 
 
 def test_an_unknown_home_directory_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -75,9 +75,9 @@ def test_an_unknown_home_directory_is_reported(monkeypatch: pytest.MonkeyPatch) 
 @given(some.binary(max_size=60))
 def test_any_file_is_read_as_a_secret_or_refused(tmp_path_factory: pytest.TempPathFactory, data: bytes) -> None:
     try:
-        found = read_secret(in_file(tmp_path_factory.getbasetemp(), data))
+        secret_text = read_secret(in_file(tmp_path_factory.getbasetemp(), data))
     except Refusal as refusal:
         assert refusal.fix
     else:
-        assert found
-        assert not found.endswith("\n")
+        assert secret_text
+        assert not secret_text.endswith("\n")

@@ -20,14 +20,14 @@ VARIABLES: dict[str, dict[str, str]] = {"site": {}}
 
 
 @dataclass
-class Wrote:
+class Output:
     stdout: str
 
 
 def _pod(**fields: Any) -> KubernetesPod:
-    found = declare(web(**fields)).component("web")
-    assert isinstance(found, KubernetesPod)
-    return found
+    component = declare(web(**fields)).component("web")
+    assert isinstance(component, KubernetesPod)
+    return component
 
 
 class Runtime:
@@ -38,15 +38,15 @@ class Runtime:
         self.waiting = waiting
         self.stopped: list[str] = []
 
-    async def __call__(self, node: str, command: str) -> Wrote:
+    async def __call__(self, node: str, command: str) -> Output:
         words = shlex.split(command)
         assert words[0] == "crictl"
         assert node == "kube-2"
         if words[1] == "ps":
-            return Wrote(json.dumps({"containers": self._running()}))
-        for found in words[4:]:
-            self._restart(found)
-        return Wrote("")
+            return Output(json.dumps({"containers": self._running()}))
+        for container_id in words[4:]:
+            self._restart(container_id)
+        return Output("")
 
     def _running(self) -> list[dict[str, Any]]:
         """All containers of the node, regardless of the filter: the product must select its own."""
@@ -55,9 +55,9 @@ class Runtime:
                 "id": status["containerID"].removeprefix("containerd://"),
                 "labels": {"io.kubernetes.pod.uid": uid, "io.kubernetes.container.name": status["name"]},
             }
-            for thing in self._pods()
-            for uid in [thing["metadata"]["uid"]]
-            for status in thing["status"]["containerStatuses"]
+            for pod_object in self._pods()
+            for uid in [pod_object["metadata"]["uid"]]
+            for status in pod_object["status"]["containerStatuses"]
         ]
 
     def _pods(self) -> list[dict[str, Any]]:
@@ -65,14 +65,14 @@ class Runtime:
 
     def _restart(self, stopped: str) -> None:
         self.stopped.append(stopped)
-        for thing in self._pods():
-            for status in thing["status"]["containerStatuses"]:
+        for pod_object in self._pods():
+            for status in pod_object["status"]["containerStatuses"]:
                 if status["containerID"] == f"containerd://{stopped}":
                     status |= {"containerID": f"containerd://{stopped}-again", "restartCount": 1}
                     if self.waiting:
                         status |= {"ready": False, "state": self.waiting}
-                        thing["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
-                    self.world.api.put(f"{PODS}/{thing['metadata']['name']}", thing)
+                        pod_object["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
+                    self.world.api.put(f"{PODS}/{pod_object['metadata']['name']}", pod_object)
 
 
 async def test_recreating_replaces_every_replica(world: World) -> None:
@@ -129,9 +129,9 @@ async def test_a_restart_replaces_only_the_pods_own_containers(world: World) -> 
     await restart_containers(world.cluster, _pod(applications=both), VARIABLES, runtime, world.report, timeout=20)
     assert world.uids() == before
     assert len(runtime.stopped) == 4
-    for thing in runtime._pods():
-        again = [status["containerID"].endswith("-again") for status in thing["status"]["containerStatuses"]]
-        assert all(again) if thing["metadata"]["labels"]["id"] == "web" else not any(again)
+    for pod_object in runtime._pods():
+        restarted = [status["containerID"].endswith("-again") for status in pod_object["status"]["containerStatuses"]]
+        assert all(restarted) if pod_object["metadata"]["labels"]["id"] == "web" else not any(restarted)
 
 
 async def test_a_terminating_replica_is_not_restarted(world: World) -> None:
@@ -142,7 +142,7 @@ async def test_a_terminating_replica_is_not_restarted(world: World) -> None:
     leaving["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
     world.api.put(f"{PODS}/{leaving['metadata']['name']}", leaving)
     await restart_containers(world.cluster, _pod(), VARIABLES, runtime, world.report, timeout=20)
-    assert [f"containerd://{one}-again" for one in runtime.stopped] == [
+    assert [f"containerd://{container_id}-again" for container_id in runtime.stopped] == [
         status["containerID"] for status in staying["status"]["containerStatuses"]
     ]
 

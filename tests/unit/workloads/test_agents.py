@@ -16,7 +16,7 @@ OLDEST = (3, 9)
 """Debian 11's Python."""
 
 
-@pytest.mark.parametrize("path", PROGRAMS, ids=lambda each: each.name)
+@pytest.mark.parametrize("path", PROGRAMS, ids=lambda program: program.name)
 def test_programs_are_single_files_for_old_pythons(path: Path) -> None:
     tree = ast.parse(path.read_text(encoding="utf-8"), feature_version=OLDEST)
     imported = {alias.name for node in ast.walk(tree) if isinstance(node, ast.Import) for alias in node.names}

@@ -37,7 +37,7 @@ def document(application: str) -> Environment:
 
 
 @pytest.fixture(autouse=True)
-def own(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
+def user_catalogue(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     """A separate configuration directory for the test."""
     monkeypatch.setenv("GONDOLIER_CONFIG", str(tmp_path / "config.toml"))
     library.cache_clear()
@@ -45,33 +45,33 @@ def own(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
     library.cache_clear()
 
 
-def filled(application: str) -> Any:
+def expand(application: str) -> Any:
     (pod,) = expand_applications(document(application)).pods()
     return pod.applications[0]
 
 
 def test_an_entry_supplies_values_missing_in_the_document() -> None:
-    found = filled("{name: db, catalogue: redis, parameters: {scope: cloud}}")
-    assert found.image == library().entries["redis"].image
-    assert found.ports[0].scope is Scope.CLOUD
-    assert isinstance(found.env["REDIS_PASSWORD"], GeneratedValue)
+    expanded = expand("{name: db, catalogue: redis, parameters: {scope: cloud}}")
+    assert expanded.image == library().entries["redis"].image
+    assert expanded.ports[0].scope is Scope.CLOUD
+    assert isinstance(expanded.env["REDIS_PASSWORD"], GeneratedValue)
 
 
 def test_values_in_the_document_take_precedence() -> None:
-    said = 'image: "redis:7.4", env: {A: "1"}, volumes: {/data: {kind: temporary}}'
-    found = filled(f"{{name: db, catalogue: redis, {said}}}")
-    assert found.image == "redis:7.4"
-    assert found.env.keys() == {"A", "REDIS_PASSWORD"}
-    assert found.volumes["/data"].kind == "temporary"
+    overrides = 'image: "redis:7.4", env: {A: "1"}, volumes: {/data: {kind: temporary}}'
+    expanded = expand(f"{{name: db, catalogue: redis, {overrides}}}")
+    assert expanded.image == "redis:7.4"
+    assert expanded.env.keys() == {"A", "REDIS_PASSWORD"}
+    assert expanded.volumes["/data"].kind == "temporary"
 
 
 def test_users_can_supply_their_own_secret() -> None:
-    found = filled("{name: db, catalogue: redis, parameters: {password: {file: /etc/redis.secret}}}")
-    assert found.env["REDIS_PASSWORD"] == SecretValue(file="/etc/redis.secret")
+    expanded = expand("{name: db, catalogue: redis, parameters: {password: {file: /etc/redis.secret}}}")
+    assert expanded.env["REDIS_PASSWORD"] == SecretValue(file="/etc/redis.secret")
 
 
 @pytest.mark.parametrize(
-    ("application", "said"),
+    ("application", "message"),
     [
         ("{name: db, catalogue: rediss}", 'catalogue: found "rediss"; .*did you mean `redis`?'),
         ("{name: db, catalogue: redis, parameters: {scop: cloud}}", "unknown parameter `scop`.*did you mean `scope`?"),
@@ -84,25 +84,25 @@ def test_users_can_supply_their_own_secret() -> None:
         ("{name: db, image: redis, parameters: {a: 1}}", "no parameters, or an entry in `catalogue`"),
     ],
 )
-def test_mistakes_are_reported_with_line_and_field(application: str, said: str) -> None:
+def test_mistakes_are_reported_with_line_and_field(application: str, message: str) -> None:
     with pytest.raises(DocumentError) as caught:
         document(application)
     (problem,) = caught.value.problems
-    assert re.search(said.replace("?", r"\?"), str(problem))
+    assert re.search(message.replace("?", r"\?"), str(problem))
     assert problem.field.startswith("components[1].applications[0].")
     assert str(problem).startswith("lab.yaml:10: ")
     assert "hunter2" not in str(problem)
 
 
-def test_user_entries_take_precedence(own: Path) -> None:
-    own.mkdir()
-    own.joinpath("mine.yaml").write_text(
+def test_user_entries_take_precedence(user_catalogue: Path) -> None:
+    user_catalogue.mkdir()
+    user_catalogue.joinpath("mine.yaml").write_text(
         "{id: mine, title: Mine, category: Own, tags: [own], description: Mine, licence: MIT, image: 'mine:1',"
         " application: {ports: [{port: 80}]}}"
     )
-    own.joinpath("broken.yaml").write_text("{id: broken, title: Broken")
-    own.joinpath("wrong.yaml").write_text("{id: wrong, title: Wrong}")
-    assert filled("{name: a, catalogue: mine}").image == "mine:1"
+    user_catalogue.joinpath("broken.yaml").write_text("{id: broken, title: Broken")
+    user_catalogue.joinpath("wrong.yaml").write_text("{id: wrong, title: Wrong}")
+    assert expand("{name: a, catalogue: mine}").image == "mine:1"
     assert {Path(trouble.split(":")[0]).name for trouble in library().troubles} == {"broken.yaml", "wrong.yaml"}
 
 
@@ -127,18 +127,18 @@ reports: [{port: 80}]
 @pytest.mark.parametrize(
     ("name", "encoding"), [("a.yaml", "utf-8"), ("a.yml", "utf-8-sig"), ("a.YAML", "utf-16"), ("a.Yml", "utf-8")]
 )
-def test_user_entries_are_read_like_documents(own: Path, name: str, encoding: str) -> None:
-    own.mkdir()
-    own.joinpath(name).write_bytes(ENTRY.replace("\n", "\r\n").encode(encoding))
+def test_user_entries_are_read_like_documents(user_catalogue: Path, name: str, encoding: str) -> None:
+    user_catalogue.mkdir()
+    user_catalogue.joinpath(name).write_bytes(ENTRY.replace("\n", "\r\n").encode(encoding))
 
-    found = filled("{name: a, catalogue: mine}")
+    expanded = expand("{name: a, catalogue: mine}")
 
-    assert found.env == {"COUNTRY": "NO", "START": "22:22", "MODE": "0022"}
-    assert found.ports[0].scope is Scope.PUBLIC
+    assert expanded.env == {"COUNTRY": "NO", "START": "22:22", "MODE": "0022"}
+    assert expanded.ports[0].scope is Scope.PUBLIC
 
 
 @pytest.mark.parametrize(
-    ("old", "new", "said"),
+    ("old", "new", "message"),
     [
         ("tags: [own]", "tags: own", '4: tags: found "own"; allowed: a list of words'),
         (
@@ -165,46 +165,46 @@ def test_user_entries_are_read_like_documents(own: Path, name: str, encoding: st
         ("title: Mine", "title: Gr\udcfc\udcdfe", "2: document: found text that is not valid UTF-8 (byte 19"),
     ],
 )
-def test_an_invalid_user_entry_is_left_out_and_reported(own: Path, old: str, new: str, said: str) -> None:
+def test_an_invalid_user_entry_is_left_out_and_reported(user_catalogue: Path, old: str, new: str, message: str) -> None:
     assert old in ENTRY
-    own.mkdir()
-    own.joinpath("a.yaml").write_bytes(ENTRY.replace(old, new, 1).encode(errors="surrogateescape"))
+    user_catalogue.mkdir()
+    user_catalogue.joinpath("a.yaml").write_bytes(ENTRY.replace(old, new, 1).encode(errors="surrogateescape"))
 
     (trouble,) = library().troubles
 
     assert "mine" not in library().entries
-    assert all(part in trouble for part in f"{own / 'a.yaml'}:{said}".split(".*"))
+    assert all(part in trouble for part in f"{user_catalogue / 'a.yaml'}:{message}".split(".*"))
 
 
 def test_a_wrong_field_in_a_packages_entry_is_reported_like_in_documents() -> None:
-    found = Library()
-    found.add("package", yaml.safe_load(ENTRY.replace("uses: [scope]\n", "").replace("[own]", "own")))
-    found.add("package", yaml.safe_load(ENTRY))
-    assert found.troubles == [
+    loaded = Library()
+    loaded.add("package", yaml.safe_load(ENTRY.replace("uses: [scope]\n", "").replace("[own]", "own")))
+    loaded.add("package", yaml.safe_load(ENTRY))
+    assert loaded.troubles == [
         "package: tags: wrong or missing; allowed: a list of words",
         "package: uses: unknown field",
     ]
 
 
-def test_titles_can_contain_zero_width_joiners(own: Path) -> None:
-    own.mkdir()
-    own.joinpath("a.yaml").write_text(ENTRY.replace("Mine", "👩‍🔧 می‌خواهم", 1), encoding="utf-8")
+def test_titles_can_contain_zero_width_joiners(user_catalogue: Path) -> None:
+    user_catalogue.mkdir()
+    user_catalogue.joinpath("a.yaml").write_text(ENTRY.replace("Mine", "👩‍🔧 می‌خواهم", 1), encoding="utf-8")
 
     assert library().entries["mine"].title == "👩‍🔧 می‌خواهم"
 
 
 def test_a_packages_entry_with_an_unknown_placeholder_is_left_out() -> None:
-    found = Library()
-    found.add("package", yaml.safe_load(ENTRY.replace("uses: [scope]\n", "")))
-    assert found.entries == {}
-    assert found.troubles[0].startswith("package: application.ports[0].scope: found the placeholder `${scope}`")
+    loaded = Library()
+    loaded.add("package", yaml.safe_load(ENTRY.replace("uses: [scope]\n", "")))
+    assert loaded.entries == {}
+    assert loaded.troubles[0].startswith("package: application.ports[0].scope: found the placeholder `${scope}`")
 
 
 def test_an_invalid_entry_does_not_affect_others() -> None:
-    found = Library()
-    found.add("here", ["not", "an", "entry"])
-    assert found.entries == {}
-    assert len(found.troubles) == 1
+    loaded = Library()
+    loaded.add("here", ["not", "an", "entry"])
+    assert loaded.entries == {}
+    assert len(loaded.troubles) == 1
 
 
 def test_the_document_is_not_changed_by_expansion() -> None:
@@ -221,14 +221,18 @@ def test_the_document_is_not_changed_by_expansion() -> None:
         ("{name: site, catalogue: nginx}", 2),
     ],
 )
-@pytest.mark.parametrize("given", [None, 1, 2])
-def test_a_writable_claim_makes_one_replica_the_default(application: str, default: int, given: int | None) -> None:
-    text = DOCUMENT.format(application=application).replace("replicas: 1", f"replicas: {given}" if given else "")
+@pytest.mark.parametrize("declared_value", [None, 1, 2])
+def test_a_writable_claim_makes_one_replica_the_default(
+    application: str, default: int, declared_value: int | None
+) -> None:
+    text = DOCUMENT.format(application=application).replace(
+        "replicas: 1", f"replicas: {declared_value}" if declared_value else ""
+    )
     for environment in (parse(text), parse(dump(parse(text)))):
-        assert expand_applications(environment).pods()[0].replicas == (given or default)
-        assert SCALINGS["scale-pod-up"](environment, "data").pods()[0].replicas == (given or default) + 1
+        assert expand_applications(environment).pods()[0].replicas == (declared_value or default)
+        assert SCALINGS["scale-pod-up"](environment, "data").pods()[0].replicas == (declared_value or default) + 1
 
 
 def test_ports_that_a_document_takes_from_an_entry_stay_away_when_it_is_written() -> None:
-    written = parse(dump(document("{name: db, catalogue: redis, ports: []}")))
-    assert expand_applications(written).pods()[0].applications[0].ports == ()
+    reparsed = parse(dump(document("{name: db, catalogue: redis, ports: []}")))
+    assert expand_applications(reparsed).pods()[0].applications[0].ports == ()

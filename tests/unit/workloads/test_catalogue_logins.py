@@ -82,7 +82,7 @@ def test_what_is_public_by_default_has_a_login_or_is_a_web_page(name: str) -> No
         assert {port.scope for port in application.ports} == {Scope.INTERNAL}
 
 
-def _with_crate(parameters: str, more: str = "") -> Environment:
+def _with_crate(parameters: str, extra: str = "") -> Environment:
     text = f"""\
 environment: lab
 provider: {{kind: nspawn}}
@@ -92,7 +92,7 @@ components:
     name: data
     cluster: alpha
     applications: [{{name: db, catalogue: crate, parameters: {{{parameters}}}}}]
-{more}"""
+{extra}"""
     return expand_applications(parse(text, extra_check=find_mistakes))
 
 

@@ -16,7 +16,7 @@ from core.support.errors import Unreachable
 from core.workloads.docker import engine_socket
 from core.workloads.docker.engine import open_engine
 from tests.unit.machines.conftest import SshdMaker, new_sshd
-from tests.unit.machines.visitor import PASSWORD, UID, Visitor
+from tests.unit.machines.temporary_user import PASSWORD, UID, Visitor
 
 __all__ = ["new_sshd"]
 
@@ -30,10 +30,10 @@ async def socket(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterat
     """An engine that returns its version, behind a socket owned by root, like that of Debian's docker.socket."""
 
     async def answer(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        head = "HTTP/1.1 200 OK\r\nContent-Type: application/json"
+        headers = "HTTP/1.1 200 OK\r\nContent-Type: application/json"
         while line := await reader.readline():
             if not line.strip():
-                writer.write(f"{head}\r\nContent-Length: {len(VERSION)}\r\n\r\n{VERSION}".encode())
+                writer.write(f"{headers}\r\nContent-Length: {len(VERSION)}\r\n\r\n{VERSION}".encode())
         writer.close()
 
     path = tmp_path / "docker.sock"
@@ -46,10 +46,10 @@ async def socket(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterat
     server.close()
 
 
-async def asked(connection: Connection) -> str:
-    async with open_engine(connection) as found:
-        with found.translated_errors("asking"):
-            return str((await found.docker.version())["ApiVersion"])
+async def request_engine(connection: Connection) -> str:
+    async with open_engine(connection) as engine:
+        with engine.translated_errors("asking"):
+            return str((await engine.docker.version())["ApiVersion"])
 
 
 @pytest.mark.parametrize("rights", ["ALL = (ALL) NOPASSWD: ALL", "ALL = (ALL) ALL"])
@@ -58,15 +58,15 @@ async def test_every_login_with_root_access_can_use_the_engine(new_sshd: SshdMak
     connection = Connection(dataclasses.replace(access, sudo_password=PASSWORD))
     with pytest.raises(OSError):
         await plain(await connection.forward_socket(str(socket)))
-    answers = await asyncio.gather(*(asked(connection) for _ in range(12)))
+    answers = await asyncio.gather(*(request_engine(connection) for _ in range(12)))
     assert answers == ["1.41"] * 12, "more at a time than there are sessions"
     await connection.close()
 
 
 async def test_only_our_own_connection_can_use_the_socket(new_sshd: SshdMaker, socket: Path) -> None:
     connection = Connection(new_sshd(Visitor()).access())
-    assert await asked(connection) == "1.41"
-    (path,) = (each for each in connection._sockets if "gondolier-docker" in each)
+    assert await request_engine(connection) == "1.41"
+    (path,) = (remote_path for remote_path in connection._sockets if "gondolier-docker" in remote_path)
     words = "import socket,sys; s=socket.socket(socket.AF_UNIX); s.connect(sys.argv[1]); print(s.recv(9))"
     other = await asyncio.create_subprocess_exec("/usr/bin/python3", "-c", words, path, user=UID, cwd="/", stdout=PIPE)
     assert (await other.communicate())[0] == b"b''\n"
@@ -82,37 +82,39 @@ async def test_a_machine_without_python_is_unreachable_for_now(
     monkeypatch.setattr(engine_socket, "_RELAY", "raise SystemExit(127)")
     connection = Connection(new_sshd(Visitor()).access())
     with pytest.raises(Unreachable, match=r"cannot forward the Docker engine's socket: .* status 127"):
-        await asked(connection)
+        await request_engine(connection)
     await connection.close()
 
 
 async def test_pythons_warnings_are_not_mistaken_for_the_socket(
     new_sshd: SshdMaker, socket: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    told = "print('Error processing line 1 of /usr/lib/python3/dist-packages/old.pth:', file=sys.stderr)"
-    monkeypatch.setattr(engine_socket, "_RELAY", engine_socket._RELAY.replace("\n_CHUNK", f"\n{told}\n_CHUNK"))
+    warning_code = "print('Error processing line 1 of /usr/lib/python3/dist-packages/old.pth:', file=sys.stderr)"
+    monkeypatch.setattr(engine_socket, "_RELAY", engine_socket._RELAY.replace("\n_CHUNK", f"\n{warning_code}\n_CHUNK"))
     connection = Connection(new_sshd(Visitor()).access())
-    assert await asked(connection) == "1.41"
+    assert await request_engine(connection) == "1.41"
     await connection.close()
 
 
 async def test_a_new_connection_gets_a_new_socket(new_sshd: SshdMaker, socket: Path) -> None:
     connection = Connection(new_sshd(Visitor()).access())
-    assert await asked(connection) == "1.41"
-    (first,) = (each for each in connection._sockets if "gondolier-docker" in each)
+    assert await request_engine(connection) == "1.41"
+    (first,) = (remote_path for remote_path in connection._sockets if "gondolier-docker" in remote_path)
     assert connection._link
     connection._link.abort()
     async with asyncio.timeout(20):
         while await soon(connection) != "1.41":
             await asyncio.sleep(0.05)
-    assert [each for each in connection._sockets if "gondolier-docker" in each and each != first]
+    assert [
+        remote_path for remote_path in connection._sockets if "gondolier-docker" in remote_path and remote_path != first
+    ]
     await connection.close()
 
 
 async def soon(connection: Connection) -> str:
     """The engine's answer, or the reason why it cannot be reached."""
     try:
-        return await asked(connection)
+        return await request_engine(connection)
     except Unreachable as trouble:
         return trouble.what
 

@@ -45,36 +45,36 @@ class _Host:
         self, name: str, *, follow: bool, since: int | None = None, tail: int | None = None
     ) -> AsyncGenerator[str, None]:
         self.asked.append((since, tail))
-        waiting = next(found for key, found in self.readings.items() if key in name)
-        told = waiting.pop(0) if waiting else []
-        if isinstance(told, Unreachable):
-            raise told
-        for line in told:
+        waiting = next(readings for key, readings in self.readings.items() if key in name)
+        reading = waiting.pop(0) if waiting else []
+        if isinstance(reading, Unreachable):
+            raise reading
+        for line in reading:
             yield line
         if follow and self.states:
             self.state = self.states.pop(0)
 
 
-async def _told(host: _Host, last: str, *applications: str, **wanted: int) -> list[LogItem]:
-    found: list[LogItem] = []
-    async with aclosing(host_log(cast(DockerHostContext, host), applications, True, **wanted)) as batches:
+async def _collect(host: _Host, last: str, *applications: str, **options: int) -> list[LogItem]:
+    log_items: list[LogItem] = []
+    async with aclosing(host_log(cast(DockerHostContext, host), applications, True, **options)) as batches:
         async for batch in batches:
-            found += batch
+            log_items += batch
             if any(isinstance(item, LogLine) and item.text == last for item in batch):
                 break
-    return found
+    return log_items
 
 
 async def test_existing_lines_are_sorted_by_time() -> None:
     host = _Host({"db": [[stamped(1, "a"), stamped(3, "c")]], "site": [[stamped(2, "b")]]})
-    found = await _told(host, "c", "db", "site", tail=7)
-    assert [(item.pod, item.text) for item in found if isinstance(item, LogLine)] == [
+    log_items = await _collect(host, "c", "db", "site", tail=7)
+    assert [(item.pod, item.text) for item in log_items if isinstance(item, LogLine)] == [
         ("db", "a"),
         ("site", "b"),
         ("db", "c"),
     ]
-    assert isinstance(found[0], LogLine)
-    assert found[0].time == 1_767_225_601_000_000_001
+    assert isinstance(log_items[0], LogLine)
+    assert log_items[0].time == 1_767_225_601_000_000_001
     assert host.asked[0] == (None, 7)
 
 
@@ -82,26 +82,26 @@ async def test_a_lost_connection_is_reported_once_and_reading_resumes() -> None:
     away = Unreachable("no answer")
     twins = [stamped(1, "a"), stamped(1, "a")]
     host = _Host({"db": [twins, away, away, [*twins, stamped(2, "b")]]})
-    found = await _told(host, "b", "db")
-    assert [type(item) for item in found] == [LogLine, LogLine, LogLost, LogResumed, LogLine]
+    log_items = await _collect(host, "b", "db")
+    assert [type(item) for item in log_items] == [LogLine, LogLine, LogLost, LogResumed, LogLine]
 
 
 async def test_a_restart_note_shows_how_the_previous_run_ended() -> None:
     ended = {"Status": "exited", "StartedAt": stamped(0, "").strip(), "ExitCode": 137, "OOMKilled": True}
-    again = {"Status": "running", "StartedAt": stamped(5, "").strip()}
-    host = _Host({"db": [[stamped(1, "a")], [], [stamped(6, "b")]]}, [ended, again])
-    found = await _told(host, "b", "db")
-    assert isinstance(found[1], LogRestarted)
-    assert (found[1].ending, found[1].time) == ("exit 137, OOMKilled", 1_767_225_605_000_000_001)
+    restarted = {"Status": "running", "StartedAt": stamped(5, "").strip()}
+    host = _Host({"db": [[stamped(1, "a")], [], [stamped(6, "b")]]}, [ended, restarted])
+    log_items = await _collect(host, "b", "db")
+    assert isinstance(log_items[1], LogRestarted)
+    assert (log_items[1].ending, log_items[1].time) == ("exit 137, OOMKilled", 1_767_225_605_000_000_001)
 
 
 async def test_the_first_start_of_a_container_is_not_a_restart() -> None:
     ended = {"Status": "exited", "StartedAt": stamped(0, "").strip(), "ExitCode": 0}
-    made = {"Status": "created", "StartedAt": "0001-01-01T00:00:00Z"}
-    again = {"Status": "running", "StartedAt": stamped(5, "").strip()}
-    host = _Host({"db": [[stamped(1, "a")], [], [stamped(6, "b")]]}, [ended, made, again])
-    found = await _told(host, "b", "db")
-    assert [type(item) for item in found] == [LogLine, LogRestarted, LogLine]
+    created = {"Status": "created", "StartedAt": "0001-01-01T00:00:00Z"}
+    restarted = {"Status": "running", "StartedAt": stamped(5, "").strip()}
+    host = _Host({"db": [[stamped(1, "a")], [], [stamped(6, "b")]]}, [ended, created, restarted])
+    log_items = await _collect(host, "b", "db")
+    assert [type(item) for item in log_items] == [LogLine, LogRestarted, LogLine]
 
 
 async def test_many_existing_lines_come_in_batches() -> None:

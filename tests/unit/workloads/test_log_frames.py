@@ -9,8 +9,10 @@ ONE, TWO = "2026-01-01T00:00:01.000000001Z", "2026-01-01T00:00:01.000000002Z"
 
 def lines(*frames: str | bytes) -> list[str]:
     assembled = Frames()
-    found = [line for one in frames for line in assembled.add(one.encode() if isinstance(one, str) else one)]
-    return [*found, *assembled.remaining()]
+    complete_lines = [
+        line for frame in frames for line in assembled.add(frame.encode() if isinstance(frame, str) else frame)
+    ]
+    return [*complete_lines, *assembled.remaining()]
 
 
 def test_only_line_feeds_end_a_line() -> None:

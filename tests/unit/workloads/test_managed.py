@@ -39,8 +39,8 @@ async def test_a_replication_controller_can_be_created_replaced_scaled_and_delet
     assert await managed.create_replication_controller(controller()) == "ReplicationController old created"
     assert len(world.names(PODS)) == 2
     assert await managed.create_replication_controller(controller(replicas=3)) == "ReplicationController old replaced"
-    said = await managed.scale_rc("old", 1)
-    assert said == "ReplicationController old: scaled from 3 to 1 replicas, all ready"
+    message = await managed.scale_rc("old", 1)
+    assert message == "ReplicationController old: scaled from 3 to 1 replicas, all ready"
     assert len(world.names(PODS)) == 1
     assert await managed.delete_replication_controller("old") == "ReplicationController old and its pods were deleted"
     assert (world.names(CONTROLLERS), world.names(PODS)) == ([], [])
@@ -101,11 +101,11 @@ async def test_a_bare_pod_is_created_and_replaced(world: World, managed: Managed
 async def test_pods_are_deleted_only_with_a_label_selector(world: World, managed: ManagedCluster) -> None:
     await world.deploy(declare(web(labels={"tier": "web"}), web(name="other")))
     others = [name for name in world.names(PODS) if name.startswith("other")]
-    gone = world.uids()
-    said = await managed.delete_pods("id=web,tier=web")
-    assert said.startswith("2 pods deleted: web-")
+    old_uids = world.uids()
+    message = await managed.delete_pods("id=web,tier=web")
+    assert message.startswith("2 pods deleted: web-")
     assert [name for name in world.names(PODS) if name.startswith("other")] == others
-    assert len(gone - world.uids()) == 2
+    assert len(old_uids - world.uids()) == 2
     assert await managed.delete_pods("id=nothing") == "no pod has the labels id=nothing"
     for labels in ("", "=="):
         with pytest.raises(Refusal):
@@ -117,9 +117,11 @@ async def test_services_of_one_application_can_be_deleted_and_recreated(world: W
     before = await managed.endpoints("web", "site")
     assert await managed.delete_services("web", "site") == "service web-site deleted"
     assert world.names(SERVICES) == ["web-admin"]
-    assert {one.application for one in world.book["web"]} == {"admin"}
-    again = await managed.create_service("web", "site")
-    assert [(one.scope, one.port) for one in again] == [(one.scope, one.port) for one in before]
+    assert {endpoint.application for endpoint in world.book["web"]} == {"admin"}
+    recreated = await managed.create_service("web", "site")
+    assert [(endpoint.scope, endpoint.port) for endpoint in recreated] == [
+        (endpoint.scope, endpoint.port) for endpoint in before
+    ]
     assert world.names(SERVICES) == ["web-admin", "web-site"]
     with pytest.raises(Refusal, match="no application shop"):
         await managed.create_service("web", "shop")

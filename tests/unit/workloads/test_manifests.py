@@ -75,8 +75,8 @@ async def test_a_namespace_is_created_before_its_objects(world: World) -> None:
     inside = config_map("one", namespace="team")
     namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "team"}}
     await deploy(world, declare(inside, namespace))
-    made = [path for method, path in world.api.requests if method == "PATCH" and "dryRun" not in path]
-    assert [path.partition("?")[0] for path in made if "gondolier.manifest" not in path] == [
+    patched = [path for method, path in world.api.requests if method == "PATCH" and "dryRun" not in path]
+    assert [path.partition("?")[0] for path in patched if "gondolier.manifest" not in path] == [
         "/api/v1/namespaces/team",
         "/api/v1/namespaces/team/configmaps/one",
     ]
@@ -95,10 +95,10 @@ async def test_only_changed_objects_are_updated(world: World) -> None:
 
 async def test_undeclared_objects_are_removed_and_foreign_ones_kept(world: World) -> None:
     await deploy(world, declare(config_map("one"), config_map("two"), config_map("three")))
-    taken = world.api.objects[f"{CONFIG_MAPS}/three"]
-    world.api.put(f"{CONFIG_MAPS}/three", taken | {"metadata": taken["metadata"] | {"labels": {}}})
+    adopted = world.api.objects[f"{CONFIG_MAPS}/three"]
+    world.api.put(f"{CONFIG_MAPS}/three", adopted | {"metadata": adopted["metadata"] | {"labels": {}}})
     left = declare(config_map("one"))
-    assert [(each.action, each.subject) for each in await plan(world, left)] == [("delete", "ConfigMap two")]
+    assert [(change.action, change.subject) for change in await plan(world, left)] == [("delete", "ConfigMap two")]
     await deploy(world, left)
     assert world.names(CONFIG_MAPS) == ["gondolier.manifest.base", "one", "three"]
 
@@ -106,7 +106,7 @@ async def test_undeclared_objects_are_removed_and_foreign_ones_kept(world: World
 async def test_a_removed_components_objects_are_deleted(world: World) -> None:
     await deploy(world, declare(config_map("one")))
     world.api.put(f"{CONFIG_MAPS}/other", config_map("other"))
-    subjects = [each.subject for each in await plan(world, declare())]
+    subjects = [change.subject for change in await plan(world, declare())]
     assert subjects == ["ConfigMap one", "inventory of base"]
     await deploy(world, declare())
     assert world.names(CONFIG_MAPS) == ["other"]
@@ -114,15 +114,15 @@ async def test_a_removed_components_objects_are_deleted(world: World) -> None:
 
 async def test_a_namespace_with_foreign_objects_is_kept(world: World) -> None:
     namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "team"}}
-    theirs = "/apis/apps/v1/namespaces/team/deployments/theirs"
+    foreign_path = "/apis/apps/v1/namespaces/team/deployments/theirs"
     await deploy(world, declare(namespace, config_map("one", namespace="team")))
-    world.api.put(theirs, {"metadata": {"labels": {}}, "spec": {}})
-    assert [each.subject for each in await plan(world, declare())] == ["ConfigMap team/one", "inventory of base"]
+    world.api.put(foreign_path, {"metadata": {"labels": {}}, "spec": {}})
+    assert [change.subject for change in await plan(world, declare())] == ["ConfigMap team/one", "inventory of base"]
     await deploy(world, declare())
     assert "/api/v1/namespaces/team" in world.api.objects
     assert "/api/v1/namespaces/team/configmaps/one" not in world.api.objects
     assert any("Namespace team is kept" in line and "Deployment theirs" in line for line in world.lines)
-    world.api.remove(theirs)
+    world.api.remove(foreign_path)
     await deploy(world, declare(namespace))
     await deploy(world, declare())
     assert "/api/v1/namespaces/team" not in world.api.objects

@@ -58,7 +58,7 @@ def foreign_objects(world: World) -> dict[str, Object]:
     pod = {"nodeName": "kube-9", "containers": [{"name": "a", "image": "a"}]}
     running = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}], "containerStatuses": []}
     port = {"ports": [{"port": 7, "targetPort": 7, "protocol": "TCP"}]}
-    made: dict[str, Object] = {
+    objects: dict[str, Object] = {
         f"{DEPLOYMENTS}/theirs": {"spec": {"replicas": 1}},
         f"{CONTROLLERS}/theirs": {"spec": {"replicas": 1}},
         f"{PODS}/theirs": {"spec": pod, "status": running},
@@ -67,22 +67,22 @@ def foreign_objects(world: World) -> dict[str, Object]:
         f"{CONFIG_MAPS}/theirs": {"data": {}},
         f"{CLAIMS}/theirs": {"spec": {}},
     }
-    elsewhere = {path.replace("/default/", "/team/"): thing for path, thing in made.items()}
-    copied = {path: thing | {"metadata": {"labels": OURS}} for path, thing in elsewhere.items()}
-    marked = {path: thing | {"metadata": {"labels": ALMOST}} for path, thing in made.items()}
+    elsewhere = {path.replace("/default/", "/team/"): live_object for path, live_object in objects.items()}
+    copied = {path: live_object | {"metadata": {"labels": OURS}} for path, live_object in elsewhere.items()}
+    marked = {path: live_object | {"metadata": {"labels": ALMOST}} for path, live_object in objects.items()}
     # With only our `id` label it would be adopted, which is refused.
-    marked[f"{PODS}/theirs"] = made[f"{PODS}/theirs"] | {"metadata": {"labels": ALMOST | {"id": "theirs"}}}
-    plain = {f"{path}-too": thing | {"metadata": {"labels": {}}} for path, thing in made.items()}
-    for path, thing in (copied | marked | plain).items():
-        world.api.put(path, thing)
+    marked[f"{PODS}/theirs"] = objects[f"{PODS}/theirs"] | {"metadata": {"labels": ALMOST | {"id": "theirs"}}}
+    plain = {f"{path}-too": live_object | {"metadata": {"labels": {}}} for path, live_object in objects.items()}
+    for path, live_object in (copied | marked | plain).items():
+        world.api.put(path, live_object)
     world.api.put("/api/v1/nodes/kube-2", {"spec": {}, "status": {}})
     return {path: copy.deepcopy(world.api.objects[path]) for path in copied | marked | plain}
 
 
 def pod() -> KubernetesPod:
-    found = declare(web(FULL, OTHER)).component("web")
-    assert isinstance(found, KubernetesPod)
-    return found
+    component = declare(web(FULL, OTHER)).component("web")
+    assert isinstance(component, KubernetesPod)
+    return component
 
 
 def managed(world: World) -> ManagedCluster:
@@ -191,12 +191,12 @@ async def test_a_taken_name_is_refused_before_anything_is_created(
     world: World, name: str, marks: dict[str, str]
 ) -> None:
     path, operate = TAKEN[name]
-    theirs = {"metadata": {"labels": marks}, "spec": {"replicas": 1}, "data": {}, "status": {}}
-    taken = copy.deepcopy(world.api.put(path, theirs))
+    foreign = {"metadata": {"labels": marks}, "spec": {"replicas": 1}, "data": {}, "status": {}}
+    original = copy.deepcopy(world.api.put(path, foreign))
     with pytest.raises(Refusal, match=re.escape(name)) as caught:
         await operate(world)
     assert caught.value.fix
-    assert world.api.objects == {path: taken}
+    assert world.api.objects == {path: original}
 
 
 @pytest.mark.parametrize(
@@ -231,13 +231,13 @@ async def test_a_service_uses_its_second_name_and_is_refused_if_both_are_taken(w
 async def test_an_object_created_by_others_meanwhile_is_not_overwritten(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    looked, theirs = Cluster.get, config_map("one", "theirs")
+    real_get, foreign = Cluster.get, config_map("one", "theirs")
 
     async def get(self: Cluster, path: str) -> Object | None:
-        found = await looked(self, path)
-        if found is None:
-            world.api.put(path, theirs)
-        return found
+        live_object = await real_get(self, path)
+        if live_object is None:
+            world.api.put(path, foreign)
+        return live_object
 
     monkeypatch.setattr(Cluster, "get", get)
     with pytest.raises(Refusal, match="ConfigMap one"):

@@ -35,7 +35,7 @@ async def test_a_pod_becomes_a_deployment_a_service_and_endpoints(world: World) 
     service = world.api.objects[f"{SERVICES}/web-site"]
     assert service["spec"]["selector"] == {"id": "web"}
     assert service["metadata"]["annotations"]["gondolier.io/publish"] == "80/TCP"
-    assert [(one.scope, one.address, one.port) for one in world.book["web"]] == [
+    assert [(endpoint.scope, endpoint.address, endpoint.port) for endpoint in world.book["web"]] == [
         (Scope.INTERNAL, "10.96.0.11", 80),
         (Scope.CLOUD, "10.0.0.4", 80),
         (Scope.PUBLIC, "10.0.0.4", 80),
@@ -75,9 +75,9 @@ async def test_every_change_starts_a_rollout_and_keeps_service_and_ports(world: 
     await world.deploy(declare(web(application(env={"MODE": "one"}))))
     service, before = world.api.objects[f"{SERVICES}/web-site"]["metadata"]["uid"], world.uids()
     endpoints = world.book["web"]
-    done = await world.deploy(declare(web(application(**({"env": {"MODE": "one"}} | change)))))
-    assert "web/workload" in done
-    assert "web/services" not in done
+    applied = await world.deploy(declare(web(application(**({"env": {"MODE": "one"}} | change)))))
+    assert "web/workload" in applied
+    assert "web/services" not in applied
     assert not before & world.uids()
     assert world.api.objects[f"{SERVICES}/web-site"]["metadata"]["uid"] == service
     assert world.book["web"] == endpoints
@@ -140,17 +140,17 @@ async def test_a_later_foreign_service_does_not_take_an_allocated_port(world: Wo
 async def test_a_changed_scope_changes_publication_and_endpoints_only(world: World) -> None:
     await world.deploy(declare(web()))
     inside = application(ports=[{"port": 80, "scope": "internal"}])
-    done = await world.deploy(declare(web(inside)))
-    assert done == ["web/services", "web/endpoints"]
+    applied = await world.deploy(declare(web(inside)))
+    assert applied == ["web/services", "web/endpoints"]
     assert world.api.objects[f"{SERVICES}/web-site"]["metadata"]["annotations"]["gondolier.io/publish"] == "none"
-    assert {one.scope for one in world.book["web"]} == {Scope.INTERNAL, Scope.HOST}
+    assert {endpoint.scope for endpoint in world.book["web"]} == {Scope.INTERNAL, Scope.HOST}
 
 
 async def test_endpoints_follow_the_gateways(world: World) -> None:
     await world.deploy(declare(web()))
     world.gateways.append(GatewayAddress("10.0.0.5", "192.0.2.5"))
     assert await world.deploy(declare(web())) == ["web/endpoints"]
-    assert ("192.0.2.5", Scope.PUBLIC) in {(one.address, one.scope) for one in world.book["web"]}
+    assert ("192.0.2.5", Scope.PUBLIC) in {(endpoint.address, endpoint.scope) for endpoint in world.book["web"]}
 
 
 async def test_removing_an_application_deletes_only_its_own_service(world: World) -> None:
@@ -159,7 +159,7 @@ async def test_removing_an_application_deletes_only_its_own_service(world: World
     assert world.names(SERVICES) == ["web-other", "web-site"]
     await world.deploy(declare(web()))
     assert world.names(SERVICES) == ["web-site"]
-    assert {one.application for one in world.book["web"]} == {"site"}
+    assert {endpoint.application for endpoint in world.book["web"]} == {"site"}
 
 
 async def test_removing_the_last_application_deletes_all_objects(world: World) -> None:
@@ -180,7 +180,7 @@ async def test_an_undeclared_pod_is_removed_and_foreign_ones_are_kept(world: Wor
 async def test_host_ports_have_an_endpoint_and_no_service(world: World) -> None:
     await world.deploy(declare(web(application(ports=[{"port": 80, "scope": "host"}]))))
     assert world.names(SERVICES) == []
-    assert [(one.scope, one.address) for one in world.book["web"]] == [(Scope.HOST, "127.0.0.1")]
+    assert [(endpoint.scope, endpoint.address) for endpoint in world.book["web"]] == [(Scope.HOST, "127.0.0.1")]
 
 
 async def test_a_changed_bare_pod_is_replaced(world: World) -> None:
@@ -234,9 +234,9 @@ async def test_a_timeout_reports_why_a_pod_is_not_ready(world: World) -> None:
 async def test_pods_that_the_api_server_refuses_say_why(world: World) -> None:
     why = 'pods "web-1" is forbidden: violates PodSecurity "baseline:latest": privileged'
 
-    def refuse(kind: str, path: str, thing: Object) -> None:
+    def refuse(kind: str, path: str, live_object: Object) -> None:
         if path == f"{DEPLOYMENTS}/web" and kind != "DELETED":
-            thing["status"] = {"conditions": [{"type": "ReplicaFailure", "status": "True", "message": why}]}
+            live_object["status"] = {"conditions": [{"type": "ReplicaFailure", "status": "True", "message": why}]}
 
     world.api.hooks[:] = [refuse]
     with pytest.raises(Trouble) as caught:

@@ -57,14 +57,16 @@ def test_a_credential_is_generated_once_and_kept_private(tmp_path: Path) -> None
     resolving = Resolving(pair(), tmp_path)
     assert resolving.value("data", "db", "PASSWORD", generate=False).mark == UNMARKED
     assert not list(tmp_path.iterdir()), "a plan makes nothing"
-    made = resolving.value("data", "db", "PASSWORD")
-    assert isinstance(made, MarkedSecret)
-    assert len(made.text) == 12
+    generated = resolving.value("data", "db", "PASSWORD")
+    assert isinstance(generated, MarkedSecret)
+    assert len(generated.text) == 12
     assert (
-        made == resolving.value("data", "db", "PASSWORD") == resolving.value("data", "db", "PASSWORD", generate=False)
+        generated
+        == resolving.value("data", "db", "PASSWORD")
+        == resolving.value("data", "db", "PASSWORD", generate=False)
     )
     assert (tmp_path / "data" / "db" / "PASSWORD").stat().st_mode & 0o777 == 0o600
-    assert made.text not in repr(made)
+    assert generated.text not in repr(generated)
 
 
 def test_marks_differ_between_environments(tmp_path: Path) -> None:
@@ -120,11 +122,11 @@ def wrong() -> Iterator[tuple[Declaration, str, str]]:
     yield circle(), "a circular dependency: web → data → web", "connections without a circle"
 
 
-@pytest.mark.parametrize(("declared", "found", "allowed"), list(wrong()))
-def test_an_invalid_connection_is_reported(declared: Declaration, found: str, allowed: str) -> None:
-    (one,) = connection_contradictions(declared)
-    assert found in one.found
-    assert allowed in one.allowed
+@pytest.mark.parametrize(("declared", "actual", "allowed"), list(wrong()))
+def test_an_invalid_connection_is_reported(declared: Declaration, actual: str, allowed: str) -> None:
+    (contradiction,) = connection_contradictions(declared)
+    assert actual in contradiction.found
+    assert allowed in contradiction.allowed
 
 
 def test_connection_targets_are_deployed_first() -> None:

@@ -68,8 +68,8 @@ class World:
         async def opened() -> Cluster:
             return self.cluster
 
-        def record(component: str, found: Sequence[Endpoint]) -> None:
-            self.book[component] = list(found)
+        def record(component: str, endpoints: Sequence[Endpoint]) -> None:
+            self.book[component] = list(endpoints)
 
         sources = ValueSources(
             declaration,
@@ -97,55 +97,59 @@ class World:
 
     async def deploy(self, declaration: Declaration, patience: float = 20) -> list[str]:
         """Apply all steps with changes, like the engine, and return their ids."""
-        done = []
+        applied = []
         for step in Graph.of(pod_steps(self.site(declaration), timeout=patience)).steps:
             if changes := await step.probe():
                 await step.apply(changes, self.report)
-                done.append(step.id)
+                applied.append(step.id)
                 assert not await step.probe(), f"{step.id} does not hold after it was applied"
-        return done
+        return applied
 
     def report(self, text: str, level: Level = "info") -> None:
         self.lines.append(text)
 
     def names(self, path: str) -> list[str]:
-        return sorted(found.rsplit("/", 1)[1] for found in self.api.objects if found.rsplit("/", 1)[0] == path)
+        return sorted(
+            object_path.rsplit("/", 1)[1] for object_path in self.api.objects if object_path.rsplit("/", 1)[0] == path
+        )
 
     def uids(self) -> set[str]:
         return {self.api.objects[f"{PODS}/{name}"]["metadata"]["uid"] for name in self.names(PODS)}
 
-    def _control(self, kind: str, path: str, thing: Object) -> None:
+    def _control(self, kind: str, path: str, live_object: Object) -> None:
         collection = path.rsplit("/", 1)[0]
         if collection == SERVICES and kind != "DELETED":
-            address = self._addresses.setdefault(thing["metadata"]["uid"], f"10.96.0.{len(self._addresses) + 11}")
-            thing["spec"]["clusterIP"] = address
-        elif collection == PODS and kind == "ADDED" and "status" not in thing:
-            self._start(path, thing)
+            address = self._addresses.setdefault(live_object["metadata"]["uid"], f"10.96.0.{len(self._addresses) + 11}")
+            live_object["spec"]["clusterIP"] = address
+        elif collection == PODS and kind == "ADDED" and "status" not in live_object:
+            self._start(path, live_object)
         elif collection == PODS and kind == "DELETED":
-            self._replace(thing)
-        elif collection in (DEPLOYMENTS, CONTROLLERS) and "template" in thing["spec"]:
-            self._reconcile(kind, path, thing)
+            self._replace(live_object)
+        elif collection in (DEPLOYMENTS, CONTROLLERS) and "template" in live_object["spec"]:
+            self._reconcile(kind, path, live_object)
 
-    def _reconcile(self, kind: str, path: str, thing: Object) -> None:
+    def _reconcile(self, kind: str, path: str, live_object: Object) -> None:
         if kind == "DELETED":
-            for name in self._owned(thing):
+            for name in self._owned(live_object):
                 self.api.remove(f"{PODS}/{name}")
             return
-        if thing.get("status", {}).get("observedGeneration") == thing["metadata"]["generation"]:
+        if live_object.get("status", {}).get("observedGeneration") == live_object["metadata"]["generation"]:
             return
         if path.startswith(DEPLOYMENTS):
-            for name in self._stale(thing):
+            for name in self._stale(live_object):
                 self.api.remove(f"{PODS}/{name}")
-        while len(self._owned(thing)) > thing["spec"]["replicas"]:
-            self.api.remove(f"{PODS}/{self._owned(thing)[-1]}")
-        while len(self._owned(thing)) < thing["spec"]["replicas"]:
-            self._make(thing)
-        self._count(path, thing)
+        while len(self._owned(live_object)) > live_object["spec"]["replicas"]:
+            self.api.remove(f"{PODS}/{self._owned(live_object)[-1]}")
+        while len(self._owned(live_object)) < live_object["spec"]["replicas"]:
+            self._make(live_object)
+        self._count(path, live_object)
 
-    def _count(self, path: str, thing: Object) -> None:
-        replicas, ready = thing["spec"]["replicas"], thing["spec"]["replicas"] if self.healthy else 0
+    def _count(self, path: str, live_object: Object) -> None:
+        replicas, ready = live_object["spec"]["replicas"], live_object["spec"]["replicas"] if self.healthy else 0
         counts = {"replicas": replicas, "updatedReplicas": replicas, "readyReplicas": ready, "availableReplicas": ready}
-        self.api.put(path, thing | {"status": counts | {"observedGeneration": thing["metadata"]["generation"]}})
+        self.api.put(
+            path, live_object | {"status": counts | {"observedGeneration": live_object["metadata"]["generation"]}}
+        )
 
     def _make(self, owner: Object) -> None:
         number = self.api.version
@@ -169,14 +173,14 @@ class World:
         ]
 
     def _stale(self, owner: Object) -> list[str]:
-        wanted = owner["spec"]["template"]["metadata"]["annotations"]
+        annotations = owner["spec"]["template"]["metadata"]["annotations"]
         return [
             name
             for name in self._owned(owner)
-            if self.api.objects[f"{PODS}/{name}"]["metadata"]["annotations"] != wanted
+            if self.api.objects[f"{PODS}/{name}"]["metadata"]["annotations"] != annotations
         ]
 
-    def _start(self, path: str, thing: Object) -> None:
+    def _start(self, path: str, live_object: Object) -> None:
         ready = "True" if self.healthy else "False"
         status = {
             "phase": "Running",
@@ -188,10 +192,10 @@ class World:
                     "containerID": f"containerd://{container['name']}-{self.api.version}",
                     "state": {"running": {}} if self.healthy else self.waiting,
                 }
-                for container in thing["spec"]["containers"]
+                for container in live_object["spec"]["containers"]
             ],
         }
-        spec = {"nodeName": "kube-2"} | thing["spec"]
+        spec = {"nodeName": "kube-2"} | live_object["spec"]
         self.api.objects[path] |= {"spec": spec, "status": status}
         self.api.put(path, self.api.objects[path])
 

@@ -29,7 +29,7 @@ def boats(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[ModuleTyp
 
 def declare(*applications: str) -> Environment:
     """Pod web with these applications, expanded from the catalogue."""
-    lines = "\n".join(f"      - {one}" for one in applications)
+    lines = "\n".join(f"      - {declared_application}" for declared_application in applications)
     text = f"""\
 environment: lab
 provider: {{kind: nspawn}}
@@ -46,10 +46,10 @@ components:
 
 
 def test_classes_become_entries_and_invalid_ones_are_reported() -> None:
-    found = library()
-    assert isinstance(found.entries["boat"], ClassEntry)
-    assert "redis" in found.entries
-    troubles = [line for line in found.troubles if "entry point" in line]
+    loaded = library()
+    assert isinstance(loaded.entries["boat"], ClassEntry)
+    assert "redis" in loaded.entries
+    troubles = [line for line in loaded.troubles if "entry point" in line]
     assert [line.split()[2] for line in troubles] == ["missing", "nameless:"]
 
 
@@ -76,10 +76,10 @@ def test_values_rejected_by_a_class_are_mistakes_in_the_document(application: st
 
 async def test_hooks_are_called_once_for_each_changed_declaration(world: World, boats: ModuleType) -> None:
     declared = declare("{name: gondola, catalogue: boat}")
-    done = await world.deploy(declared)
-    assert done.index("web/gondola/started") < done.index("web/workload") < done.index("web/gondola/finished")
+    applied = await world.deploy(declared)
+    assert applied.index("web/gondola/started") < applied.index("web/workload") < applied.index("web/gondola/finished")
     assert [call[:2] for call in boats.calls] == [("started", "gondola"), ("finished", "gondola")]
-    assert {one.container_port for one in boats.calls[1][2]} == {80}
+    assert {endpoint.container_port for endpoint in boats.calls[1][2]} == {80}
     assert "gondola is launched" in world.lines
     assert await world.plan(declared) == {}
 
@@ -120,10 +120,10 @@ async def test_hooks_are_called_again_after_an_interrupted_run(
 async def test_a_failed_hooks_error_does_not_contain_secrets(world: World) -> None:
     with pytest.raises(Trouble) as caught:
         await world.deploy(declare("{name: gondola, catalogue: leaky}"))
-    said = str(caught.value)
+    message = str(caught.value)
     key = next(world.secrets.rglob("KEY")).read_text()
-    assert "application gondola: Leaky.installation_started failed: RuntimeError: no water under the keel" in said
-    assert key not in said
+    assert "application gondola: Leaky.installation_started failed: RuntimeError: no water under the keel" in message
+    assert key not in message
 
 
 async def test_applications_can_be_added_to_and_removed_from_a_pod(world: World) -> None:
@@ -134,13 +134,13 @@ async def test_applications_can_be_added_to_and_removed_from_a_pod(world: World)
     host = pod_host(world.site(declared), pod, timeout=20)
     assert (host.name, host.scope_id) == ("web", "alpha")
 
-    found = await host.host(gondola, world.report)
-    assert {one.application for one in found} == {"gondola"}
+    endpoints = await host.host(gondola, world.report)
+    assert {endpoint.application for endpoint in endpoints} == {"gondola"}
     assert world.names(SERVICES) == ["web-gondola", "web-quay"]
-    kept = world.api.objects[f"{SERVICES}/web-quay"]["metadata"]["uid"]
+    original_uid = world.api.objects[f"{SERVICES}/web-quay"]["metadata"]["uid"]
 
     await host.delete("gondola", world.report)
     assert world.names(SERVICES) == ["web-quay"]
-    assert world.api.objects[f"{SERVICES}/web-quay"]["metadata"]["uid"] == kept
+    assert world.api.objects[f"{SERVICES}/web-quay"]["metadata"]["uid"] == original_uid
     assert host.endpoints("gondola") == []
     assert host.endpoints("quay") != []

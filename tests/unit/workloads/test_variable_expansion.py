@@ -31,17 +31,17 @@ TEXTS = st.lists(
 
 def kubelet_expand(text: str, variables: Mapping[str, str]) -> str:
     """The kubelet's loop, cursor by cursor (kubernetes, third_party/forked/golang/expansion/expand.go)."""
-    written, cursor = "", 0
+    output, cursor = "", 0
     while cursor < len(text):
         following = text[cursor + 1 : cursor + 2]
         if text[cursor] != "$" or not following:
-            written, cursor = written + text[cursor], cursor + 1
+            output, cursor = output + text[cursor], cursor + 1
         elif following == "(" and (closer := text.find(")", cursor)) > 0:
             name = text[cursor + 2 : closer]
-            written, cursor = written + variables.get(name, f"$({name})"), closer + 1
+            output, cursor = output + variables.get(name, f"$({name})"), closer + 1
         else:
-            written, cursor = written + ("$" if following == "$" else f"${following}"), cursor + 2
-    return written
+            output, cursor = output + ("$" if following == "$" else f"${following}"), cursor + 2
+    return output
 
 
 def _application(word: str, argument: str | None = None) -> Application:
@@ -92,9 +92,9 @@ def test_only_references_are_replaced(b: str, a: str, word: str) -> None:
         return text.replace(f"$({name})", value)
 
     variables = {"A": replaced(a, "B", b), "B": b}
-    wanted = variables["A"].join(replaced(part, "B", b) for part in word.split("$(A)"))
+    expected = variables["A"].join(replaced(part, "B", b) for part in word.split("$(A)"))
     for seen in (in_cluster, with_docker):
-        assert seen(_application(word), {"A": a, "B": b}) == (variables, wanted, wanted, wanted)
+        assert seen(_application(word), {"A": a, "B": b}) == (variables, expected, expected, expected)
 
 
 @given(TEXTS, TEXTS, TEXTS)

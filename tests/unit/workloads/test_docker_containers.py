@@ -48,9 +48,9 @@ def body(application: Application, **values: Any) -> Configuration:
 
 def test_applications_with_the_same_port_get_different_ones() -> None:
     ports = [{"port": 80, "scope": "public"}]
-    found = place_applications(host(app("a", ports=ports), app("b", ports=ports)), {}, {}, ALL_PORTS)
-    assert [list(each.ports.values()) for each in found.values()] == [[80], [1025]]
-    assert len({each.address for each in found.values()}) == 2
+    placements = place_applications(host(app("a", ports=ports), app("b", ports=ports)), {}, {}, ALL_PORTS)
+    assert [list(placement.ports.values()) for placement in placements.values()] == [[80], [1025]]
+    assert len({placement.address for placement in placements.values()}) == 2
 
 
 def test_the_ssh_port_is_never_allocated_and_protocols_are_separate() -> None:
@@ -59,27 +59,27 @@ def test_the_ssh_port_is_never_allocated_and_protocols_are_separate() -> None:
         {"port": 53, "scope": "cloud", "protocol": "UDP"},
         {"port": 22, "scope": "cloud"},
     ]
-    (found,) = place_applications(host(app(ports=ports)), {}, {}, ALL_PORTS).values()
-    assert sorted(found.ports.values()) == [53, 53, 1025]
+    (placement,) = place_applications(host(app(ports=ports)), {}, {}, ALL_PORTS).values()
+    assert sorted(placement.ports.values()) == [53, 53, 1025]
 
 
 def test_allocated_ports_are_kept_regardless_of_the_documents_order() -> None:
     ports = [{"port": 80, "scope": "public"}]
     marks = {labels.HOST: "box", labels.APPLICATION: "b", labels.ALLOCATED: "80:80/tcp"}
-    held = allocated_ports("box", [marks, {"com.example": "other"}])
-    assert held == {PortKey("box", "b", 80, Protocol.TCP): 80}
-    found = place_applications(
-        host(app("a", ports=ports), app("b", ports=ports)), held, {"b": "172.29.240.10"}, ALL_PORTS
+    allocated = allocated_ports("box", [marks, {"com.example": "other"}])
+    assert allocated == {PortKey("box", "b", 80, Protocol.TCP): 80}
+    placements = place_applications(
+        host(app("a", ports=ports), app("b", ports=ports)), allocated, {"b": "172.29.240.10"}, ALL_PORTS
     )
-    assert list(found["b"].ports.values()) == [80]
-    assert found["b"].address == "172.29.240.10" != found["a"].address
+    assert list(placements["b"].ports.values()) == [80]
+    assert placements["b"].address == "172.29.240.10" != placements["a"].address
 
 
-@pytest.mark.parametrize("taken", ["10.0.0.1", "10.0.0.31", "10.0.1.12"])
-def test_reserved_addresses_of_a_new_subnet_are_not_kept(taken: str) -> None:
+@pytest.mark.parametrize("old_address", ["10.0.0.1", "10.0.0.31", "10.0.1.12"])
+def test_reserved_addresses_of_a_new_subnet_are_not_kept(old_address: str) -> None:
     smaller = DockerStandaloneHost(name="box", container_cidr="10.0.0.0/27", applications=(app("a"), app("b")))
-    found = place_applications(smaller, {}, {"a": taken, "b": "10.0.0.11"}, ALL_PORTS)
-    assert [each.address for each in found.values()] == ["10.0.0.10", "10.0.0.11"]
+    placements = place_applications(smaller, {}, {"a": old_address, "b": "10.0.0.11"}, ALL_PORTS)
+    assert [placement.address for placement in placements.values()] == ["10.0.0.10", "10.0.0.11"]
 
 
 def test_internal_and_host_ports_are_not_published() -> None:
@@ -115,7 +115,7 @@ def _digest(application: Application, **values: Any) -> str:
         {"resources": {"limits": {"memory": "64Mi"}}},
         {"probe": {"kind": "command", "command": ["true"]}},
     ],
-    ids=lambda each: next(iter(each)),
+    ids=lambda change_set: next(iter(change_set)),
 )
 def test_every_declared_field_changes_the_digest(changed: dict[str, Any]) -> None:
     assert _digest(app()) == _digest(app())
@@ -145,8 +145,8 @@ def test_limits_are_converted_to_dockers_units() -> None:
 def test_every_port_has_endpoints_up_to_its_scope() -> None:
     application = app(ports=[{"port": 80, "scope": "public"}, {"port": 81, "scope": "cloud"}, {"port": 82}])
     where = Placement("172.29.240.10", {application.ports[0]: 8080, application.ports[1]: 81})
-    found = application_endpoints("box", application, where, GatewayAddress("10.0.0.4", "203.0.113.4"))
-    assert [f"{one.scope} {one.place}" for one in found] == [
+    endpoints = application_endpoints("box", application, where, GatewayAddress("10.0.0.4", "203.0.113.4"))
+    assert [f"{endpoint.scope} {endpoint.place}" for endpoint in endpoints] == [
         "public 203.0.113.4:8080",
         "cloud 10.0.0.4:8080",
         "host 172.29.240.10:80",
@@ -161,14 +161,14 @@ def test_the_daemon_is_configured_with_mirror_and_cgroup(tmp_path: Path) -> None
     authority.write_bytes(certificate())
     registry = Registry(host="registry.example.org", ca=str(authority), mirror="http://10.0.0.9:5000")
     quirks = Quirks(cgroup_root="/gondolier/box", cgroup_driver="cgroupfs")
-    said = daemon_settings(registry, quirks)
-    assert said["registry-mirrors"] == ["http://10.0.0.9:5000"]
-    assert said["insecure-registries"] == ["10.0.0.9:5000"]
-    assert said["cgroup-parent"] == "/gondolier/box/docker"
+    daemon_config = daemon_settings(registry, quirks)
+    assert daemon_config["registry-mirrors"] == ["http://10.0.0.9:5000"]
+    assert daemon_config["insecure-registries"] == ["10.0.0.9:5000"]
+    assert daemon_config["cgroup-parent"] == "/gondolier/box/docker"
     state = engine_state(registry, quirks)
     assert [file.path for file in state.files] == [DAEMON, "/etc/docker/certs.d/registry.example.org/ca.crt"]
     assert state.units[0].reads == (DAEMON,)
-    assert "hosts" not in said, "the engine listens on its socket only"
+    assert "hosts" not in daemon_config, "the engine listens on its socket only"
 
 
 @pytest.mark.parametrize(("machine", "containers"), [(1450, 1450), (1500, 0), (9000, 0), (0, 0)])
@@ -180,15 +180,15 @@ def test_containers_do_not_exceed_their_machines_mtu(machine: int, containers: i
 
 
 async def test_the_containers_network_has_the_machines_mtu() -> None:
-    made: list[Mapping[str, Any]] = []
+    created: list[Mapping[str, Any]] = []
 
     async def create(body: Mapping[str, Any]) -> None:
-        made.append(body)
+        created.append(body)
 
     engine = Engine(cast("Docker", SimpleNamespace(networks=SimpleNamespace(create=create))), "box")
     await engine.create_network(OWNER, "10.9.0.0/24", 1450)
     await engine.create_network(OWNER, "10.9.0.0/24", 0)
-    assert [one["Options"] for one in made] == [{"com.docker.network.driver.mtu": "1450"}, {}]
+    assert [network["Options"] for network in created] == [{"com.docker.network.driver.mtu": "1450"}, {}]
 
 
 def test_a_missing_ca_file_is_refused() -> None:

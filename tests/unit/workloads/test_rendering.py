@@ -29,15 +29,19 @@ _names = st.from_regex(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?", fullmatch=True)
 
 
 def _pod(*applications: dict[str, Any], **fields: Any) -> KubernetesPod:
-    found = declare(web(*applications, **fields)).component("web")
-    assert isinstance(found, KubernetesPod)
-    return found
+    component = declare(web(*applications, **fields)).component("web")
+    assert isinstance(component, KubernetesPod)
+    return component
 
 
 def _workload(pod: KubernetesPod) -> Manifest | None:
     """The workload of a pod without secret variables."""
     return workload_manifest(
-        pod, {one.name: {name: str(value) for name, value in one.env.items()} for one in pod.applications}
+        pod,
+        {
+            declared_application.name: {name: str(value) for name, value in declared_application.env.items()}
+            for declared_application in pod.applications
+        },
     )
 
 
@@ -123,10 +127,10 @@ def test_the_digest_covers_everything_except_the_number_of_replicas() -> None:
         manifest = _workload(other)
         assert manifest is not None
         assert digest_of(manifest) != digest_of(base)
-    more = _workload(_pod(application(env={"A": "1"}), replicas=5))
-    assert more is not None
-    assert digest_of(more) == digest_of(base)
-    assert more["spec"]["replicas"] == 5
+    scaled = _workload(_pod(application(env={"A": "1"}), replicas=5))
+    assert scaled is not None
+    assert digest_of(scaled) == digest_of(base)
+    assert scaled["spec"]["replicas"] == 5
 
 
 def test_services_publish_cloud_and_public_ports_only() -> None:
@@ -138,9 +142,13 @@ def test_services_publish_cloud_and_public_ports_only() -> None:
     ]
     pod = _pod(application(ports=ports))
     declared = pod.applications[0].ports
-    made = service_manifest(pod, pod.applications[0], "web-site", dict(zip(declared[:3], (8080, 53, 81), strict=True)))
-    assert made["metadata"]["annotations"]["gondolier.io/publish"] == "8080/TCP,53/UDP"
-    assert [(port["name"], port["port"], port["targetPort"], port["protocol"]) for port in made["spec"]["ports"]] == [
+    service = service_manifest(
+        pod, pod.applications[0], "web-site", dict(zip(declared[:3], (8080, 53, 81), strict=True))
+    )
+    assert service["metadata"]["annotations"]["gondolier.io/publish"] == "8080/TCP,53/UDP"
+    assert [
+        (port["name"], port["port"], port["targetPort"], port["protocol"]) for port in service["spec"]["ports"]
+    ] == [
         ("8080-tcp", 8080, 80, "TCP"),
         ("53-udp", 53, 53, "UDP"),
         ("81-tcp", 81, 81, "TCP"),
@@ -168,9 +176,9 @@ def test_applications_with_colliding_service_names_get_separate_services() -> No
     pods = [web(application("b-c"), name="a"), web(application("c"), name="a-b")]
     declaration = declare(*pods)
     names = [
-        wanted.manifest["metadata"]["name"]
+        desired.manifest["metadata"]["name"]
         for pod in declaration.pods("alpha")
-        for wanted in desired_services(declaration, "alpha", pod, [])
+        for desired in desired_services(declaration, "alpha", pod, [])
     ]
     assert len(set(names)) == 2
     assert names[0] == "a-b-c"
@@ -181,9 +189,9 @@ def test_an_existing_service_keeps_its_name() -> None:
     live = [ServiceRow(Metadata("a-b-c", namespace="default", labels=labels), ServiceSpec(cluster_ip="10.96.0.1"))]
     declaration = declare(web(application("b-c"), name="a"), web(application("c"), name="a-b"))
     names = {
-        pod.name: wanted.manifest["metadata"]["name"]
+        pod.name: desired.manifest["metadata"]["name"]
         for pod in declaration.pods("alpha")
-        for wanted in desired_services(declaration, "alpha", pod, live)
+        for desired in desired_services(declaration, "alpha", pod, live)
     }
     assert names["a-b"] == "a-b-c"
     assert names["a"] != "a-b-c"
@@ -191,7 +199,7 @@ def test_an_existing_service_keeps_its_name() -> None:
 
 def test_a_port_without_a_service_has_no_endpoint() -> None:
     pod = _pod(application(ports=[{"port": 80, "scope": "public"}, {"port": 81, "scope": "host"}]))
-    assert [(one.scope, one.container_port) for one in pod_endpoints(pod, [], [])] == [(Scope.HOST, 81)]
+    assert [(endpoint.scope, endpoint.container_port) for endpoint in pod_endpoints(pod, [], [])] == [(Scope.HOST, 81)]
 
 
 def test_the_outlines_of_live_object_and_manifest_are_equal() -> None:

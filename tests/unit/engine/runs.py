@@ -1,4 +1,4 @@
-"""Orders run to their end."""
+"""Executes a run request to its end."""
 
 from __future__ import annotations
 

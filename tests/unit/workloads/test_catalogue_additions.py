@@ -40,14 +40,14 @@ components:
 def added(entry: str, name: str = "", text: str = TEXT, **order: Any) -> tuple[str, Environment]:
     where: dict[str, Any] = {"cluster": "alpha"} if "host" not in order else {}
     parameters = CHOSEN.get(entry, {}) | order.pop("parameters", {})
-    wanted = AdditionRequest(entry_of(entry), name or entry, parameters=parameters, **where, **order)
-    found = with_entry(text, parse(text), wanted)
-    return found, parse(found, extra_check=find_mistakes)
+    request = AdditionRequest(entry_of(entry), name or entry, parameters=parameters, **where, **order)
+    edited = with_entry(text, parse(text), request)
+    return edited, parse(edited, extra_check=find_mistakes)
 
 
 def test_all_original_applications_are_valid_entries() -> None:
     assert library().troubles == []
-    assert sorted(one.id for one in entries()) == sorted(ORIGINAL.split())
+    assert sorted(catalogue_entry.id for catalogue_entry in entries()) == sorted(ORIGINAL.split())
 
 
 @pytest.mark.parametrize("entry", sorted(library().entries))
@@ -64,11 +64,11 @@ def test_every_entry_gives_a_valid_document(entry: str) -> None:
         assert pod.applications[0].ports or entry == "container"
 
 
-@pytest.mark.parametrize("entry", [each for each in ORIGINAL.split() if each != "guestbook"])
+@pytest.mark.parametrize("entry", [entry_id for entry_id in ORIGINAL.split() if entry_id != "guestbook"])
 def test_every_single_application_entry_works_on_a_docker_host(entry: str) -> None:
     _, environment = added(entry, host="box")
     (host,) = expand_applications(environment).hosts()
-    assert entry in [one.name for one in host.applications]
+    assert entry in [application.name for application in host.applications]
 
 
 def test_no_entry_contains_a_credential() -> None:
@@ -148,6 +148,12 @@ def test_numbers_are_parsed_as_in_a_document(text: str, value: int | str) -> Non
 
 
 def test_entries_are_found_by_category_tag_and_words() -> None:
-    assert {one.id for one in entries(category="web")} == {"guestbook", "httpd", "httpd-site", "nginx", "nginx-site"}
-    assert {one.id for one in entries(tag="fiware")} == {"orion"}
-    assert {one.id for one in entries(text="SQL machine data")} == {"crate"}
+    assert {catalogue_entry.id for catalogue_entry in entries(category="web")} == {
+        "guestbook",
+        "httpd",
+        "httpd-site",
+        "nginx",
+        "nginx-site",
+    }
+    assert {catalogue_entry.id for catalogue_entry in entries(tag="fiware")} == {"orion"}
+    assert {catalogue_entry.id for catalogue_entry in entries(text="SQL machine data")} == {"crate"}

@@ -9,13 +9,13 @@ import sys
 from core.engine.run import Order
 from core.store import Store
 from tests.unit.engine.doubles import World, stage
-from tests.unit.engine.orders import run
+from tests.unit.engine.runs import run
 
 RUN_AND_HANG = """
 import asyncio, sys
 from pathlib import Path
 from core.engine.run import Order
-from tests.unit.engine.orders import run
+from tests.unit.engine.runs import run
 from core.store import Store
 from tests.unit.engine.doubles import World, stage
 

@@ -20,7 +20,7 @@ exec "$@"
 
 
 @dataclass(frozen=True)
-class Visitor:
+class TemporaryUser:
     """A login user and their sudo permissions; none without `rights`.
 
     `greeting` is the content of all startup files of their shell.

@@ -41,7 +41,7 @@ def test_old_changes_and_versions_make_room(memory: ChangeMemory, monkeypatch: p
 def test_the_last_version_of_each_object_is_found(memory: ChangeMemory) -> None:
     specs = [StoredSpec("u", "Deployment shop/web", number, NOW, b"x") for number in range(1, 14)]
     memory.add("alpha", [], specs)
-    assert [one.generation for one in memory.newest_specs("alpha")] == [13]
+    assert [spec.generation for spec in memory.newest_specs("alpha")] == [13]
     assert len(memory.specs("alpha", "u")) == 10
     memory.add("alpha", [], deleted=["u"])
     assert memory.newest_specs("alpha") == []

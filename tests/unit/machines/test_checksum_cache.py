@@ -17,21 +17,21 @@ def facts(fact: PathFact, clock: float = 200.0) -> Facts:
 
 
 def test_an_unchanged_file_keeps_its_checksum() -> None:
-    known = ChecksumCache()
-    assert known.complete(facts(PROGRAM)) == facts(PROGRAM)
-    assert "/bin/program" in known
-    assert known.complete(facts(replace(PROGRAM, sha256=""))) == facts(PROGRAM)
+    cache = ChecksumCache()
+    assert cache.complete(facts(PROGRAM)) == facts(PROGRAM)
+    assert "/bin/program" in cache
+    assert cache.complete(facts(replace(PROGRAM, sha256=""))) == facts(PROGRAM)
 
 
 def test_a_file_that_was_written_since_is_asked_for_again() -> None:
-    known = ChecksumCache()
-    known.complete(facts(PROGRAM))
-    assert known.complete(facts(replace(PROGRAM, sha256="", changed=100.001))) is None
-    assert "/bin/program" not in known
+    cache = ChecksumCache()
+    cache.complete(facts(PROGRAM))
+    assert cache.complete(facts(replace(PROGRAM, sha256="", changed=100.001))) is None
+    assert "/bin/program" not in cache
 
 
 @pytest.mark.parametrize("seen", [facts(PROGRAM, clock=100.001), facts(replace(PROGRAM, size=10))])
 def test_small_files_and_those_just_written_are_always_read(seen: Facts) -> None:
-    known = ChecksumCache()
-    known.complete(seen)
-    assert "/bin/program" not in known
+    cache = ChecksumCache()
+    cache.complete(seen)
+    assert "/bin/program" not in cache

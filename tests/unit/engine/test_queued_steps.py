@@ -1,4 +1,4 @@
-"""Steps that stand in a line change something one after another, and those without changes do not wait."""
+"""Queued steps apply their changes one after another; those without changes do not wait."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from tests.unit.engine.conftest import RunSteps
 from tests.unit.engine.doubles import World
 
 
-def line(steps: Sequence[Step]) -> list[Step]:
+def queue(steps: Sequence[Step]) -> list[Step]:
     """The steps, each behind the one before."""
     return [steps[0], *(replace(step, behind=frozenset({ahead.id})) for ahead, step in pairwise(steps))]
 
 
 async def test_one_after_another_and_none_after_a_failure(world: World, run_steps: RunSteps) -> None:
     bad = world.step("b", fails=[Trouble("no room", where="m-b", fix="make room")])
-    result = await run_steps(*line([world.step("a"), bad, world.step("c"), world.step("d")]))
+    result = await run_steps(*queue([world.step("a"), bad, world.step("c"), world.step("d")]))
     assert [entry for entry in world.log if entry.startswith("apply")] == ["apply a", "apply b"]
     assert {name: ending.outcome for name, ending in result.endings.items()} == {
         "a": "done",
@@ -43,7 +43,7 @@ async def test_a_step_without_changes_neither_waits_nor_lets_others_pass(world: 
             await asyncio.sleep(0)
         seen.append("apply c" in world.log)
 
-    result = await run_steps(*line([world.step("a", act=work), world.step("b"), world.step("c")]))
+    result = await run_steps(*queue([world.step("a", act=work), world.step("b"), world.step("c")]))
     assert (seen, result.counts) == ([False], {"done": 2, "unchanged": 1})
     assert world.log.count("probe b") == 1
 
