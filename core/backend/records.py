@@ -18,7 +18,7 @@ from core.model.ports.connections import ApplicationHost, application_hosts
 from core.model.schema.machine_names import machines
 from core.operations.guards import READ_ONLY, read_guardrails
 from core.operations.journal import Journal, OpenEntry
-from core.store.documents import parsed
+from core.store.documents import parse_stored
 from core.store.drafts import Draft
 from core.store.environments import EnvironmentRecord
 from core.store.own_draft import draft_of
@@ -61,13 +61,13 @@ class Records:
         text = draft.document if draft else record.document
         if text is None:
             raise Refusal("there is no document to deploy", where=environment, fix="`gondolier apply FILE` first")
-        return parsed(text, environment), text, draft
+        return parse_stored(text, environment), text, draft
 
     def current_document(self, record: EnvironmentRecord) -> Environment | None:
         """The deployed document, or the draft if nothing is deployed."""
         draft = draft_of(self.store, record.name)
         text = record.document or (draft.document if draft else None)
-        return parsed(text, record.name) if text else None
+        return parse_stored(text, record.name) if text else None
 
     def deployed(self, environment: str) -> Environment:
         """What is deployed.
@@ -78,7 +78,7 @@ class Records:
         record = self.record(environment)
         if record.document is None:
             raise Refusal("it has not been deployed yet", where=environment, fix=f"`gondolier deploy {environment}`")
-        return parsed(record.document, environment)
+        return parse_stored(record.document, environment)
 
     def application_host(self, declared: Environment, place: str) -> tuple[ApplicationHost, str]:
         """The pod or Docker host of "COMPONENT" or "COMPONENT/APPLICATION", and the application, "" for all.

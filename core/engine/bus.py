@@ -27,7 +27,7 @@ class Subscription:
     """
 
     def __init__(self, size: int, bus: Bus, backlog: tuple[Event, ...] = ()) -> None:
-        self._waiting: deque[Event] = deque(backlog)
+        self._buffer: deque[Event] = deque(backlog)
         self._size = max(size, len(backlog))
         self._missed = 0
         self._closed = False
@@ -36,10 +36,10 @@ class Subscription:
 
     def put(self, event: Event) -> None:
         """Add an event without blocking."""
-        if len(self._waiting) >= self._size:
-            self._waiting.popleft()
+        if len(self._buffer) >= self._size:
+            self._buffer.popleft()
             self._missed += 1
-        self._waiting.append(event)
+        self._buffer.append(event)
         self._arrived.set()
 
     def end(self) -> None:
@@ -56,7 +56,7 @@ class Subscription:
         return self
 
     async def __anext__(self) -> Event:
-        while not self._waiting and not self._missed:
+        while not self._buffer and not self._missed:
             if self._closed:
                 raise StopAsyncIteration
             self._arrived.clear()
@@ -64,10 +64,10 @@ class Subscription:
         if self._missed:
             missed, self._missed = self._missed, 0
             return EventsMissed(time=time.time(), count=missed)
-        return self._waiting.popleft()
+        return self._buffer.popleft()
 
 
-class _Caller:
+class _ListenerThread:
     """Calls one listener in a separate thread, so that a blocking one (a full pipe) does not block the others."""
 
     def __init__(self, listener: Listener, size: int) -> None:
@@ -118,7 +118,7 @@ class Bus:
         self._backlog: deque[Event] = deque(maxlen=backlog)
         self._dropped = 0
         self._subscriptions: list[Subscription] = []
-        self._callers: list[_Caller] = []
+        self._threads: list[_ListenerThread] = []
         self._closed = False
 
     def publish(self, event: Event) -> None:
@@ -129,23 +129,23 @@ class Bus:
         self._backlog.append(event)
         for subscription in self._subscriptions:
             subscription.put(event)
-        for caller in self._callers:
-            caller.put(event)
+        for thread in self._threads:
+            thread.put(event)
 
     def listen(self, listener: Listener, size: int = 10_000) -> None:
         """Call a function with every future event, in a separate thread; its exceptions are logged."""
-        self._callers.append(_Caller(listener, size))
+        self._threads.append(_ListenerThread(listener, size))
 
     def subscribe(self, size: int = 10_000, replay: bool = False) -> Subscription:
         """Subscribe to future events, with `replay` also to the previous ones."""
-        subscription = Subscription(size, self, self._so_far() if replay else ())
+        subscription = Subscription(size, self, self._past_events() if replay else ())
         if self._closed:
             subscription.end()
         else:
             self._subscriptions.append(subscription)
         return subscription
 
-    def _so_far(self) -> tuple[Event, ...]:
+    def _past_events(self) -> tuple[Event, ...]:
         if not self._dropped:
             return tuple(self._backlog)
         return (EventsMissed(time=time.time(), count=self._dropped), *self._backlog)
@@ -155,13 +155,13 @@ class Bus:
         if subscription in self._subscriptions:
             self._subscriptions.remove(subscription)
 
-    async def close(self, patience: float = 2.0) -> None:
-        """End all subscriptions; listeners in threads get `patience` seconds to process their remaining events."""
+    async def close(self, timeout: float = 2.0) -> None:
+        """End all subscriptions; listeners in threads get `timeout` seconds to process their remaining events."""
         self._closed = True
         for subscription in self._subscriptions:
             subscription.end()
-        for caller in self._callers:
-            caller.put(None)
-        ends = time.monotonic() + patience
-        for caller in self._callers:
-            await asyncio.to_thread(caller.join, max(0.0, ends - time.monotonic()))
+        for thread in self._threads:
+            thread.put(None)
+        deadline = time.monotonic() + timeout
+        for thread in self._threads:
+            await asyncio.to_thread(thread.join, max(0.0, deadline - time.monotonic()))

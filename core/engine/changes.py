@@ -8,12 +8,12 @@ from collections.abc import Iterator, Sequence
 
 from core.engine.step import Change
 
-MOST_SUBJECTS = 5
+MAX_SUBJECTS = 5
 
-MOST_LINES = 500
+MAX_LINES = 500
 """Maximum number of lines kept of a step's diff; enough for every file that the product writes."""
 
-MARKS = {
+ACTION_SYMBOLS = {
     "create": "+",
     "update": "~",
     "delete": "-",
@@ -32,9 +32,9 @@ def describe_count(changes: Sequence[Change]) -> str:
 
 def summarise(changes: Sequence[Change]) -> str:
     """List the changes by name: "create file /etc/hosts, restart unit etcd.service and 4 more"."""
-    shown = ", ".join(f"{change.action} {change.subject}" for change in changes[:MOST_SUBJECTS])
-    rest = len(changes) - MOST_SUBJECTS
-    return f"{shown} and {rest} more" if rest > 0 else shown
+    subjects = ", ".join(f"{change.action} {change.subject}" for change in changes[:MAX_SUBJECTS])
+    rest = len(changes) - MAX_SUBJECTS
+    return f"{subjects} and {rest} more" if rest > 0 else subjects
 
 
 def diff_lines(change: Change) -> list[str]:
@@ -45,32 +45,32 @@ def diff_lines(change: Change) -> list[str]:
     return list(lines)[2:]
 
 
-def outline(changes: Sequence[Change]) -> str:
-    """List the changes, one per line, with the number of added and removed lines. Contains no content, so that it may
-    be stored.
-    """
-    lines = [f"{MARKS[change.action]} {change.action} {change.subject}{_measure(change)}" for change in changes]
-    left = len(lines) - MOST_LINES
-    return "\n".join([*lines[:MOST_LINES], *([f"… {left} more"] if left > 0 else [])])
+def list_changes(changes: Sequence[Change]) -> str:
+    """List the changes with their numbers of added and removed lines; without content, so it may be stored."""
+    lines = [
+        f"{ACTION_SYMBOLS[change.action]} {change.action} {change.subject}{_line_counts(change)}" for change in changes
+    ]
+    omitted = len(lines) - MAX_LINES
+    return "\n".join([*lines[:MAX_LINES], *([f"… {omitted} more"] if omitted > 0 else [])])
 
 
-def _measure(change: Change) -> str:
+def _line_counts(change: Change) -> str:
     """The number of added and removed lines of a multi-line text; "" for a secret."""
     if change.secret or "\n" not in change.before + change.after:
         return ""
-    found = Counter(line[0] for line in diff_lines(change))
-    return f"  (+{found['+']} −{found['-']} lines)"
+    counts = Counter(line[0] for line in diff_lines(change))
+    return f"  (+{counts['+']} −{counts['-']} lines)"
 
 
 def diff_text(changes: Sequence[Change]) -> str:
     """All changes with their diffs, as shown in plans; the content of secrets is hidden."""
     lines = [line for change in changes for line in _lines(change)]
-    left = len(lines) - MOST_LINES
-    return "\n".join([*lines[:MOST_LINES], *([f"… {left} more lines"] if left > 0 else [])])
+    omitted = len(lines) - MAX_LINES
+    return "\n".join([*lines[:MAX_LINES], *([f"… {omitted} more lines"] if omitted > 0 else [])])
 
 
 def _lines(change: Change) -> Iterator[str]:
     hidden = "  (content hidden)" if change.secret else ""
-    yield f"{MARKS[change.action]} {change.action} {change.subject}{hidden}"
+    yield f"{ACTION_SYMBOLS[change.action]} {change.action} {change.subject}{hidden}"
     if not change.secret:
         yield from (f"    {line}" for line in diff_lines(change))

@@ -1,4 +1,4 @@
-"""Consent to losses: which ones need a name, and the check before each step that would cause one."""
+"""Consent to data loss: which losses must be accepted by name, and the check before each step that causes one."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from dataclasses import dataclass
 from core.engine.step import Loss, Step
 from core.support.errors import Refusal, Trouble
 
-PATIENCE = 60.0
+LOSS_PROBE_TIMEOUT = 60.0
 """Seconds after which a step's losses count as unknown."""
 
 
 class NotAccepted(Refusal):
-    """Something would be lost for good, and nobody has accepted that."""
+    """Something would be lost permanently, and the user has not accepted that."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,30 +30,32 @@ class Consent:
     planned: tuple[Loss, ...] = ()
 
     def missing(self, losses: Sequence[Loss]) -> list[Loss]:
-        """The losses that are not allowed. A name accepts what lies below it only if it is that of a loss itself."""
+        """The losses that are not allowed; accepting a loss by name also accepts the losses nested in it."""
         if not self.needed:
             return []
         accepted = [loss for loss in (*self.planned, *losses) if loss.name in self.names]
-        return [loss for loss in losses if loss.name not in self.names and not _is_part(loss, accepted)]
+        return [loss for loss in losses if loss.name not in self.names and not _is_nested(loss, accepted)]
 
 
-UNASKED = Consent()
-"""Nothing is accepted, and the caller does not insist on consent."""
+CONSENT_NOT_REQUIRED = Consent()
+"""Every loss is allowed."""
 
 
-def distinct(losses: Iterable[Loss]) -> list[Loss]:
-    """Each loss once, sorted so that parts follow their whole."""
+def unique_losses(losses: Iterable[Loss]) -> list[Loss]:
+    """Each loss once, sorted so that nested losses follow their parent."""
     return sorted({loss.name: loss for loss in losses}.values(), key=lambda loss: loss.name.split("/"))
 
 
 def names_to_accept(losses: Sequence[Loss]) -> list[str]:
     """The fewest names that accept all these losses."""
-    return [loss.name for loss in distinct(losses) if not _is_part(loss, losses)]
+    return [loss.name for loss in unique_losses(losses) if not _is_nested(loss, losses)]
 
 
-def _is_part(loss: Loss, others: Iterable[Loss]) -> bool:
-    # Claims and volumes contain nothing: "alpha/shop/secret/token" is no part of a claim called "secret".
-    return any(loss.name.startswith(f"{other.name}/") for other in others if other.kind not in ("claim", "volume"))
+def _is_nested(loss: Loss, candidates: Iterable[Loss]) -> bool:
+    # Claims and volumes contain nothing: "alpha/shop/secret/token" is not part of a claim called "secret".
+    return any(
+        loss.name.startswith(f"{parent.name}/") for parent in candidates if parent.kind not in ("claim", "volume")
+    )
 
 
 def accepting_options(losses: Sequence[Loss]) -> str:
@@ -63,20 +65,20 @@ def accepting_options(losses: Sequence[Loss]) -> str:
 
 def loss_lines(losses: Iterable[Loss]) -> list[str]:
     """A line for each loss, with the name that accepts it."""
-    return [f"{loss.name}: {loss.text}" for loss in distinct(losses)]
+    return [f"{loss.name}: {loss.text}" for loss in unique_losses(losses)]
 
 
 async def losses_of(step: Step) -> tuple[Loss, ...]:
-    """What applying a step would lose. If it cannot tell, that is a loss of its own, with the step's id as its name."""
+    """What applying a step would lose; if that cannot be determined, an unknown loss named after the step."""
     if step.losses is None:
         return ()
     try:
-        async with asyncio.timeout(min(PATIENCE, step.deadline / 2)):
+        async with asyncio.timeout(min(LOSS_PROBE_TIMEOUT, step.deadline / 2)):
             return tuple(await step.losses())
     except (Trouble, OSError) as error:
         return (unknown_loss(step, str(error) or "no answer"),)
 
 
 def unknown_loss(step: Step, reason: str) -> Loss:
-    """Stands for whatever a step would lose that cannot tell."""
+    """A placeholder for the losses of a step that cannot determine them."""
     return Loss("unknown", step.id, f'what "{step.title}" would lose is unknown: {reason}')

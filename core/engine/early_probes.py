@@ -1,4 +1,4 @@
-"""Probes that start in parallel before their step's turn, so that a run without changes is as fast as a plan."""
+"""Probes that all start in parallel at the beginning, so that a run without changes is as fast as a plan."""
 
 from __future__ import annotations
 
@@ -23,18 +23,18 @@ class EarlyProbes:
         for probe in self._probes.values():
             probe.add_done_callback(_ignore_error)
 
-    def at(self, step: Step) -> EarlyProbe:
+    def probe_of(self, step: Step) -> EarlyProbe:
         """The step's early probe; its result is None if it was skipped."""
         return self._probes[step.id]
 
-    async def end(self, patience: float) -> None:
-        """Cancel the running probes and wait at most `patience` seconds for them."""
+    async def cancel(self, timeout: float) -> None:
+        """Cancel the running probes and wait at most `timeout` seconds for them."""
         running = [probe for probe in self._probes.values() if probe.cancel()]
         if running:
-            await asyncio.wait(running, timeout=patience)
+            await asyncio.wait(running, timeout=timeout)
 
     async def _probe(self, step: Step) -> Sequence[Change] | None:
-        if step.awaited & self._differing:
+        if step.dependencies & self._differing:
             self._differing.add(step.id)
             return None
         try:

@@ -105,7 +105,7 @@ class RunCancelled(Message, frozen=True, kw_only=True):
 
 
 class RunPaused(Message, frozen=True, kw_only=True):
-    """No further step starts until the run is resumed; running steps go on to their end."""
+    """No further step starts until the run is resumed; running steps finish."""
 
     reason: str
 

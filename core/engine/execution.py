@@ -7,8 +7,8 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from core.engine.changes import describe_count, diff_text, outline, summarise
-from core.engine.consent import UNASKED, Consent, NotAccepted, accepting_options, losses_of
+from core.engine.changes import describe_count, diff_text, list_changes, summarise
+from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, NotAccepted, accepting_options, losses_of
 from core.engine.early_probes import EarlyProbe
 from core.engine.events import ApplyStarted, Outcome, StepFinished, StepRetried, StepStarted
 from core.engine.journal import Journal
@@ -16,13 +16,13 @@ from core.engine.plan import describe_error
 from core.engine.policy import Policy, Retry
 from core.engine.report_context import reporting_to
 from core.engine.step import Change, Level, Loss, Report, Step
-from core.engine.traces import log_step_traceback
+from core.engine.tracebacks import log_step_traceback
 from core.support.errors import Transient, Trouble, Unsettled
 from core.support.redact import redact
 
 
 @dataclass(frozen=True, slots=True)
-class Ending:
+class StepResult:
     """How a step ended; `text` describes the changes, the error, or what may be partly applied."""
 
     outcome: Outcome
@@ -31,7 +31,7 @@ class Ending:
     attempts: int = 0
 
 
-class CancelledBetween(Exception):
+class CancelledCleanly(Exception):
     """The run was cancelled between two actions of the step, so nothing is partly applied."""
 
 
@@ -39,91 +39,91 @@ class CancelledBetween(Exception):
 class Execution:
     """Executes one step; `cancelled` is set when the run should not start anything new.
 
-    `first` is the step's early probe, if there is one. Nothing is applied that loses more than `consent` allows.
+    `early_probe` is the step's early probe, if there is one. Nothing is applied that loses more than `consent` allows.
     """
 
     step: Step
     journal: Journal
     policy: Policy
     cancelled: asyncio.Event
-    first: EarlyProbe | None = None
-    consent: Consent = UNASKED
+    early_probe: EarlyProbe | None = None
+    consent: Consent = CONSENT_NOT_REQUIRED
     _announced: set[Loss] = field(default_factory=set)
-    _began: float = 0.0
+    _started: float = 0.0
     _attempt: int = 0
     _failures: Counter[Retry] = field(default_factory=Counter)
-    _doing: str = ""
+    _activity: str = ""
     _last_error: str = ""
     _changes: tuple[Change, ...] = ()
 
-    async def run(self) -> Ending:
+    async def run(self) -> StepResult:
         """Execute the step and record how it ended.
 
         Cancelling the calling task stops the step immediately; the caller itself continues.
         """
-        self._began = self.policy.clock()
+        self._started = self.policy.clock()
         self.journal.bus.publish(StepStarted(time=self.journal.clock(), step=self.step.id))
         with reporting_to(self._report()):
-            ending = await self._run_to_end()
-        return await conclude(self.journal, self.step, ending)
+            result = await self._run_to_end()
+        return await conclude(self.journal, self.step, result)
 
-    async def _run_to_end(self) -> Ending:
+    async def _run_to_end(self) -> StepResult:
         try:
             async with asyncio.timeout(self.step.deadline) as deadline:
                 outcome = await self._apply_with_retries()
-            return self._ending(outcome, summarise(self._changes))
+            return self._result(outcome, summarise(self._changes))
         except asyncio.CancelledError:
-            return self._cancelled_ending()
-        except CancelledBetween:
-            return self._ending("cancelled", self._describe_progress())
+            return self._cancelled_result()
+        except CancelledCleanly:
+            return self._result("cancelled", self._describe_progress())
         except Exception as error:
             if deadline.expired():
-                return self._ending("failed", self._describe_timeout())
-            return self._ending("failed", self._describe_failure(error))
+                return self._result("failed", self._describe_timeout())
+            return self._result("failed", self._describe_failure(error))
 
-    def _cancelled_ending(self) -> Ending:
+    def _cancelled_result(self) -> StepResult:
         task = asyncio.current_task()
         if task is not None and not task.cancelling():
             # The step itself was not cancelled, but something that it waited for.
-            return self._ending("failed", f"an operation that it waited for was cancelled: {self._describe_progress()}")
-        return self._ending("cancelled", self._describe_progress())
+            return self._result("failed", f"an operation that it waited for was cancelled: {self._describe_progress()}")
+        return self._result("cancelled", self._describe_progress())
 
-    def _ending(self, outcome: Outcome, text: str) -> Ending:
-        return Ending(outcome, text, self.policy.clock() - self._began, self._attempt)
+    def _result(self, outcome: Outcome, text: str) -> StepResult:
+        return StepResult(outcome, text, self.policy.clock() - self._started, self._attempt)
 
     async def _apply_with_retries(self) -> Outcome:
         while True:
             try:
                 return await self._try_once()
-            except CancelledBetween:
+            except CancelledCleanly:
                 raise
             except Exception as error:
                 await self._wait_to_retry(self.policy.deciding_error(error))
 
     async def _try_once(self) -> Outcome:
-        self._doing = ""
+        self._activity = ""
         changes = tuple(await self._probe())
         if not changes:
             return "done" if self._attempt else "unchanged"
         losses = await self._allowed_losses()
         if self.cancelled.is_set():
-            raise CancelledBetween
+            raise CancelledCleanly
         self._announce(losses)
         await self._apply(changes)
-        self._doing = "had applied, but not yet verified,"
-        left = await self.step.probe()
-        self._doing = ""
-        if left:
-            raise Unsettled(f"still different after applying: {summarise(left)}", where=self.step.target)
+        self._activity = "had applied, but not yet verified,"
+        remaining = await self.step.probe()
+        self._activity = ""
+        if remaining:
+            raise Unsettled(f"still different after applying: {summarise(remaining)}", where=self.step.target)
         return "done"
 
     async def _probe(self) -> Sequence[Change]:
-        first, self.first = self.first, None
-        found = await first if first is not None else None
-        return await self.step.probe() if found is None else found
+        early_probe, self.early_probe = self.early_probe, None
+        changes = await early_probe if early_probe is not None else None
+        return await self.step.probe() if changes is None else changes
 
     async def _allowed_losses(self) -> Sequence[Loss]:
-        """What the step is about to lose. It is asked before each attempt, since that may differ from the plan."""
+        """What the step is about to lose; checked before each attempt, because it may differ from the plan."""
         losses = await losses_of(self.step)
         if missing := self.consent.missing(losses):
             what = "; ".join(loss.text for loss in missing)
@@ -144,7 +144,7 @@ class Execution:
         self._attempt += 1
         self._changes = tuple(changes)
         intent = f"{describe_count(changes)}: {text}"
-        await self.journal.record(step, "intent", intent, attempt=self._attempt, changes=outline(changes))
+        await self.journal.record(step, "intent", intent, attempt=self._attempt, changes=list_changes(changes))
         started = ApplyStarted(
             time=self.journal.clock(),
             step=step.id,
@@ -154,7 +154,7 @@ class Execution:
             diff=redact(diff),
         )
         self.journal.bus.publish(started)
-        self._doing = "was applying"
+        self._activity = "was applying"
         await step.apply(changes, self._report())
 
     def _report(self) -> Report:
@@ -166,10 +166,10 @@ class Execution:
             raise error
         retry = self.policy.retry(error)
         self._failures[retry] += 1
-        asked = error.after if isinstance(error, Transient) else 0.0
-        wait = max(asked, retry.wait(self._failures[retry], self.policy.jitter()))
-        ends = self._began + self.step.deadline
-        if self._failures[retry] >= retry.attempts or self.policy.clock() + wait > ends:
+        requested_delay = error.after if isinstance(error, Transient) else 0.0
+        wait = max(requested_delay, retry.wait(self._failures[retry], self.policy.jitter()))
+        deadline = self._started + self.step.deadline
+        if self._failures[retry] >= retry.attempts or self.policy.clock() + wait > deadline:
             raise error
         await self._write_failure(error, wait)
         await self._pause(wait)
@@ -178,7 +178,7 @@ class Execution:
         step, text = self.step, describe_error(error)
         self._last_error = text
         if self._attempt:
-            seconds = self.policy.clock() - self._began
+            seconds = self.policy.clock() - self._started
             await self.journal.record(step, "failed", text, attempt=self._attempt, seconds=seconds)
         now = self.journal.clock()
         self.journal.bus.publish(StepRetried(time=now, step=step.id, attempt=self._attempt, wait=wait, error=text))
@@ -186,7 +186,7 @@ class Execution:
         self.journal.line(step.component, message, "warning", step.id, step.target)
 
     async def _pause(self, seconds: float) -> None:
-        self._doing = ""
+        self._activity = ""
         sleep = asyncio.ensure_future(self.policy.sleep(seconds))
         stop = asyncio.ensure_future(self.cancelled.wait())
         try:
@@ -195,19 +195,19 @@ class Execution:
             sleep.cancel()
             stop.cancel()
         if self.cancelled.is_set():
-            raise CancelledBetween
+            raise CancelledCleanly
 
     def _describe_progress(self) -> str:
-        place = f"{self.step.target} {self.step.phase}"
-        if self._doing:
-            return f"{place}: {self._doing} {describe_count(self._changes)}: {summarise(self._changes)}"
+        subject = f"{self.step.target} {self.step.phase}"
+        if self._activity:
+            return f"{subject}: {self._activity} {describe_count(self._changes)}: {summarise(self._changes)}"
         if self._attempt:
-            return f"{place}: failed to apply {describe_count(self._changes)}: {summarise(self._changes)}"
-        return f"{place}: nothing was changed"
+            return f"{subject}: failed to apply {describe_count(self._changes)}: {summarise(self._changes)}"
+        return f"{subject}: nothing was changed"
 
     def _describe_timeout(self) -> str:
-        last = f"; the last error was: {self._last_error}" if self._last_error else ""
-        return f"not finished within {self.step.deadline:.0f} s: {self._describe_progress()}{last}"
+        last_error = f"; the last error was: {self._last_error}" if self._last_error else ""
+        return f"not finished within {self.step.deadline:.0f} s: {self._describe_progress()}{last_error}"
 
     def _describe_failure(self, error: Exception) -> str:
         tries = self._failures.total()
@@ -217,21 +217,21 @@ class Execution:
         return f"{text} – {log_step_traceback(self.journal.store.home, self.journal.deployment, self.step.id, error)}"
 
 
-async def conclude(journal: Journal, step: Step, ending: Ending) -> Ending:
+async def conclude(journal: Journal, step: Step, result: StepResult) -> StepResult:
     """Record and report how a step ended; if it cannot be recorded, the step counts as failed."""
     try:
-        if ending.outcome in ("unchanged", "skipped"):
-            journal.note(step, ending.outcome, ending.text, seconds=ending.seconds)
+        if result.outcome in ("unchanged", "skipped"):
+            journal.note(step, result.outcome, result.text, seconds=result.seconds)
         else:
-            await _record(journal, step, ending)
+            await _record(journal, step, result)
     except Trouble as error:
-        ending = Ending("failed", describe_error(error), ending.seconds, ending.attempts)
-    _publish(journal, step, ending)
-    return ending
+        result = StepResult("failed", describe_error(error), result.seconds, result.attempts)
+    _publish(journal, step, result)
+    return result
 
 
-async def _record(journal: Journal, step: Step, ending: Ending) -> None:
-    writing = journal.record(step, ending.outcome, ending.text, attempt=ending.attempts, seconds=ending.seconds)
+async def _record(journal: Journal, step: Step, result: StepResult) -> None:
+    writing = journal.record(step, result.outcome, result.text, attempt=result.attempts, seconds=result.seconds)
     try:
         await writing
     except asyncio.CancelledError:
@@ -239,20 +239,20 @@ async def _record(journal: Journal, step: Step, ending: Ending) -> None:
         await journal.flush()
 
 
-def _publish(journal: Journal, step: Step, ending: Ending) -> None:
-    if ending.outcome != "unchanged":
-        journal.line(step.component, _line(step, ending), _LEVELS[ending.outcome], step.id, step.target)
+def _publish(journal: Journal, step: Step, result: StepResult) -> None:
+    if result.outcome != "unchanged":
+        journal.line(step.component, _line(step, result), _LEVELS[result.outcome], step.id, step.target)
     journal.bus.publish(
         StepFinished(
-            time=journal.clock(), step=step.id, outcome=ending.outcome, seconds=ending.seconds, text=ending.text
+            time=journal.clock(), step=step.id, outcome=result.outcome, seconds=result.seconds, text=result.text
         )
     )
 
 
-def _line(step: Step, ending: Ending) -> str:
-    if ending.outcome == "done":
-        return f"{step.target}: {step.title}: finished in {ending.seconds:.1f} s"
-    return f"{step.target}: {step.title}: {ending.outcome}: {ending.text}"
+def _line(step: Step, result: StepResult) -> str:
+    if result.outcome == "done":
+        return f"{step.target}: {step.title}: finished in {result.seconds:.1f} s"
+    return f"{step.target}: {step.title}: {result.outcome}: {result.text}"
 
 
 _LEVELS: dict[Outcome, Level] = {

@@ -8,17 +8,17 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from types import MappingProxyType
 
-from core.engine.consent import UNASKED, Consent
+from core.engine.consent import CONSENT_NOT_REQUIRED, Consent
 from core.engine.early_probes import EarlyProbe, EarlyProbes
 from core.engine.events import Outcome, RunState
-from core.engine.execution import Ending, Execution, conclude
+from core.engine.execution import Execution, StepResult, conclude
 from core.engine.journal import Journal
 from core.engine.plan import describe_error
 from core.engine.policy import Policy
 from core.engine.step import Graph, Step
-from core.engine.traces import log_step_traceback
+from core.engine.tracebacks import log_step_traceback
 
-GOOD: frozenset[Outcome] = frozenset(("done", "unchanged"))
+SUCCESSFUL: frozenset[Outcome] = frozenset(("done", "unchanged"))
 NOT_STARTED = "not started: the run was cancelled"
 
 
@@ -34,26 +34,26 @@ class Failure:
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """The result of a run; `endings` contains all steps of the graphs that ran, `trouble` an error outside of steps."""
+    """The result of a run; `step_results` covers all graphs that ran, `trouble` is an error outside of steps."""
 
     state: RunState
-    endings: Mapping[str, Ending] = field(default_factory=lambda: MappingProxyType({}))
+    step_results: Mapping[str, StepResult] = field(default_factory=lambda: MappingProxyType({}))
     failed: tuple[Failure, ...] = ()
     trouble: str = ""
 
     @property
     def counts(self) -> dict[str, int]:
         """The number of steps by outcome."""
-        return dict(Counter(ending.outcome for ending in self.endings.values()))
+        return dict(Counter(step_result.outcome for step_result in self.step_results.values()))
 
 
 class Runner:
     """Runs one graph once.
 
-    All steps are probed at the beginning. A step is probed again in its turn if something that it waits for has changed
-    since. A failed step only prevents the steps that depend on it or stand behind it. After `cancel` no step starts;
-    running steps may finish within the policy's grace period and are then stopped, and the journal records what is
-    partly applied. After `pause` no step starts until `resume`.
+    All steps are probed at the beginning. A step is probed again before it runs if one of its dependencies has changed
+    anything since. A failed step only blocks the steps that depend on it or are queued behind it. After `cancel` no
+    step starts; running steps may finish within the policy's grace period and are then stopped, and the journal records
+    what is partly applied. After `pause` no step starts until `resume`.
     """
 
     def __init__(
@@ -61,36 +61,36 @@ class Runner:
         journal: Journal,
         graph: Graph,
         policy: Policy | None = None,
-        consent: Consent = UNASKED,
+        consent: Consent = CONSENT_NOT_REQUIRED,
     ) -> None:
         self._journal = journal
         self._graph = graph
         self._consent = consent
         self._policy = policy or Policy()
         self._cancelled = asyncio.Event()
-        self._at_once = asyncio.Event()
-        self._going = asyncio.Event()
-        self._going.set()
+        self._immediately = asyncio.Event()
+        self._unpaused = asyncio.Event()
+        self._unpaused.set()
         self._slots = asyncio.Semaphore(self._policy.concurrency)
         self._steps = {step.id: step for step in graph.steps}
         self._ended = {step.id: asyncio.Event() for step in graph.steps}
-        self._endings: dict[str, Ending] = {}
-        self._standing: set[str] = set()
+        self._step_results: dict[str, StepResult] = {}
+        self._unchanged: set[str] = set()
 
-    def cancel(self, at_once: bool = False) -> None:
-        """Start no further steps; `at_once` ends the grace period of running steps, also in a second call."""
+    def cancel(self, immediately: bool = False) -> None:
+        """Start no further steps; `immediately` ends the grace period of running steps, also in a second call."""
         self._cancelled.set()
-        self._going.set()
-        if at_once:
-            self._at_once.set()
+        self._unpaused.set()
+        if immediately:
+            self._immediately.set()
 
     def pause(self) -> None:
-        """Start no further steps until `resume`; running ones go on to their end."""
+        """Start no further steps until `resume`; running ones finish."""
         if not self._cancelled.is_set():
-            self._going.clear()
+            self._unpaused.clear()
 
     def resume(self) -> None:
-        self._going.set()
+        self._unpaused.set()
 
     async def run(self) -> Result:
         """Run the graph to its end; errors in steps are never raised.
@@ -98,38 +98,40 @@ class Runner:
         If the calling task is cancelled, running steps are stopped immediately and recorded, and the cancellation is
         passed on.
         """
-        look = EarlyProbes(self._graph)
-        tasks = {asyncio.create_task(self._walk(step, look), name=step.id): step for step in self._graph.steps}
+        early_probes = EarlyProbes(self._graph)
+        tasks = {
+            asyncio.create_task(self._run_step(step, early_probes), name=step.id): step for step in self._graph.steps
+        }
         try:
-            await self._until_ended(set(tasks))
+            await self._wait_for_steps(set(tasks))
         except asyncio.CancelledError:
-            self.cancel(at_once=True)
+            self.cancel(immediately=True)
             await self._stop(set(tasks))
             raise
         finally:
-            await look.end(self._policy.abort)
-            await self._give_up_on(tasks)
+            await early_probes.cancel(self._policy.abort)
+            await self._abandon(tasks)
         return self._result()
 
-    async def _until_ended(self, tasks: set[asyncio.Task[None]]) -> None:
+    async def _wait_for_steps(self, tasks: set[asyncio.Task[None]]) -> None:
         if not tasks:
             return
-        walk = asyncio.ensure_future(asyncio.wait(tasks))
+        finished = asyncio.ensure_future(asyncio.wait(tasks))
         stop = asyncio.ensure_future(self._stop_when_cancelled(tasks))
         try:
-            await asyncio.wait({walk, stop}, return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait({finished, stop}, return_when=asyncio.FIRST_COMPLETED)
         finally:
-            walk.cancel()
+            finished.cancel()
             stop.cancel()
 
     async def _stop_when_cancelled(self, tasks: set[asyncio.Task[None]]) -> None:
         await self._cancelled.wait()
-        at_once = asyncio.ensure_future(self._at_once.wait())
+        immediately = asyncio.ensure_future(self._immediately.wait())
         finished = asyncio.ensure_future(asyncio.wait(tasks))
         try:
-            await asyncio.wait({at_once, finished}, timeout=self._policy.grace, return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait({immediately, finished}, timeout=self._policy.grace, return_when=asyncio.FIRST_COMPLETED)
         finally:
-            at_once.cancel()
+            immediately.cancel()
             finished.cancel()
         await self._stop(tasks)
 
@@ -139,90 +141,97 @@ class Runner:
         if tasks:
             await asyncio.wait(tasks, timeout=self._policy.abort)
 
-    async def _give_up_on(self, tasks: Mapping[asyncio.Task[None], Step]) -> None:
+    async def _abandon(self, tasks: Mapping[asyncio.Task[None], Step]) -> None:
         """Record the steps that did not stop when they were cancelled."""
         for task, step in tasks.items():
             if not task.done():
                 text = f"{step.target} {step.phase}: did not stop within {self._policy.abort:.0f} s after the cancel"
-                self._endings[step.id] = await conclude(self._journal, step, Ending("cancelled", text))
+                self._step_results[step.id] = await conclude(self._journal, step, StepResult("cancelled", text))
 
-    async def _walk(self, step: Step, look: EarlyProbes) -> None:
+    async def _run_step(self, step: Step, early_probes: EarlyProbes) -> None:
         try:
-            self._endings[step.id] = await self._outcome(step, look)
+            self._step_results[step.id] = await self._outcome(step, early_probes)
         except asyncio.CancelledError:
-            self._endings[step.id] = await conclude(self._journal, step, Ending("skipped", NOT_STARTED))
+            self._step_results[step.id] = await conclude(self._journal, step, StepResult("skipped", NOT_STARTED))
         except Exception as error:
-            # The step could not be recorded. Finish it all the same, because others wait for it.
+            # The step could not be recorded. Finish it anyway, because others wait for it.
             where = log_step_traceback(self._journal.store.home, self._journal.deployment, step.id, error)
-            self._endings[step.id] = Ending("failed", f"{describe_error(error)} – {where}")
+            self._step_results[step.id] = StepResult("failed", f"{describe_error(error)} – {where}")
         finally:
             self._ended[step.id].set()
 
-    async def _outcome(self, step: Step, look: EarlyProbes) -> Ending:
-        for need in sorted(step.awaited):
-            await self._ended[need].wait()
-        standing = step.awaited <= self._standing
-        first = look.at(step) if standing else None
+    async def _outcome(self, step: Step, early_probes: EarlyProbes) -> StepResult:
+        for dependency in sorted(step.dependencies):
+            await self._ended[dependency].wait()
+        is_early_probe_valid = step.dependencies <= self._unchanged
+        early_probe = early_probes.probe_of(step) if is_early_probe_valid else None
         reason = self._reason_to_skip(step.requires)
         if step.behind and not reason:
-            first = first or asyncio.ensure_future(step.probe())
-            if await self._has_changes(step, first):
-                first, reason = None, await self._stand_in_line(step)
+            early_probe = early_probe or asyncio.ensure_future(step.probe())
+            if await self._has_changes(step, early_probe):
+                early_probe, reason = None, await self._wait_in_queue(step)
         if reason:
-            return await conclude(self._journal, step, Ending("skipped", reason))
+            return await conclude(self._journal, step, StepResult("skipped", reason))
         async with self._slots:
-            await self._going.wait()
+            await self._unpaused.wait()
             if self._cancelled.is_set():
-                return await conclude(self._journal, step, Ending("skipped", NOT_STARTED))
-            ending = await Execution(step, self._journal, self._policy, self._cancelled, first, self._consent).run()
-            if standing and ending.outcome == "unchanged":
-                self._standing.add(step.id)
-            return ending
+                return await conclude(self._journal, step, StepResult("skipped", NOT_STARTED))
+            step_result = await Execution(
+                step, self._journal, self._policy, self._cancelled, early_probe, self._consent
+            ).run()
+            if is_early_probe_valid and step_result.outcome == "unchanged":
+                self._unchanged.add(step.id)
+            return step_result
 
     async def _has_changes(self, step: Step, probe: EarlyProbe) -> bool:
-        """Whether a step must stand in line; one that cannot be probed must."""
+        """Whether a step has changes and so must wait in the queue; True if its probe fails."""
         try:
             async with asyncio.timeout(step.deadline):
-                found = await probe
-                return bool(await step.probe() if found is None else found)
+                changes = await probe
+                return bool(await step.probe() if changes is None else changes)
         except Exception:
             return True
 
-    async def _stand_in_line(self, step: Step) -> str:
-        """Wait for all steps in front of this one; returns why it must not start, or "" if it may."""
-        front, seen = list(step.behind), set(step.behind)
-        while front:
-            ahead = front.pop()
-            await self._ended[ahead].wait()
-            if reason := self._reason_to_skip({ahead}):
+    async def _wait_in_queue(self, step: Step) -> str:
+        """Wait for all steps queued ahead of this one; returns why it must not start, or "" if it may."""
+        pending, seen = list(step.behind), set(step.behind)
+        while pending:
+            predecessor = pending.pop()
+            await self._ended[predecessor].wait()
+            if reason := self._reason_to_skip({predecessor}):
                 return reason
-            further = self._steps[ahead].behind - seen
-            front += further
-            seen |= further
+            predecessors = self._steps[predecessor].behind - seen
+            pending += predecessors
+            seen |= predecessors
         return ""
 
-    def _reason_to_skip(self, needs: Collection[str]) -> str:
+    def _reason_to_skip(self, dependencies: Collection[str]) -> str:
         """Why a step that needs others must not start: those that failed, or the cancellation; "" if it may start."""
-        endings = [(need, self._endings[need]) for need in sorted(needs)]
-        failed = [need for need, ending in endings if ending.outcome == "failed"]
+        step_results = [(dependency, self._step_results[dependency]) for dependency in sorted(dependencies)]
+        failed = [dependency for dependency, step_result in step_results if step_result.outcome == "failed"]
         if failed:
             return f"not started: {', '.join(failed)} failed"
-        inherited = [ending.text for _, ending in endings if ending.outcome == "skipped"]
+        inherited = [step_result.text for _, step_result in step_results if step_result.outcome == "skipped"]
         if inherited:
             return inherited[0]
-        return "" if all(ending.outcome in GOOD for _, ending in endings) else NOT_STARTED
+        return "" if all(step_result.outcome in SUCCESSFUL for _, step_result in step_results) else NOT_STARTED
 
     def _result(self) -> Result:
-        endings = {step.id: self._endings[step.id] for step in self._graph.steps}
+        step_results = {step.id: self._step_results[step.id] for step in self._graph.steps}
         failed = tuple(
-            Failure(step.id, step.target, step.title, endings[step.id].text)
+            Failure(step.id, step.target, step.title, step_results[step.id].text)
             for step in self._graph.steps
-            if endings[step.id].outcome == "failed"
+            if step_results[step.id].outcome == "failed"
         )
-        return Result(self._state(endings), MappingProxyType(endings), failed)
+        return Result(self._state(step_results), MappingProxyType(step_results), failed)
 
-    def _state(self, endings: Mapping[str, Ending]) -> RunState:
-        cut_short = any(end.outcome == "cancelled" or end.text == NOT_STARTED for end in endings.values())
-        if cut_short:
+    def _state(self, step_results: Mapping[str, StepResult]) -> RunState:
+        was_cancelled = any(
+            step_result.outcome == "cancelled" or step_result.text == NOT_STARTED
+            for step_result in step_results.values()
+        )
+        if was_cancelled:
             return "cancelled"
-        return "failed" if any(end.outcome == "failed" for end in endings.values()) else "succeeded"
+        return (
+            "failed" if any(step_result.outcome == "failed" for step_result in step_results.values()) else "succeeded"
+        )

@@ -9,7 +9,7 @@ from collections.abc import Callable, Coroutine
 from core.engine.bus import Bus
 from core.engine.events import StepReported
 from core.engine.step import Level, Report, Step
-from core.store import Deployment, JournalEntry, Line, Store
+from core.store import Deployment, JournalEntry, LineRecord, Store
 from core.store.journal import StepEvent
 from core.support.errors import Trouble
 from core.support.redact import redact
@@ -30,11 +30,11 @@ class Journal:
         self._loop = asyncio.get_running_loop()
         self._number = store.lines.last_number(deployment.id)
         self._entries: list[JournalEntry] = []
-        self._lines: list[Line] = []
+        self._lines: list[LineRecord] = []
         self._added = 0
         self._durable = 0
         self._flush_pending = False
-        self._turn = asyncio.Lock()
+        self._commit_lock = asyncio.Lock()
         self._flushes: set[asyncio.Task[None]] = set()
 
     def note(self, step: Step, event: StepEvent, text: str, *, attempt: int = 0, seconds: float | None = None) -> None:
@@ -77,7 +77,7 @@ class Journal:
         now, clean = self.clock(), redact(text)
         self._number += 1
         self._added += 1
-        self._lines.append(Line(self.deployment.id, self._number, now, component, level, clean, target))
+        self._lines.append(LineRecord(self.deployment.id, self._number, now, component, level, clean, target))
         self.bus.publish(
             StepReported(
                 time=now, number=self._number, component=component, level=level, text=clean, step=step, target=target
@@ -88,10 +88,10 @@ class Journal:
     def report(self, component: str = "", step: str = "", target: str = "") -> Report:
         """Create a `Report` whose lines have these names."""
 
-        def tell(text: str, level: Level = "info") -> None:
+        def report_line(text: str, level: Level = "info") -> None:
             self.line(component, text, level, step, target)
 
-        return tell
+        return report_line
 
     async def flush(self) -> None:
         """Wait until everything that was added is on disk; raises the errors of `record`."""
@@ -115,18 +115,18 @@ class Journal:
         return task
 
     async def _commit_pending(self) -> None:
-        async with self._turn:
+        async with self._commit_lock:
             self._flush_pending = False
             await self._write(self._added)
 
-    async def _commit(self, wanted: int) -> None:
-        async with self._turn:
-            await self._write(wanted)
+    async def _commit(self, count: int) -> None:
+        async with self._commit_lock:
+            await self._write(count)
 
-    async def _write(self, wanted: int) -> None:
-        """Write everything that is pending, unless the first `wanted` additions are already on disk."""
+    async def _write(self, count: int) -> None:
+        """Write everything that is pending, unless the first `count` additions are already on disk."""
         # Newer additions are left for the next commit, so that more of them share it.
-        if self._durable >= wanted:
+        if self._durable >= count:
             return
         entries, lines, added = self._entries, self._lines, self._added
         self._entries, self._lines = [], []

@@ -43,21 +43,21 @@ def acquire(store: Store, environment: str, owner: str | None = None) -> Lock:
         NotFound: the environment does not exist.
     """
     with store.transaction():
-        refuse_active(store, environment)
+        require_no_active_run(store, environment)
         record = _new_record(environment, owner or store.caller)
         store.locks.put(record)
         return Lock(store, record, tuple(store.deployments.interrupt(environment)))
 
 
-def refuse_active(store: Store, environment: str) -> None:
+def require_no_active_run(store: Store, environment: str) -> None:
     """Raises `Refusal` if a run holds the environment's lock."""
     if holder := live_holder(store, environment):
         raise Refusal(_describe_holder(holder), where=environment, fix="wait for it, follow it or cancel it")
 
 
 @asynccontextmanager
-async def holding(store: Store, environment: str) -> AsyncIterator[None]:
-    """Hold the environment's lock during work that is no run. Raises `Refusal` if a run holds it."""
+async def hold_lock(store: Store, environment: str) -> AsyncIterator[None]:
+    """Hold the environment's lock for work outside a run. Raises `Refusal` if a run holds it."""
 
     async def beat() -> None:
         while True:
@@ -66,11 +66,11 @@ async def holding(store: Store, environment: str) -> AsyncIterator[None]:
                 await asyncio.to_thread(lock.beat)
 
     lock = acquire(store, environment)
-    beating = asyncio.create_task(beat())
+    heartbeat_task = asyncio.create_task(beat())
     try:
         yield
     finally:
-        beating.cancel()
+        heartbeat_task.cancel()
         lock.release()
 
 
@@ -104,8 +104,8 @@ def is_stale(holder: LockRecord) -> bool:
 
 def _new_record(environment: str, owner: str) -> LockRecord:
     now = time.time()
-    here = this_process()
-    return LockRecord(environment, secrets.token_hex(16), owner, here.host, here.pid, here.started, now, now)
+    process = this_process()
+    return LockRecord(environment, secrets.token_hex(16), owner, process.host, process.pid, process.started, now, now)
 
 
 def _describe_holder(holder: LockRecord) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass, replace
 
-from core.engine.consent import PATIENCE, losses_of, unknown_loss
+from core.engine.consent import LOSS_PROBE_TIMEOUT, losses_of, unknown_loss
 from core.engine.step import Change, Graph, Loss, Step
 from core.support.errors import Trouble
 from core.support.redact import redact
@@ -22,13 +22,13 @@ class PlannedStep:
     losses: tuple[Loss, ...] = ()
 
 
-AT_ONCE = 256
+MAX_PARALLEL_PROBES = 256
 """Maximum number of parallel probes. Connections to machines and APIs have their own limits, and simultaneous probes of
 one machine share one request.
 """
 
 
-async def plan(graph: Graph, limit: int = AT_ONCE) -> list[PlannedStep]:
+async def plan(graph: Graph, limit: int = MAX_PARALLEL_PROBES) -> list[PlannedStep]:
     """Probe all steps, at most `limit` in parallel, without changing anything; returns them in the graph's order."""
     slots = asyncio.Semaphore(limit)
     async with asyncio.TaskGroup() as group:
@@ -39,11 +39,13 @@ async def plan(graph: Graph, limit: int = AT_ONCE) -> list[PlannedStep]:
 async def plan_losses(graph: Graph) -> list[PlannedStep]:
     """The plan of only those steps that can lose something.
 
-    A probe that hangs is given up soon: the run may be what repairs its API, and checks the step's losses itself.
+    A hanging probe times out early: the run may be what repairs its API, and it checks the step's losses again.
     """
-    losing = (step for step in graph.steps if step.losses)
-    hurried = tuple(replace(step, advice=None, deadline=min(step.deadline, PATIENCE)) for step in losing)
-    return await plan(Graph(hurried))
+    destructive = (step for step in graph.steps if step.losses)
+    with_short_deadline = tuple(
+        replace(step, advice=None, deadline=min(step.deadline, LOSS_PROBE_TIMEOUT)) for step in destructive
+    )
+    return await plan(Graph(with_short_deadline))
 
 
 async def _plan_step(step: Step, slots: asyncio.Semaphore) -> PlannedStep:
@@ -56,8 +58,8 @@ async def _plan_step(step: Step, slots: asyncio.Semaphore) -> PlannedStep:
                 losses = await losses_of(step) if changes else ()
                 return PlannedStep(step, changes, advice=advice, losses=losses)
         except Exception as error:
-            late = f"the probe did not finish within {step.deadline:.0f} s"
-            trouble = late if deadline.expired() else describe_error(error)
+            timeout_text = f"the probe did not finish within {step.deadline:.0f} s"
+            trouble = timeout_text if deadline.expired() else describe_error(error)
             return PlannedStep(step, changes, trouble, losses=(unknown_loss(step, trouble),) if step.removes else ())
 
 

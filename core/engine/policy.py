@@ -14,18 +14,18 @@ from core.support.errors import Transient, Unreachable, Unsettled
 @dataclass(frozen=True, slots=True)
 class Retry:
     """The retry rule for one kind of error: the total number of attempts, and delays that grow by `factor` from `first`
-    to `most` seconds.
+    to `maximum` seconds.
     """
 
     attempts: int
     first: float = 1.0
     factor: float = 2.0
-    most: float = 15.0
+    maximum: float = 15.0
 
     def wait(self, failures: int, jitter: float) -> float:
         """Seconds to wait after this many failures. `jitter` (0 to 1) removes up to half of it, so that machines that
         failed together do not retry together."""
-        full = min(self.most, self.first * self.factor ** min(failures - 1, 32))
+        full = min(self.maximum, self.first * self.factor ** min(failures - 1, 32))
         return full * (1.0 - jitter / 2)
 
 
@@ -33,9 +33,9 @@ ONCE = Retry(attempts=1)
 
 # The first matching type applies; other errors are not retried.
 RETRIES: tuple[tuple[type[BaseException], Retry], ...] = (
-    (Unreachable, Retry(attempts=40, first=0.5, most=10.0)),
-    (Unsettled, Retry(attempts=3, most=5.0)),
-    (Transient, Retry(attempts=20, first=0.5, most=15.0)),
+    (Unreachable, Retry(attempts=40, first=0.5, maximum=10.0)),
+    (Unsettled, Retry(attempts=3, maximum=5.0)),
+    (Transient, Retry(attempts=20, first=0.5, maximum=15.0)),
     (FileNotFoundError, ONCE),
     (FileExistsError, ONCE),
     (PermissionError, ONCE),

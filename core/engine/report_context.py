@@ -13,7 +13,7 @@ _REPORT: ContextVar[Report | None] = ContextVar("report", default=None)
 
 @contextmanager
 def reporting_to(report: Report) -> Iterator[None]:
-    """Send lines from `tell` to `report` inside this block, and in tasks started in it."""
+    """Send lines from `add_report_line` to `report` inside this block, and in tasks started in it."""
     before = _REPORT.set(report)
     try:
         yield
@@ -21,7 +21,7 @@ def reporting_to(report: Report) -> Iterator[None]:
         _REPORT.reset(before)
 
 
-def tell(text: str, level: Level = "info") -> None:
+def add_report_line(text: str, level: Level = "info") -> None:
     """Add a line to the current run's report; does nothing outside of a run."""
     report = _REPORT.get()
     if report is not None:

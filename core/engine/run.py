@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from types import MappingProxyType
 
 from core.engine.bus import Bus
-from core.engine.consent import UNASKED, Consent
+from core.engine.consent import CONSENT_NOT_REQUIRED, Consent
 from core.engine.events import RunCancelled, RunFinished, RunPaused, RunResumed, RunStarted, StageStarted, StepInfo
 from core.engine.graph_run import Result, Runner
 from core.engine.journal import Journal
@@ -17,9 +17,9 @@ from core.engine.lock import BEAT_SECONDS, Lock, acquire
 from core.engine.plan import describe_error
 from core.engine.policy import Policy
 from core.engine.report_context import reporting_to
-from core.engine.session import Session
+from core.engine.run_socket import RunSocket
 from core.engine.step import Graph, Level, Report
-from core.engine.traces import log_step_traceback
+from core.engine.tracebacks import log_step_traceback
 from core.store import Deployment, Draft, Store
 from core.support.errors import Trouble
 
@@ -27,7 +27,7 @@ Stage = Callable[[Report], Awaitable[Graph]]
 
 
 @dataclass(frozen=True, slots=True)
-class Order:
+class RunRequest:
     """What to run: the name of the action, the document to deploy, and its origin.
 
     `base` is the environment's version that the document is based on, or None to deploy without a check; a `draft` has
@@ -53,38 +53,38 @@ class Run:
     def __init__(
         self,
         store: Store,
-        order: Order,
+        request: RunRequest,
         stages: Sequence[Stage],
         bus: Bus | None = None,
         policy: Policy | None = None,
     ) -> None:
         self._store = store
-        self._order = order
+        self._request = request
         self._stages = tuple(stages)
         self._policy = policy or Policy()
         self.bus = bus or Bus()
-        self._consent = UNASKED
+        self._consent = CONSENT_NOT_REQUIRED
         self._reason = ""
-        self._at_once = False
+        self._immediately = False
         self._paused = False
         self._journal: Journal | None = None
         self._runner: Runner | None = None
         self._building: asyncio.Future[Graph] | None = None
 
-    def cancel(self, reason: str = "cancelled by the operator", at_once: bool = False) -> None:
+    def cancel(self, reason: str = "cancelled by the operator", immediately: bool = False) -> None:
         """Start no further steps; running steps get the policy's grace period, which a second call ends.
 
         Must be called in the run's event loop, for example from one of its signal handlers.
         """
-        self._at_once = self._at_once or at_once or bool(self._reason)
+        self._immediately = self._immediately or immediately or bool(self._reason)
         if not self._reason:
             self._reason = reason
-            grace = 0.0 if self._at_once else self._policy.grace
+            grace = 0.0 if self._immediately else self._policy.grace
             self.bus.publish(RunCancelled(time=self._policy.now(), reason=reason, grace=grace))
         if self._building is not None:
             self._building.cancel()  # building a graph changes nothing
         if self._runner is not None:
-            self._runner.cancel(self._at_once)
+            self._runner.cancel(self._immediately)
 
     def pause(self, reason: str = "paused by the operator") -> None:
         """Start no further steps until `resume`; must be called in the run's event loop, as `cancel`."""
@@ -93,20 +93,20 @@ class Run:
         self.bus.publish(RunPaused(time=self._policy.now(), reason=reason))
 
     def resume(self, reason: str = "resumed by the operator") -> None:
-        """Go on after a pause."""
+        """Continue after a pause."""
         if self._paused:
             self._set_paused(False, reason)
         self.bus.publish(RunResumed(time=self._policy.now(), reason=reason))
 
     def _set_paused(self, paused: bool, text: str) -> None:
         self._paused = paused
-        self._store.environments.mark_paused(self._order.environment, paused)
+        self._store.environments.mark_paused(self._request.environment, paused)
         if self._journal is not None:
             self._journal.line("", text, "warning" if paused else "info")
         if self._runner is not None:
             (self._runner.pause if paused else self._runner.resume)()
 
-    async def execute(self, consent: Consent = UNASKED) -> Result:
+    async def execute(self, consent: Consent = CONSENT_NOT_REQUIRED) -> Result:
         """Run all stages; when this returns or raises, the result is stored and the lock is released.
 
         A step fails before it loses more than `consent` allows.
@@ -115,11 +115,11 @@ class Run:
             Refusal: another run is active, or the document is outdated. Nothing is recorded in that case.
             Trouble: the database or the run's socket is not usable.
         """
-        order, self._consent = self._order, consent
-        lock = acquire(self._store, order.environment, order.owner)
+        request, self._consent = self._request, consent
+        lock = acquire(self._store, request.environment, request.owner)
         try:
             with self._store.transaction():
-                order.prepare()
+                request.prepare()
                 deployment = self._begin()
             return await self._run_locked(lock, deployment)
         finally:
@@ -127,15 +127,15 @@ class Run:
             await self.bus.close()
 
     def _begin(self) -> Deployment:
-        order = self._order
+        request = self._request
         return self._store.deployments.begin(
-            order.environment,
-            order.action,
-            order.document,
-            order.owner or self._store.caller,
-            base=order.base,
-            draft=order.draft,
-            deleting=order.deleting,
+            request.environment,
+            request.action,
+            request.document,
+            request.owner or self._store.caller,
+            base=request.base,
+            draft=request.draft,
+            deleting=request.deleting,
         )
 
     async def _run_locked(self, lock: Lock, deployment: Deployment) -> Result:
@@ -144,19 +144,19 @@ class Run:
         if self._store.environments.require(deployment.environment).paused:
             # Left by a run that was killed during its pause.
             self._store.environments.mark_paused(deployment.environment, False)
-        session = Session(self._store.home, deployment.environment, self.bus, self)
-        beating = asyncio.create_task(self._beat(lock))
+        run_socket = RunSocket(self._store.home, deployment.environment, self.bus, self)
+        heartbeat_task = asyncio.create_task(self._beat(lock))
         result = Result("cancelled", trouble="the process was stopped")
         try:
-            await session.open()
+            await run_socket.open()
             result = await self._run_with_report(lock, journal)
             return result
         except Exception as error:
             result = Result("failed", trouble=describe_error(error))
             raise
         finally:
-            beating.cancel()
-            await self._finish(journal, session, lock, result)
+            heartbeat_task.cancel()
+            await self._finish(journal, run_socket, lock, result)
 
     async def _run_with_report(self, lock: Lock, journal: Journal) -> Result:
         """Run the stages, and write the first and last lines of the report."""
@@ -165,9 +165,9 @@ class Run:
             result = await self._run_stages(journal)
         if result.trouble:
             journal.line("", result.trouble, "error")
-        ends = {"succeeded": "finished", "failed": "failed", "cancelled": "was cancelled"}[result.state]
+        outcome = {"succeeded": "finished", "failed": "failed", "cancelled": "was cancelled"}[result.state]
         level: Level = "info" if result.state == "succeeded" else "error"
-        journal.line("", f"{self._order.action} {ends}", level)
+        journal.line("", f"{self._request.action} {outcome}", level)
         return result
 
     def _announce(self, lock: Lock, journal: Journal) -> None:
@@ -239,7 +239,7 @@ class Run:
         return f"{describe_error(error)} – {where}"
 
     def _publish_stage(self, graph: Graph, number: int) -> None:
-        seconds = self._store.journal.durations(self._order.environment)
+        seconds = self._store.journal.durations(self._request.environment)
         steps = tuple(
             StepInfo(
                 id=step.id,
@@ -260,10 +260,10 @@ class Run:
             # Ignore a database that is busy for a moment: the next heartbeat follows soon.
             with suppress(Trouble):
                 if not await asyncio.to_thread(lock.beat):
-                    self.cancel("another run has taken over", at_once=True)
+                    self.cancel("another run has taken over", immediately=True)
                     return
 
-    async def _finish(self, journal: Journal, session: Session, lock: Lock, result: Result) -> None:
+    async def _finish(self, journal: Journal, run_socket: RunSocket, lock: Lock, result: Result) -> None:
         """Store the result, release the lock, and only then notify the listeners."""
         trouble = result.trouble
         try:
@@ -272,11 +272,11 @@ class Run:
             trouble = f"cannot store the result of the run: {describe_error(error)}"
             raise
         finally:
-            session.stop_listening()
+            run_socket.stop_listening()
             lock.release()
             self._publish_end(journal.deployment, result, trouble)
             await self.bus.close()
-            await session.close()
+            await run_socket.close()
 
     async def _store_end(self, journal: Journal, result: Result) -> None:
         try:
@@ -297,5 +297,5 @@ class Run:
 
 
 def _combine(first: Result, second: Result) -> Result:
-    endings = MappingProxyType({**first.endings, **second.endings})
-    return replace(second, endings=endings, failed=first.failed + second.failed)
+    step_results = MappingProxyType({**first.step_results, **second.step_results})
+    return replace(second, step_results=step_results, failed=first.failed + second.failed)

@@ -32,8 +32,9 @@ class Loss:
     """Something that no deployment can bring back.
 
     `name` is what a user types to accept it, a path from the component down: "alpha" for a cluster,
-    "alpha/default/ledger" for a claim, "box/data" for a Docker volume, "alpha/shop/secret/token" for an object of
-    somebody else. `text` is a sentence that says what is lost, and why. The kind is "unknown" if a step cannot tell.
+    "alpha/default/ledger" for a claim, "box/data" for a Docker volume, "alpha/shop/secret/token" for an object that
+    Gondolier did not create. `text` is a sentence that says what is lost, and why. The kind is "unknown" if a step
+    cannot determine its losses.
     """
 
     kind: Literal["cluster", "host", "claim", "volume", "object", "unknown"]
@@ -63,11 +64,11 @@ class Step:
     `deadline` is in seconds, for all attempts together. `probe` changes nothing; for a machine that does not exist yet
     it returns everything that would be created. `apply` gets the changes that the probe has just found.
 
-    `behind` puts the step in a line: it changes nothing until the steps with these ids, and those that they are behind
-    themselves, have succeeded. If it has nothing to change, it does not wait for them. `advice` is what somebody should
-    know before the changes are made; only plans ask for it. `losses` is what applying the step now would lose for good;
-    like a probe it changes nothing. It is asked only if the probe has found changes, and raises if it cannot tell.
-    `removes` marks a step that is only there because something goes: if its probe fails, its losses count as unknown.
+    `behind` queues the step: it changes nothing until the steps with these ids, and all steps queued ahead of those,
+    have succeeded. If it has nothing to change, it does not wait for them. `advice` returns warnings about the changes;
+    only plans call it. `losses` returns what applying the step now would lose permanently; like a probe it changes
+    nothing. It is called only if the probe has found changes, and raises if it cannot determine them. `removes` marks
+    a step that exists only to remove something: if its probe fails, its losses count as unknown.
     """
 
     id: str
@@ -86,7 +87,7 @@ class Step:
     removes: bool = False
 
     @property
-    def awaited(self) -> frozenset[str]:
+    def dependencies(self) -> frozenset[str]:
         """The ids of all steps that must end before this one starts."""
         return self.requires | self.after
 
@@ -104,27 +105,27 @@ class Graph:
         Raises:
             ValueError: an id is used twice, a dependency is unknown, or the dependencies are circular.
         """
-        found = _by_id(steps)
-        places = {name: place for place, name in enumerate(found)}
-        sorter = TopologicalSorter({step.id: step.awaited | step.behind for step in found.values()})
+        by_id = _by_id(steps)
+        positions = {name: position for position, name in enumerate(by_id)}
+        sorter = TopologicalSorter({step.id: step.dependencies | step.behind for step in by_id.values()})
         try:
             sorter.prepare()
         except CycleError as error:
             raise ValueError(f"steps wait for each other: {', '.join(sorted(set(error.args[1])))}") from error
         ordered: list[Step] = []
-        while ready := sorted(sorter.get_ready(), key=places.__getitem__):
-            ordered += (found[name] for name in ready)
+        while ready := sorted(sorter.get_ready(), key=positions.__getitem__):
+            ordered += (by_id[name] for name in ready)
             sorter.done(*ready)
         return cls(tuple(ordered))
 
 
 def _by_id(steps: Iterable[Step]) -> dict[str, Step]:
-    found: dict[str, Step] = {}
+    by_id: dict[str, Step] = {}
     for step in steps:
-        if step.id in found:
+        if step.id in by_id:
             raise ValueError(f"duplicate step {step.id}")
-        found[step.id] = step
-    unknown = {need for step in found.values() for need in step.awaited | step.behind} - found.keys()
+        by_id[step.id] = step
+    unknown = {dependency for step in by_id.values() for dependency in step.dependencies | step.behind} - by_id.keys()
     if unknown:
         raise ValueError(f"unknown steps: {', '.join(sorted(unknown))}")
-    return found
+    return by_id

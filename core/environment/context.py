@@ -45,7 +45,7 @@ from core.providers.machine_context import MachineContext
 from core.providers.provisioning import inspect_host
 from core.store.keys import host_key_file, keys_directory
 from core.store.machines import MachineRecord
-from core.store.replacements import unwanted as unwanted_machines
+from core.store.replacements import pending_replacements as unwanted_machines
 from core.store.settings import read_settings
 from core.store.store import Store
 from core.support.errors import Trouble

@@ -9,7 +9,7 @@ from core.cluster.encryption.reencryption import reencryption_step
 from core.cluster.etcd.snapshots import snapshot_step
 from core.cluster.spec.key_rotation import ROTATIONS, RotatingKey, activate, begin, finish
 from core.cluster.spec.pki import Pki
-from core.engine.run import Order, Run, Stage
+from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Graph, Report
 from core.environment.context import EnvironmentContext
 from core.environment.machine_ownership import adopt_encryption_keys
@@ -36,10 +36,10 @@ async def refuse_rotation(context: EnvironmentContext) -> None:
         raise missing_machines(context.name, absent)
 
 
-def _order(context: EnvironmentContext, action: str) -> Order:
+def _order(context: EnvironmentContext, action: str) -> RunRequest:
     """The order for the deployed text as it is, so that drafts stay up to date."""
     record = context.record_at_opening or context.store.environments.require(context.name)
-    return Order(context.name, action, record.document or "", base=record.version)
+    return RunRequest(context.name, action, record.document or "", base=record.version)
 
 
 def rotation(context: EnvironmentContext, kind: str, clusters: Sequence[str]) -> Run:

@@ -7,7 +7,7 @@ from functools import partial
 
 from core.api.home.runs import SIMULATED
 from core.catalogue import with_known_replicas
-from core.engine.run import Order, Run, Stage
+from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Change, Graph, Report, Step
 from core.environment.applications.variables import variables_of
 from core.environment.context import EnvironmentContext
@@ -22,8 +22,8 @@ from core.model.scaling import with_gateway_count, with_replicas, with_worker_co
 from core.model.schema.pod import KubernetesPod
 from core.store.drafts import Draft
 from core.store.environments import EnvironmentRecord
-from core.store.protection import keep_protection
-from core.store.replacements import keep_unwanted
+from core.store.protection import save_protection
+from core.store.replacements import request_replacement
 from core.store.store import Store
 from core.support.errors import Trouble
 from core.workloads.pods.actions import recreate_pod, restart_containers
@@ -92,8 +92,10 @@ def deployment(
     """Deploy the document; without a draft, `base` is the version of the environment that it was read from."""
     # Only a user's draft ends protection, not an older document that a restore brings back.
     declared = context.declared.protected if draft else context.declared.protected or None
-    protect = partial(keep_protection, context.store, context.name, declared)
-    return Run(context.store, Order(context.name, action, document, base, draft, prepare=protect), _stages(context))
+    protect = partial(save_protection, context.store, context.name, declared)
+    return Run(
+        context.store, RunRequest(context.name, action, document, base, draft, prepare=protect), _stages(context)
+    )
 
 
 def failed_deployment(store: Store, declared: Environment, draft: Draft, trouble: Trouble) -> Run:
@@ -103,8 +105,8 @@ def failed_deployment(store: Store, declared: Environment, draft: Draft, trouble
         report(f"{declared.name} is no longer protected", "warning")
         raise trouble
 
-    protect = partial(keep_protection, store, declared.name, declared.protected)
-    return Run(store, Order(declared.name, "deploy", draft.document, draft=draft, prepare=protect), [stage])
+    protect = partial(save_protection, store, declared.name, declared.protected)
+    return Run(store, RunRequest(declared.name, "deploy", draft.document, draft=draft, prepare=protect), [stage])
 
 
 def _stages(context: EnvironmentContext) -> list[Stage]:
@@ -127,10 +129,10 @@ def scaling(context: EnvironmentContext, record: EnvironmentRecord, action: str)
 
     def keep_request() -> None:
         if context.replacing is not None:
-            keep_unwanted(context.store, context.replacing)
+            request_replacement(context.store, context.replacing)
             context.replacing = None
 
-    order = Order(context.name, action, dump(context.declared), base=record.version, prepare=keep_request)
+    order = RunRequest(context.name, action, dump(context.declared), base=record.version, prepare=keep_request)
     return Run(context.store, order, _stages(context))
 
 
@@ -141,7 +143,7 @@ def destruction(context: EnvironmentContext, document: str, check: Callable[[], 
         _report_simulated(context, report)
         return await destroy_graph(context)
 
-    return Run(context.store, Order(context.name, "destroy", document, deleting=True, prepare=check), [stage])
+    return Run(context.store, RunRequest(context.name, "destroy", document, deleting=True, prepare=check), [stage])
 
 
 def live_action(
@@ -153,7 +155,7 @@ def live_action(
         _report_simulated(context, report)
         return live_graph(context, component, application, action)
 
-    return Run(context.store, Order(context.name, action, record.document or "", base=record.version), [stage])
+    return Run(context.store, RunRequest(context.name, action, record.document or "", base=record.version), [stage])
 
 
 def live_graph(context: EnvironmentContext, component: str, application: str, action: str) -> Graph:

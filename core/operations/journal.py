@@ -74,7 +74,7 @@ class Journal:
         found = self._store.operations.find(
             text=query.text,
             since=query.since,
-            most=query.most,
+            limit=query.most,
             environment=query.environment,
             cluster=query.cluster,
             action=query.action,

@@ -16,7 +16,7 @@ from core.machines.ssh.access import Access
 from core.machines.ssh.connection import Connection
 from core.machines.ssh.routes import route
 from core.operations.connections import ClusterClient
-from core.store.documents import parsed
+from core.store.documents import parse_stored
 from core.store.environments import EnvironmentRecord
 from core.store.keys import keys_directory
 from core.store.machines import MachineRecord
@@ -77,7 +77,7 @@ class StoredConnections:
         certificates = _certificates(self._keys(ref))
         if not any(plane.address for plane in planes) or certificates is None:
             return None
-        reach = parsed(record.document, ref.environment).provider.cloud_reach
+        reach = parse_stored(record.document, ref.environment).provider.cloud_reach
         routes = {plane.name: route(reach, plane, machines) for plane in planes if plane.address}
         if any(found.jump is not None for found in routes.values()):
             return None
@@ -180,7 +180,7 @@ class StoredConnections:
         known = self._contexts.get(name)
         if known is not None and known[0] == record.document:
             return known[1]
-        context = EnvironmentContext(self._store, parsed(record.document, name))
+        context = EnvironmentContext(self._store, parse_stored(record.document, name))
         self._contexts[name] = record.document, context
         if known is not None:
             await known[1].close()
@@ -191,7 +191,7 @@ def _stored_clusters(record: EnvironmentRecord) -> list[ClusterRef]:
     if record.document is None:
         return []
     try:
-        declared = parsed(record.document, record.name)
+        declared = parse_stored(record.document, record.name)
     except Trouble:
         # The list of environments reports the error.
         return []

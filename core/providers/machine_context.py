@@ -17,7 +17,7 @@ from core.providers.base import Cloud, CloudMachine
 from core.providers.ownership import Ownership
 from core.store.keys import delete_host_key
 from core.store.machines import MachineRecord
-from core.store.replacements import forget_unwanted, is_unwanted
+from core.store.replacements import clear_replacement, is_replacement_pending
 from core.store.store import Store
 from core.support.errors import Trouble
 
@@ -99,8 +99,8 @@ class MachineContext:
             jump=machine.jump,
         )
         self.store.machines.upsert(record)
-        if not is_unwanted(self.store, record):
-            forget_unwanted(self.store, self.environment, self.component, node.name)
+        if not is_replacement_pending(self.store, record):
+            clear_replacement(self.store, self.environment, self.component, node.name)
 
     def forget(self, node: Node) -> None:
         """Remove a deleted machine's key and record; the record last, so that an interrupted run is continued."""

@@ -1,4 +1,7 @@
-"""Gondolier's persistent state: a SQLite database and private key files in one home directory."""
+"""Gondolier's persistent state: a SQLite database and private key files in one home directory.
+
+All SQL lives here, and nothing here connects to a machine or a cluster.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +11,7 @@ from core.store.endpoints import EndpointRecord
 from core.store.environments import EnvironmentRecord
 from core.store.home import home_directory
 from core.store.journal import JournalEntry
-from core.store.lines import Line
+from core.store.lines import LineRecord
 from core.store.locks import LockRecord
 from core.store.machines import MachineRecord
 from core.store.store import Store
@@ -19,7 +22,7 @@ __all__ = [
     "EndpointRecord",
     "EnvironmentRecord",
     "JournalEntry",
-    "Line",
+    "LineRecord",
     "LockRecord",
     "MachineRecord",
     "Store",

@@ -62,8 +62,8 @@ class Database:
 
     def row(self, query: str, parameters: Parameters = ()) -> sqlite3.Row | None:
         """The first row of a query, or None."""
-        found = self.rows(query, parameters)
-        return found[0] if found else None
+        rows = self.rows(query, parameters)
+        return rows[0] if rows else None
 
     @property
     def version(self) -> tuple[int, int]:

@@ -13,7 +13,7 @@ from core.store.environments import EnvironmentRecord, Environments
 from core.support.errors import Refusal
 
 DeploymentState = Literal["running", "succeeded", "failed", "cancelled", "interrupted"]
-Ending = Literal["succeeded", "failed", "cancelled", "interrupted"]
+FinalState = Literal["succeeded", "failed", "cancelled", "interrupted"]
 
 _SELECT = """
 SELECT deployments.id, environments.name AS environment, number, action, deployments.document, state,
@@ -30,7 +30,7 @@ UPDATE environments SET version = version + (document IS NOT ?), document = ?, s
 _RESET = "UPDATE environments SET status = 'new', document = NULL, updated = ? WHERE id = ?"
 _SET_STATUS = "UPDATE environments SET status = ?, updated = ? WHERE id = ?"
 
-_UPKEEP = ("renew-certificates", "rotate-authorities", "rotate-encryption-key")
+_MAINTENANCE_ACTIONS = ("renew-certificates", "rotate-authorities", "rotate-encryption-key")
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,13 +89,13 @@ class Deployments:
             return self.list(environment)[0]
 
     def _check(self, record: EnvironmentRecord, base: int | None, draft: Draft | None) -> None:
-        made_from = draft.base if draft else base
-        if made_from is None or made_from == record.version:
+        base_version = draft.base if draft else base
+        if base_version is None or base_version == record.version:
             return
         if draft is None:
             raise Refusal("another document was deployed in the meantime", where=record.name, fix="try again")
         raise Refusal(
-            f"the draft is based on version {made_from}, but the environment is now at version {record.version}",
+            f"the draft is based on version {base_version}, but the environment is now at version {record.version}",
             where=record.name,
             fix="check what has been deployed since, then apply your document again",
         )
@@ -105,7 +105,7 @@ class Deployments:
             self._drafts.require(draft.id)
             self._drafts.discard(draft.id)
 
-    def end(self, deployment: int, state: Ending) -> None:
+    def end(self, deployment: int, state: FinalState) -> None:
         """End a running deployment and update its environment's status; one that has already ended is not changed.
 
         After a successful deletion the environment's status is "new", without a document.
@@ -116,7 +116,7 @@ class Deployments:
             if connection.execute(statement, (state, now, deployment)).rowcount:
                 self._update_status(connection, self.require(deployment).environment, state, now)
 
-    def _update_status(self, connection: sqlite3.Connection, name: str, state: Ending, now: float) -> None:
+    def _update_status(self, connection: sqlite3.Connection, name: str, state: FinalState, now: float) -> None:
         record = self._environments.require(name)
         deleting = record.status == "deleting"
         if deleting and state == "succeeded":
@@ -127,17 +127,17 @@ class Deployments:
         connection.execute(_SET_STATUS, ("ready" if succeeded else failure, now, record.id))
 
     def _left_unfinished(self, name: str) -> bool:
-        """Whether only upkeep has run since a deployment that failed; it does not finish that deployment."""
-        others = (deployment for deployment in self.list(name) if deployment.action not in _UPKEEP)
-        return next((deployment.state != "succeeded" for deployment in others), False)
+        """Whether only maintenance has run since a failed deployment, which maintenance does not complete."""
+        relevant = (deployment for deployment in self.list(name) if deployment.action not in _MAINTENANCE_ACTIONS)
+        return next((deployment.state != "succeeded" for deployment in relevant), False)
 
     def interrupt(self, environment: str) -> list[Deployment]:
         """Mark deployments of a dead process as interrupted, and return them. Only the lock's holder may call this."""
         with self._database.transaction():
-            left = [deployment for deployment in self.list(environment) if deployment.state == "running"]
-            for deployment in left:
+            running = [deployment for deployment in self.list(environment) if deployment.state == "running"]
+            for deployment in running:
                 self.end(deployment.id, "interrupted")
-            return left
+            return running
 
     def list(self, environment: str) -> list[Deployment]:
         """All deployments of an environment, newest first."""

@@ -12,7 +12,7 @@ from core.support.errors import Trouble
 
 
 @lru_cache(maxsize=64)
-def parsed(text: str, environment: str) -> Environment:
+def parse_stored(text: str, environment: str) -> Environment:
     """Parse a stored document. It was valid when it was stored, but this version of the program may reject it.
 
     The results are cached, because the same documents are needed often and never change.
@@ -33,6 +33,6 @@ def is_simulated(store: Store, environment: str) -> bool:
     record, draft = store.environments.get(environment), draft_of(store, environment)
     text = record.document if record and record.document else draft.document if draft else ""
     try:
-        return bool(text) and parsed(text, environment).provider.SIMULATED
+        return bool(text) and parse_stored(text, environment).provider.SIMULATED
     except Trouble:
         return False

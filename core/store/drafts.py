@@ -47,9 +47,9 @@ class Drafts:
         """
         with self._database.transaction() as connection:
             record = self._environments.ensure(environment)
-            made_from = record.version if base is None else base
+            base_version = record.version if base is None else base
             connection.execute("DELETE FROM drafts WHERE environment = ? AND author = ?", (record.id, author))
-            cursor = connection.execute(_SAVE, (record.id, document, made_from, author, self._clock()))
+            cursor = connection.execute(_SAVE, (record.id, document, base_version, author, self._clock()))
             return self.require(cursor.lastrowid or 0)
 
     def require(self, draft: int) -> Draft:

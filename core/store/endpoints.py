@@ -44,14 +44,14 @@ class Endpoints:
             NotFound: the environment does not exist.
             ValueError: an endpoint belongs to another component.
         """
-        wanted = tuple(endpoints)
-        strangers = {endpoint.component for endpoint in wanted} - {component}
-        if strangers:
-            raise ValueError(f"endpoints of {', '.join(sorted(strangers))} given for {component}")
+        records = tuple(endpoints)
+        other_components = {endpoint.component for endpoint in records} - {component}
+        if other_components:
+            raise ValueError(f"endpoints of {', '.join(sorted(other_components))} given for {component}")
         with self._database.transaction() as connection:
             key = self._environments.require(environment).id
             connection.execute("DELETE FROM endpoints WHERE environment = ? AND component = ?", (key, component))
-            connection.executemany(_INSERT, [(key, *astuple(endpoint)) for endpoint in wanted])
+            connection.executemany(_INSERT, [(key, *astuple(endpoint)) for endpoint in records])
 
     def list(self, environment: str) -> list[EndpointRecord]:
         """The endpoints of an environment; those of a component are in their original order."""

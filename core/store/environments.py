@@ -86,10 +86,10 @@ class Environments:
         Raises:
             NotFound: it does not exist.
         """
-        found = self.get(name)
-        if found is None:
+        record = self.get(name)
+        if record is None:
             raise NotFound(f"there is no environment {name}", fix="`gondolier environments` lists them")
-        return found
+        return record
 
     def list(self) -> list[EnvironmentRecord]:
         """All environments, sorted by name."""

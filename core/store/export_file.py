@@ -1,6 +1,6 @@
 """The file of an export or a backup: a first line, a label in clear text, and an encrypted ZIP archive.
 
-The first line has the format, and the size and SHA-256 of the rest: they tell a file that was cut off or damaged
+The first line has the format, and the size and SHA-256 of the rest: they reveal a truncated or damaged file
 without the passphrase. ZIP, because a member is written before its size is known, and read without those before it.
 """
 
@@ -20,8 +20,8 @@ from pathlib import Path
 from typing import BinaryIO
 from zipfile import ZIP_DEFLATED, ZipFile
 
-from core.store.keys import private_draft
-from core.store.sealed import Damaged, Key, Sealer, Unsealer, WrongPassphrase, read_key, unseal_at_once
+from core.store.keys import open_private_file
+from core.store.sealed import Damaged, Key, Sealer, Unsealer, WrongPassphrase, read_key, unseal_format_1
 from core.support.errors import Refusal
 
 NAME = "gondolier-export"
@@ -31,7 +31,7 @@ FORMAT = 2
 """To be raised when an older program could not import the file."""
 
 _FIRST_LINE = re.compile(rf"{NAME} (\d+) (\d+) ([0-9a-f]{{64}})\n".encode())
-_LONGEST_FIRST_LINE, _LONGEST_LABEL = 128, 1 << 16
+_MAX_FIRST_LINE, _MAX_LABEL = 128, 1 << 16
 _COPY_AGAIN = "copy it again"
 
 Opener = Callable[[], AbstractContextManager[ZipFile]]
@@ -40,7 +40,7 @@ Opener = Callable[[], AbstractContextManager[ZipFile]]
 
 @dataclass(frozen=True, slots=True)
 class Label:
-    """What a file says without its passphrase; `id` tells environments of the same name apart."""
+    """The metadata that is readable without the passphrase; `id` distinguishes environments of the same name."""
 
     environment: str
     id: str
@@ -51,7 +51,7 @@ class Label:
 
 @dataclass(frozen=True, slots=True)
 class ExportFile:
-    """A file of the full size. The checksum begins at `checked_from`, the encrypted part after the label's line."""
+    """A file that is not truncated; the checksum starts at `checked_from`, the encrypted part after the label."""
 
     path: Path
     format: int
@@ -76,7 +76,7 @@ def new_archive(path: Path, label: Label, passphrase: str) -> Iterator[ZipFile]:
         Trouble: it cannot be written.
     """
     digest, label_line = hashlib.sha256(), f"{json.dumps(asdict(label))}\n".encode()
-    with private_draft(path) as file:
+    with open_private_file(path) as file:
 
         def write(content: bytes) -> None:
             digest.update(content)
@@ -104,29 +104,29 @@ def is_export(path: Path) -> bool:
         return file.read(len(NAME) + 1) == f"{NAME} ".encode()
 
 
-def inspect(path: Path) -> ExportFile:
+def read_header(path: Path) -> ExportFile:
     """Read the beginning of a file.
 
     Raises:
         Refusal: the file is not an export, is incomplete, or has a later format.
     """
     with path.open("rb") as file:
-        form, size, sha256 = _parse_first_line(file.readline(_LONGEST_FIRST_LINE))
+        version, size, sha256 = _parse_first_line(file.readline(_MAX_FIRST_LINE))
         start = file.tell()
-        label_line = file.readline(_LONGEST_LABEL) if form > 1 else b""
+        label_line = file.readline(_MAX_LABEL) if version > 1 else b""
         present = file.seek(0, io.SEEK_END) - start
     if present < size:
         raise Refusal(f"the file is incomplete: {present} of {size} bytes", fix=_COPY_AGAIN)
-    return ExportFile(path, form, sha256, start, label_line, _parse_label(label_line) if form > 1 else None)
+    return ExportFile(path, version, sha256, start, label_line, _parse_label(label_line) if version > 1 else None)
 
 
-def whole(path: Path) -> ExportFile:
-    """A file whose checksum matches, which is checked before the user is asked for the passphrase.
+def verify_checksum(path: Path) -> ExportFile:
+    """Read a file's header and verify its checksum, before the user is asked for the passphrase.
 
     Raises:
         Refusal: the file is not an export, is incomplete or damaged, or has a later format.
     """
-    export = inspect(path)
+    export = read_header(path)
     with path.open("rb") as file:
         file.seek(export.checked_from)
         if hashlib.file_digest(file, "sha256").hexdigest() != export.sha256:
@@ -135,36 +135,36 @@ def whole(path: Path) -> ExportFile:
 
 
 def _parse_first_line(line: bytes) -> tuple[int, int, str]:
-    words = _FIRST_LINE.fullmatch(line)
-    if words is None and not line.endswith(b"\n") and NAME.encode().startswith(line[: len(NAME)]):
+    header = _FIRST_LINE.fullmatch(line)
+    if header is None and not line.endswith(b"\n") and NAME.encode().startswith(line[: len(NAME)]):
         raise Refusal("the file is incomplete", fix=_COPY_AGAIN)
-    if words is None:
+    if header is None:
         raise Refusal("`gondolier export` did not write this file", fix="use `gondolier apply` for a document")
-    if (form := int(words[1])) > FORMAT:
-        raise Refusal(f"the file has format {form}, but this version reads {FORMAT}", fix="install a newer version")
-    return form, int(words[2]), words[3].decode()
+    if (version := int(header[1])) > FORMAT:
+        raise Refusal(f"the file has format {version}, but this version reads {FORMAT}", fix="install a newer version")
+    return version, int(header[2]), header[3].decode()
 
 
 def _parse_label(line: bytes) -> Label:
     try:
         fields = json.loads(line)
         name, identity, clusters = str(fields["environment"]), str(fields["id"]), tuple(map(str, fields["clusters"]))
-        written = datetime.fromtimestamp(fields["time"], UTC)
-        return Label(name, identity, written.timestamp(), clusters, int(fields["volumes"]))
+        created = datetime.fromtimestamp(fields["time"], UTC)
+        return Label(name, identity, created.timestamp(), clusters, int(fields["volumes"]))
     except (ValueError, KeyError, TypeError, OverflowError, OSError):
         raise _damaged("its label cannot be read") from None
 
 
 def unlock(export: ExportFile, passphrase: str) -> Opener:
-    """Authenticate all of a file, and return the way to its archive.
+    """Authenticate the whole file, and return a function that opens its archive.
 
     Raises:
-        Refusal: the passphrase is wrong, or the file is not what was written.
+        Refusal: the passphrase is wrong, or the file has been altered.
     """
     try:
         with export.encrypted_part() as file:
             if export.format == 1:
-                return partial(ZipFile, _migrated(unseal_at_once(file.read(), passphrase)))
+                return partial(ZipFile, _migrated(unseal_format_1(file.read(), passphrase)))
             key = read_key(file, passphrase, export.label_line)
             start = file.tell()
             Unsealer(file, key).authenticate()
@@ -172,11 +172,11 @@ def unlock(export: ExportFile, passphrase: str) -> Opener:
         raise Refusal("the passphrase is wrong", fix="use the one that the file was exported with") from None
     except Damaged as error:
         raise _damaged(str(error)) from None
-    return partial(_opened, export.path, start, key)
+    return partial(_open_archive, export.path, start, key)
 
 
 @contextmanager
-def _opened(path: Path, start: int, key: Key) -> Iterator[ZipFile]:
+def _open_archive(path: Path, start: int, key: Key) -> Iterator[ZipFile]:
     try:
         with path.open("rb") as file:
             file.seek(start)

@@ -18,7 +18,7 @@ from core.support.errors import Refusal, Trouble
 DATABASE = "gondolier.db"
 IDENTITY = "identity"
 
-_LONGEST_ADDRESS = 103  # bytes that macOS allows for a socket's path, without the final NUL; Linux allows 107
+_MAX_SOCKET_PATH = 103  # bytes that macOS allows for a socket's path, without the final NUL; Linux allows 107
 
 
 def home_directory() -> Path:
@@ -46,7 +46,7 @@ def expand_path(path: str) -> Path:
     raise Refusal(what, where=path, fix=fix)
 
 
-def refuse_place(file: Path) -> None:
+def require_new_file(file: Path) -> None:
     """Raises `Refusal` unless the path is that of a new file in an existing directory."""
     if file.exists():
         raise Refusal(f"{file} exists already", fix="name a new file")
@@ -64,7 +64,7 @@ def prepare(home: Path) -> None:
         Trouble: it cannot be created or is not writable.
     """
     try:
-        _make(home)
+        _create_home(home)
         _ensure_temporary_directory(home)
     except OSError as error:
         raise Trouble(
@@ -74,11 +74,11 @@ def prepare(home: Path) -> None:
         ) from error
 
 
-def _make(home: Path) -> None:
+def _create_home(home: Path) -> None:
     _make_directory(home.parent, mode=0o777, parents=True)
     _make_directory(home)
-    ours = (home / DATABASE).exists() or not any(home.iterdir())
-    if ours and home.stat().st_mode & 0o077:
+    is_dedicated = (home / DATABASE).exists() or not any(home.iterdir())
+    if is_dedicated and home.stat().st_mode & 0o077:
         home.chmod(0o700)
 
 
@@ -129,8 +129,8 @@ def _make_directory(path: Path, *, mode: int = 0o700, parents: bool = False) -> 
 
 @contextmanager
 def socket_address(path: Path) -> Iterator[str]:
-    """A path that fits into a socket address; a long one leads through a short link to its directory."""
-    if len(os.fsencode(path)) <= _LONGEST_ADDRESS:
+    """A path that fits into a socket address; a long one is reached through a short symlink to its directory."""
+    if len(os.fsencode(path)) <= _MAX_SOCKET_PATH:
         yield str(path)
         return
     with TemporaryDirectory(prefix="g-") as directory:

@@ -9,7 +9,7 @@ from dataclasses import astuple, dataclass
 from typing import Literal
 
 from core.store.database import Database
-from core.store.lines import Line, Lines
+from core.store.lines import LineRecord, Lines
 from core.support.errors import Refusal
 
 StepEvent = Literal["intent", "done", "failed", "unchanged", "skipped", "cancelled"]
@@ -56,7 +56,7 @@ class JournalTable:
         self._database = database
         self._lines = lines
 
-    def append(self, deployment: int, entries: Sequence[JournalEntry], lines: Sequence[Line] = ()) -> None:
+    def append(self, deployment: int, entries: Sequence[JournalEntry], lines: Sequence[LineRecord] = ()) -> None:
         """Add entries and report lines of a running deployment; they are on disk when this returns.
 
         Raises:
@@ -88,7 +88,7 @@ class JournalTable:
 
     def durations(self, environment: str) -> dict[str, float]:
         """The median duration in seconds of steps that changed something, by phase."""
-        found: dict[str, list[float]] = defaultdict(list)
+        by_phase: dict[str, list[float]] = defaultdict(list)
         for row in self._database.rows(_SECONDS, (environment,)):
-            found[row["phase"]].append(row["seconds"])
-        return {phase: statistics.median(seconds) for phase, seconds in found.items()}
+            by_phase[row["phase"]].append(row["seconds"])
+        return {phase: statistics.median(seconds) for phase, seconds in by_phase.items()}

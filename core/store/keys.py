@@ -48,13 +48,13 @@ def write_private(path: Path, content: bytes) -> None:
     Raises:
         Trouble: it cannot be written; the message contains the path, never the content.
     """
-    with private_draft(path) as file:
+    with open_private_file(path) as file:
         file.write(content)
 
 
 @contextmanager
-def private_draft(path: Path) -> Iterator[BinaryIO]:
-    """A private file to write to, which gets its name when the block ends without an error.
+def open_private_file(path: Path) -> Iterator[BinaryIO]:
+    """A private file to write to, which is renamed into place when the block ends without an error.
 
     Raises:
         Trouble: it cannot be written; the message contains the path, never the content.
@@ -109,7 +109,7 @@ def delete_keys(home: Path, environment: str) -> None:
 
 
 def discard_directory(directory: Path) -> None:
-    """Delete a directory of the home, if it exists; a killed process leaves it whole or not at all.
+    """Delete a directory of the home atomically, if it exists.
 
     Raises:
         Trouble: not everything could be deleted.

@@ -19,7 +19,7 @@ WHERE environments.name = ? AND component = ? ORDER BY deployment DESC, lines.nu
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class LineRecord:
     """A report line; `number` starts at 1 in each deployment, `time` is in seconds since the epoch.
 
     `target` is the machine or component that its step changes, or "" if it does not belong to a step.
@@ -40,22 +40,22 @@ class Lines:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    def append(self, lines: Sequence[Line]) -> None:
+    def append(self, lines: Sequence[LineRecord]) -> None:
         """Add lines; their numbers must be unique in the deployment."""
         with self._database.transaction() as connection:
             connection.executemany(_INSERT, [astuple(line) for line in lines])
 
-    def after(self, deployment: int, number: int = 0) -> list[Line]:
+    def after(self, deployment: int, number: int = 0) -> list[LineRecord]:
         """The lines of a deployment after this number, in order."""
         query = "SELECT * FROM lines WHERE deployment = ? AND number > ? ORDER BY number"
-        return [Line(**dict(row)) for row in self._database.rows(query, (deployment, number))]
+        return [LineRecord(**dict(row)) for row in self._database.rows(query, (deployment, number))]
 
     def last_number(self, deployment: int) -> int:
         """The number of a deployment's last line, or 0 if it has none."""
         row = self._database.row("SELECT COALESCE(MAX(number), 0) FROM lines WHERE deployment = ?", (deployment,))
         return int(row[0]) if row else 0
 
-    def of_component(self, environment: str, component: str, most: int = 500) -> list[Line]:
+    def of_component(self, environment: str, component: str, limit: int = 500) -> list[LineRecord]:
         """The newest lines about a component from all deployments, in chronological order."""
-        rows = self._database.rows(_OF_COMPONENT, (environment, component, most))
-        return [Line(**dict(row)) for row in reversed(rows)]
+        rows = self._database.rows(_OF_COMPONENT, (environment, component, limit))
+        return [LineRecord(**dict(row)) for row in reversed(rows)]

@@ -85,7 +85,7 @@ class Operations:
             connection.execute(_INTERRUPT, (error, id))
 
     def find(
-        self, *, text: str = "", since: float | None = None, most: int = 1000, **exact: str
+        self, *, text: str = "", since: float | None = None, limit: int = 1000, **exact: str
     ) -> list[OperationRecord]:
         """Find operations, newest first, by exact environment, cluster, action and result, and by `text` in any column.
 
@@ -94,24 +94,24 @@ class Operations:
         """
         if unknown := exact.keys() - set(_EXACT):
             raise ValueError(f"unknown columns: {', '.join(unknown)}")
-        wheres, values = _conditions(text, since, exact)
-        query = f"SELECT * FROM operations WHERE {' AND '.join(wheres)} ORDER BY id DESC LIMIT ?"
-        return [_record(row) for row in self._database.rows(query, [*values, most])]
+        conditions, values = _conditions(text, since, exact)
+        query = f"SELECT * FROM operations WHERE {' AND '.join(conditions)} ORDER BY id DESC LIMIT ?"
+        return [_record(row) for row in self._database.rows(query, [*values, limit])]
 
 
 def _conditions(text: str, since: float | None, exact: dict[str, str]) -> tuple[Sequence[str], list[object]]:
-    wheres, values = ["1"], list[object]()
+    conditions, values = ["1"], list[object]()
     for column, value in exact.items():
         if value:
-            wheres.append(f"{column} = ?")
+            conditions.append(f"{column} = ?")
             values.append(value)
     if since is not None:
-        wheres.append("started >= ?")
+        conditions.append("started >= ?")
         values.append(since)
     if text:
-        wheres.append(_ANYWHERE)
+        conditions.append(_ANYWHERE)
         values.append(text)
-    return wheres, values
+    return conditions, values
 
 
 def _record(row: sqlite3.Row) -> OperationRecord:

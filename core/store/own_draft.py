@@ -8,8 +8,8 @@ from core.store.store import Store
 
 def draft_of(store: Store, environment: str) -> Draft | None:
     """The caller's draft; if there is none and nothing has been deployed yet, the newest draft of any user."""
-    own = store.drafts.of(environment, store.caller)
+    own_draft = store.drafts.of(environment, store.caller)
     record = store.environments.get(environment)
-    if own is not None or record is None or record.document is not None:
-        return own
+    if own_draft is not None or record is None or record.document is not None:
+        return own_draft
     return next(iter(store.drafts.list(environment)), None)

@@ -13,8 +13,8 @@ def is_protected(store: Store, environment: str) -> bool:
     return record is not None and record.protected
 
 
-def keep_protection(store: Store, environment: str, declared: bool | None) -> None:
-    """Remember what a document says that is about to be deployed; one that says nothing changes nothing."""
+def save_protection(store: Store, environment: str, declared: bool | None) -> None:
+    """Store the `protected` field of a document that is about to be deployed; None changes nothing."""
     if declared:
         store.values.set(environment, "", _KEY, True)
     elif declared is not None:

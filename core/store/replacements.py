@@ -1,4 +1,4 @@
-"""Machines that a user wants to be replaced, remembered until others have taken their places."""
+"""Requests to replace machines, stored until the replacements exist."""
 
 from __future__ import annotations
 
@@ -8,32 +8,32 @@ from core.store.store import Store
 _KEY = "replaced"
 
 
-def unwanted(
-    store: Store, environment: str, component: str, further: MachineRecord | None = None
+def pending_replacements(
+    store: Store, environment: str, component: str, unsaved: MachineRecord | None = None
 ) -> dict[str, list[str | None]]:
-    """The identities of a component's unwanted machines, by machine name; `further` is a request not stored yet."""
+    """The identities of a component's machines to replace, by name; `unsaved` is a request not stored yet."""
     stored = dict(store.values.get(environment, component, _KEY, {}))
-    return stored | {further.name: _identity(further)} if further and further.component == component else stored
+    return stored | {unsaved.name: _identity(unsaved)} if unsaved and unsaved.component == component else stored
 
 
-def is_unwanted(store: Store, record: MachineRecord) -> bool:
-    """Whether this is the machine that a user wants to be replaced, and not yet the one in its place."""
-    return unwanted(store, record.environment, record.component).get(record.name) == _identity(record)
+def is_replacement_pending(store: Store, record: MachineRecord) -> bool:
+    """Whether this is a machine that must be replaced, rather than its replacement."""
+    return pending_replacements(store, record.environment, record.component).get(record.name) == _identity(record)
 
 
-def keep_unwanted(store: Store, record: MachineRecord) -> None:
-    """Remember that this machine must be replaced, whatever becomes of the current run."""
-    known = unwanted(store, record.environment, record.component, record)
-    store.values.set(record.environment, record.component, _KEY, known)
+def request_replacement(store: Store, record: MachineRecord) -> None:
+    """Record that this machine must be replaced, even if the current run fails."""
+    pending = pending_replacements(store, record.environment, record.component, record)
+    store.values.set(record.environment, record.component, _KEY, pending)
 
 
-def forget_unwanted(store: Store, environment: str, component: str, name: str) -> None:
-    """Forget the request, as another machine has the name or as it was refused."""
-    known = unwanted(store, environment, component)
-    if known.pop(name, None):
-        store.values.set(environment, component, _KEY, known)
+def clear_replacement(store: Store, environment: str, component: str, name: str) -> None:
+    """Delete a request, because it was fulfilled or refused."""
+    pending = pending_replacements(store, environment, component)
+    if pending.pop(name, None):
+        store.values.set(environment, component, _KEY, pending)
 
 
 def _identity(record: MachineRecord) -> list[str | None]:
-    """What the next machine of the same name does not share: clouds have new host keys, inventories other hosts."""
+    """What distinguishes a machine from its replacement: the host key in a cloud, the host in an inventory."""
     return [record.cloud_id, record.host_key]

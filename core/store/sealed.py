@@ -115,10 +115,10 @@ class Unsealer(io.RawIOBase):
         if self._position >= self._size:
             return 0
         number, offset = divmod(self._position, CHUNK)
-        piece = self._chunk(number)[offset : offset + len(buffer)]
-        buffer[: len(piece)] = piece
-        self._position += len(piece)
-        return len(piece)
+        plaintext = self._chunk(number)[offset : offset + len(buffer)]
+        buffer[: len(plaintext)] = plaintext
+        self._position += len(plaintext)
+        return len(plaintext)
 
     def authenticate(self) -> None:
         """Check every chunk."""
@@ -132,7 +132,7 @@ class Unsealer(io.RawIOBase):
         return self._cached[1]
 
 
-def unseal_at_once(sealed: bytes, passphrase: str) -> bytes:
+def unseal_format_1(sealed: bytes, passphrase: str) -> bytes:
     """Decrypt the content of format 1, which is one message. Raises `WrongPassphrase`, also if it is damaged."""
     salt, nonce, encrypted = sealed[:_SALT], sealed[_SALT : _SALT + _NONCE], sealed[_SALT + _NONCE :]
     # Format 1 took the passphrase as it was typed, so it may have been composed or decomposed.
@@ -144,7 +144,7 @@ def unseal_at_once(sealed: bytes, passphrase: str) -> bytes:
 
 
 def _key_and_check(passphrase: str, salt: bytes, context: bytes) -> tuple[Key, bytes]:
-    """The key, and further bytes that are stored to tell a wrong passphrase from damage."""
+    """The key, and check bytes that are stored to distinguish a wrong passphrase from damage."""
     # Keyboards and systems differ in whether "ü" is one code point or two (RFC 8265, 4.2.2).
     derived = _derive(unicodedata.normalize("NFC", passphrase), salt, _KEY + _CHECK)
     return Key(ChaCha20Poly1305(derived[:_KEY]), context), derived[_KEY:]

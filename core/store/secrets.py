@@ -17,16 +17,16 @@ def read_secret(reference: SecretReference) -> str:
         Refusal: it is missing, empty, only white space, or not text; the message never contains its content.
     """
     if reference.env is not None:
-        place, data = f"variable {reference.env}", _variable(reference.env)
+        source, data = f"variable {reference.env}", _variable(reference.env)
     else:
-        place, data = str(reference.file), _content(str(reference.file))
-    # The place is in the middle of the message, because reports would hide "password: …" as a secret.
+        source, data = str(reference.file), _content(str(reference.file))
+    # The source is in the middle of the message, because reports would hide "password: …" as a secret.
     try:
         text = decode_text(data).rstrip("\n")
     except EncodingError as error:
-        raise Refusal(f"the secret in {place} cannot be read: {error.found}", fix=error.fix) from None
+        raise Refusal(f"the secret in {source} cannot be read: {error.found}", fix=error.fix) from None
     if not text.strip():
-        raise Refusal(f"the secret in {place} is empty", fix="store the secret there and try again")
+        raise Refusal(f"the secret in {source} is empty", fix="store the secret there and try again")
     return text
 
 

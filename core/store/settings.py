@@ -58,8 +58,12 @@ class Settings:
 
 def settings_file() -> Path:
     """The settings file: $GONDOLIER_CONFIG, or `config.toml` in the user's configuration directory."""
-    named = os.environ.get(VARIABLE)
-    return expand_path(named) if named else Path(platformdirs.user_config_dir("gondolier")) / "config.toml"
+    configured_path = os.environ.get(VARIABLE)
+    return (
+        expand_path(configured_path)
+        if configured_path
+        else Path(platformdirs.user_config_dir("gondolier")) / "config.toml"
+    )
 
 
 def read_settings(path: Path | None = None) -> Settings:
@@ -70,25 +74,25 @@ def read_settings(path: Path | None = None) -> Settings:
     """
     file = path or settings_file()
     try:
-        found = parse_toml(file.read_bytes())
+        table = parse_toml(file.read_bytes())
     except FileNotFoundError:
         return Settings()
     except OSError as error:
         raise Refusal(f"the settings cannot be read: {error.strerror}", where=str(file)) from error
     except ValueError as error:
         raise Refusal(f"the settings cannot be read: {error}", where=str(file), fix="correct the file") from None
-    return _validate(found, file)
+    return _validate(table, file)
 
 
-def _validate(found: Mapping[str, object], file: Path) -> Settings:
-    unknown = sorted(found.keys() - _KEYS)
+def _validate(table: Mapping[str, object], file: Path) -> Settings:
+    unknown = sorted(table.keys() - _KEYS)
     if unknown:
         allowed = ", ".join(sorted(_KEYS))
         raise Refusal(f"unknown settings: {', '.join(unknown)}", where=str(file), fix=f"allowed: {allowed}")
     mirrors, pins, host_paths = (
-        found.get("mirrors", []),
-        found.get("pins", {}),
-        found.get("host_paths", list(HOST_PATHS)),
+        table.get("mirrors", []),
+        table.get("pins", {}),
+        table.get("host_paths", list(HOST_PATHS)),
     )
     if not isinstance(mirrors, list) or not all(_is_url(mirror) for mirror in mirrors):
         fix = 'write mirrors = ["https://…"]; http:// and file:// are also allowed'
@@ -97,12 +101,12 @@ def _validate(found: Mapping[str, object], file: Path) -> Settings:
         raise Refusal("host_paths must be a list of absolute paths", where=str(file))
     if not isinstance(pins, dict) or not all(isinstance(sum_, str) for sum_ in pins.values()):
         raise Refusal('pins must map "ARTIFACT VERSION ARCH" to a sha256', where=str(file))
-    image = found.get("debug_image", DEBUG_IMAGE)
+    image = table.get("debug_image", DEBUG_IMAGE)
     if not isinstance(image, str) or not image.strip():
         raise Refusal(f'debug_image must be the name of an image, such as "{DEBUG_IMAGE}"', where=str(file))
     try:
-        read_only = parse_patterns(found.get("read_only", list(READ_ONLY)), "read_only")
-        rules = parse_guardrails(found.get("guardrails", []))
+        read_only = parse_patterns(table.get("read_only", list(READ_ONLY)), "read_only")
+        rules = parse_guardrails(table.get("guardrails", []))
     except ValueError as error:
         raise Refusal(str(error), where=str(file)) from None
     return Settings(tuple(mirrors), pins, tuple(host_paths), read_only, rules, image.strip())

@@ -38,15 +38,15 @@ def export_rows(database: Database, environments: Environments, name: str) -> by
         NotFound: the environment does not exist.
     """
     with database.transaction() as connection:
-        place = {"id": environments.require(name).id, "name": name}
-        found = {
-            table: [dict(row) for row in connection.execute(f'SELECT * FROM "{table}" WHERE {where}', place)]
+        parameters = {"id": environments.require(name).id, "name": name}
+        tables = {
+            table: [dict(row) for row in connection.execute(f'SELECT * FROM "{table}" WHERE {where}', parameters)]
             for table, where in _ROWS.items()
         }
     exported = sqlite3.connect(":memory:")
     try:
         migrate(exported, name)
-        for table, rows in found.items():
+        for table, rows in tables.items():
             _insert(exported, table, rows)
         exported.commit()
         return exported.serialize()
@@ -60,21 +60,21 @@ def import_rows(database: Database, environments: Environments, content: bytes) 
     Raises:
         Refusal: the name or id is already in use, or the rows come from a later version.
     """
-    found = read_rows(content)
-    (environment,) = found["environments"]
+    tables = read_rows(content)
+    (environment,) = tables["environments"]
     with database.transaction() as connection:
         if environments.get(environment["name"]):
             raise Refusal(f"an environment named {environment['name']} already exists")
         for table in ("environments", "machines", "values"):
-            _insert(connection, table, found[table])
+            _insert(connection, table, tables[table])
         for table in ("drafts", "endpoints"):
-            _insert(connection, table, _without_ids(found[table]))
-        numbers = {row["id"]: _insert(connection, "deployments", _without_ids([row])) for row in found["deployments"]}
-        for row in (*found["lines"], *found["journal"]):
+            _insert(connection, table, _without_ids(tables[table]))
+        numbers = {row["id"]: _insert(connection, "deployments", _without_ids([row])) for row in tables["deployments"]}
+        for row in (*tables["lines"], *tables["journal"]):
             row["deployment"] = numbers[row["deployment"]]
-        _insert(connection, "lines", found["lines"])
-        _insert(connection, "journal", _without_ids(found["journal"]))
-        _insert(connection, "operations", _new_operations(connection, found["operations"]))
+        _insert(connection, "lines", tables["lines"])
+        _insert(connection, "journal", _without_ids(tables["journal"]))
+        _insert(connection, "operations", _new_operations(connection, tables["operations"]))
 
 
 def read_rows(content: bytes) -> dict[str, list[Row]]:
@@ -91,8 +91,8 @@ def read_rows(content: bytes) -> dict[str, list[Row]]:
 
 def _new_operations(connection: sqlite3.Connection, operations: Sequence[Row]) -> list[Row]:
     """The operations that do not exist yet; some may, because operations outlive their environment."""
-    known = _without_ids([dict(row) for row in connection.execute("SELECT * FROM operations")])
-    return [row for row in _without_ids(operations) if row not in known]
+    existing = _without_ids([dict(row) for row in connection.execute("SELECT * FROM operations")])
+    return [row for row in _without_ids(operations) if row not in existing]
 
 
 def _without_ids(rows: Sequence[Row]) -> list[Row]:

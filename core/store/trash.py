@@ -1,4 +1,4 @@
-"""The trash of a home: a private directory for each environment or cluster that is gone, kept for 30 days."""
+"""The trash: a private directory for each deleted environment or cluster, kept for 30 days."""
 
 from __future__ import annotations
 
@@ -14,18 +14,18 @@ from typing import Any, Literal
 import msgspec
 
 from core.store.home import private_directory
-from core.store.keys import discard_directory, private_draft, sync_directory, write_private
+from core.store.keys import discard_directory, open_private_file, sync_directory, write_private
 from core.support.errors import NotFound, Trouble
 from core.support.scratch import is_scratch, scratch_directory
 
-DAYS = 30
+RETENTION_DAYS = 30
 FORMAT = 1
 _DESCRIPTION = "entry.json"
 
 Reason = Literal["abandoned", "destroyed", "removed"]
 
 
-class Entry(msgspec.Struct, frozen=True, kw_only=True):
+class TrashEntry(msgspec.Struct, frozen=True, kw_only=True):
     """An environment, or its `cluster` if that was removed; `origin` is the environment's id.
 
     `values` are those that the store had of a removed cluster. `time` is in seconds since 1970.
@@ -41,7 +41,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
     values: dict[str, Any] = {}
 
     @classmethod
-    def new(cls, environment: str, origin: str, reason: Reason, cluster: str = "", /, **values: Any) -> Entry:
+    def new(cls, environment: str, origin: str, reason: Reason, cluster: str = "", /, **values: Any) -> TrashEntry:
         name = "-".join(filter(None, (environment, cluster, secrets.token_hex(3))))
         now = time.time()
         return cls(
@@ -50,7 +50,7 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def expires(self) -> float:
-        return self.time + DAYS * 86400
+        return self.time + RETENTION_DAYS * 86400
 
     @property
     def subject(self) -> str:
@@ -58,33 +58,31 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Trash:
-    """An entry is there whole or not at all, wherever a process is killed."""
+    """The trash of a home; entries are added and deleted atomically."""
 
     def __init__(self, home: Path) -> None:
         self._root = home / "trash"
 
-    def directory(self, entry: Entry) -> Path:
+    def directory(self, entry: TrashEntry) -> Path:
         return self._root / entry.id
 
-    def entries(self) -> list[Entry]:
+    def entries(self) -> list[TrashEntry]:
         """All entries, the newest first. Raises `Trouble` if one cannot be read."""
         return sorted(map(_read, self._descriptions()), key=lambda entry: entry.time, reverse=True)
 
-    def require(self, name: str) -> Entry:
+    def require(self, name: str) -> TrashEntry:
         """Raises `NotFound` if no entry has this id."""
         for file in self._descriptions():
             if file.parent.name == name:
                 return _read(file)
         raise NotFound(f"there is no entry {name} in the trash", fix="`gondolier trash` lists them")
 
-    def latest(self, origin: str, reason: Reason, cluster: str = "") -> Entry | None:
+    def latest(self, origin: str, reason: Reason, cluster: str = "") -> TrashEntry | None:
         """The newest entry of an environment or of one of its clusters."""
-        wanted = origin, reason, cluster
-        return next(
-            (entry for entry in self._readable() if (entry.origin, entry.reason, entry.cluster) == wanted), None
-        )
+        key = origin, reason, cluster
+        return next((entry for entry in self._readable() if (entry.origin, entry.reason, entry.cluster) == key), None)
 
-    def add(self, entry: Entry, files: Mapping[str, Path | bytes]) -> None:
+    def add(self, entry: TrashEntry, files: Mapping[str, Path | bytes]) -> None:
         """Store an entry with these files, by their paths in it; the originals stay.
 
         Raises:
@@ -93,18 +91,18 @@ class Trash:
         try:
             with scratch_directory(private_directory(self._root)) as scratch:
                 for name, source in {**files, _DESCRIPTION: msgspec.json.encode(entry)}.items():
-                    keep_file(source, scratch / entry.id / name)
+                    link_or_copy(source, scratch / entry.id / name)
                 (scratch / entry.id).rename(self.directory(entry))
             sync_directory(self._root)
         except OSError as error:
             raise Trouble(f"the trash cannot be written: {error.strerror}", where=str(self._root)) from error
 
-    def delete(self, entry: Entry) -> None:
-        """Delete an entry for good. Raises `Trouble` if that is not possible."""
+    def delete(self, entry: TrashEntry) -> None:
+        """Delete an entry permanently. Raises `Trouble` if that is not possible."""
         discard_directory(self.directory(entry))
 
     def expire(self, now: float | None = None) -> None:
-        """Delete the entries whose time is over. Raises `Trouble` if that is not possible."""
+        """Delete the expired entries. Raises `Trouble` if that is not possible."""
         for entry in self._readable():
             if entry.expires <= (time.time() if now is None else now):
                 self.delete(entry)
@@ -112,8 +110,8 @@ class Trash:
     def _descriptions(self) -> list[Path]:
         return list(self._root.glob(f"*/{_DESCRIPTION}"))
 
-    def _readable(self) -> list[Entry]:
-        """The entries, newest first, but for those that `entries` complains about: they must hold up nothing else."""
+    def _readable(self) -> list[TrashEntry]:
+        """The entries, newest first, without unreadable ones, which must not block other operations."""
         entries = []
         for file in self._descriptions():
             with suppress(Trouble):
@@ -127,8 +125,8 @@ def files_below(directory: Path) -> dict[str, Path]:
     return {name.as_posix(): path for name, path in paths.items() if not is_scratch(name)}
 
 
-def keep_file(source: Path | bytes, target: Path) -> None:
-    """Give a private file a second name, which needs no space, or else copy it.
+def link_or_copy(source: Path | bytes, target: Path) -> None:
+    """Hard-link a private file, which needs no space, or else copy it.
 
     The two never change each other, because private files are replaced and not written to.
     """
@@ -139,13 +137,13 @@ def keep_file(source: Path | bytes, target: Path) -> None:
         os.link(source.resolve(), private_directory(target.parent) / target.name)
         sync_directory(target.parent)
     except OSError:
-        with source.open("rb") as content, private_draft(target) as file:
+        with source.open("rb") as content, open_private_file(target) as file:
             shutil.copyfileobj(content, file)
 
 
-def _read(file: Path) -> Entry:
+def _read(file: Path) -> TrashEntry:
     try:
-        entry = msgspec.json.decode(file.read_bytes(), type=Entry)
+        entry = msgspec.json.decode(file.read_bytes(), type=TrashEntry)
     except (OSError, msgspec.DecodeError) as error:
         raise Trouble(f"this entry of the trash is damaged: {error}", where=str(file), fix="move it away") from error
     if entry.format > FORMAT:

@@ -60,34 +60,34 @@ class Vault:
     def find(self, component: str, application: str, variable: str) -> MarkedSecret | None:
         """The generated credential of a variable, or None if it does not exist yet."""
         content = read_private(self._file(component, application, variable))
-        return None if content is None else self.hidden(content.decode())
+        return None if content is None else self.mark_secret(content.decode())
 
-    def make(self, component: str, application: str, variable: str, wanted: GeneratedValue) -> MarkedSecret:
+    def get_or_generate(self, component: str, application: str, variable: str, spec: GeneratedValue) -> MarkedSecret:
         """The generated credential of a variable; it is created if it does not exist."""
-        found = self.find(component, application, variable)
-        if found is not None:
-            return found
-        text = "".join(secrets.choice(_LETTERS) for _ in range(wanted.length))
+        existing = self.find(component, application, variable)
+        if existing is not None:
+            return existing
+        text = "".join(secrets.choice(_LETTERS) for _ in range(spec.length))
         write_private(self._file(component, application, variable), text.encode())
-        return self.hidden(text)
+        return self.mark_secret(text)
 
-    def find_for_claim(self, place: str, claim: str, variable: str) -> MarkedSecret | None:
+    def find_for_claim(self, scope: str, claim: str, variable: str) -> MarkedSecret | None:
         """The credential that belongs to the data in a claim of a cluster or Docker host, if one is stored."""
-        return self.find(f"{_CLAIMS}/{place}", claim, variable)
+        return self.find(f"{_CLAIMS}/{scope}", claim, variable)
 
-    def keep_for_claim(self, place: str, claim: str, variable: str, secret: MarkedSecret) -> None:
-        """Store the credential of a claim's data; one that is stored already stays."""
-        if self.find_for_claim(place, claim, variable) is None:
-            write_private(self._file(f"{_CLAIMS}/{place}", claim, variable), secret.text.encode())
+    def save_for_claim(self, scope: str, claim: str, variable: str, secret: MarkedSecret) -> None:
+        """Store the credential of a claim's data; an existing one is not overwritten."""
+        if self.find_for_claim(scope, claim, variable) is None:
+            write_private(self._file(f"{_CLAIMS}/{scope}", claim, variable), secret.text.encode())
 
     def restore_for_claim(
-        self, place: str, claim: str, variable: str, *, user: tuple[str, str], saved: Mapping[Path, bytes]
+        self, scope: str, claim: str, variable: str, *, user: tuple[str, str], saved: Mapping[Path, bytes]
     ) -> None:
         """Give a claim the credential that it has among the `saved` files of a backup, if any.
 
         Older backups have none for claims: then it is that of its `user`, a component and its application.
         """
-        file = self._file(f"{_CLAIMS}/{place}", claim, variable)
+        file = self._file(f"{_CLAIMS}/{scope}", claim, variable)
         if content := saved.get(file) or saved.get(self._file(*user, variable)):
             write_private(file, content)
 
@@ -97,9 +97,9 @@ class Vault:
         Raises:
             Refusal: it is not found where the document refers to.
         """
-        return self.hidden(read_secret(reference))
+        return self.mark_secret(read_secret(reference))
 
-    def hidden(self, text: str) -> MarkedSecret:
+    def mark_secret(self, text: str) -> MarkedSecret:
         """Add a mark to a text; the mark reveals nothing about the text without the environment's key."""
         key = read_private(self._key)
         if key is None:

@@ -38,9 +38,9 @@ class Credential:
 
     def get_or_generate(self, spec: GeneratedValue) -> MarkedSecret:
         """The credential, generated if there is none, and stored for the application's claims."""
-        secret = self.find() or self.vault.make(self.host.name, self.application.name, self.variable, spec)
+        secret = self.find() or self.vault.get_or_generate(self.host.name, self.application.name, self.variable, spec)
         for claim in self._claims():
-            self.vault.keep_for_claim(scope_id(self.host), claim, self.variable, secret)
+            self.vault.save_for_claim(scope_id(self.host), claim, self.variable, secret)
         return secret
 
     def _claims(self) -> list[str]:

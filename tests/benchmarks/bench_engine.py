@@ -15,7 +15,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from core.engine.bus import Bus
-from core.engine.run import Order
+from core.engine.run import RunRequest
 from core.engine.step import Change, Graph, Report, Step
 from core.store import Store
 from tests.benchmarks.calibration import calibrate
@@ -55,7 +55,7 @@ async def _run(store: Store, wanted: Graph) -> None:
 
     bus = Bus()
     bus.listen(lambda event: None)
-    result = await run(store, Order("bench", "deploy", "document"), [stage], bus)
+    result = await run(store, RunRequest("bench", "deploy", "document"), [stage], bus)
     if result.state != "succeeded":
         raise RuntimeError(f"the run {result.state}: {result.failed[:3]}")
 

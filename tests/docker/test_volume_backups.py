@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from core.environment.backups.importing import UnlockedExport, whole
+from core.environment.backups.importing import UnlockedExport, verify_checksum
 from core.environment.backups.volume_index import saved_volumes
 from tests.docker.conftest import ENVIRONMENT, DockerLab
 
@@ -47,7 +47,7 @@ def test_the_writer_runs_on_and_both_volumes_are_of_one_moment(lab: DockerLab, b
     assert (
         lab.on_machine("systemctl is-active gondolier-liveness; ls -A /var/lib/docker/volumes/log") == "active\n_data\n"
     )
-    carried = UnlockedExport(whole(backup), "open sesame")
+    carried = UnlockedExport(verify_checksum(backup), "open sesame")
     sizes = []
     for volume in saved_volumes(carried):
         with carried.member(volume.member) as content, tarfile.open(fileobj=content, mode="r|") as archive:
@@ -68,7 +68,7 @@ def test_a_volume_with_its_data_elsewhere_is_named(lab: DockerLab, backup: Path)
     lab.deploy(WRITER | {"volumes": {**WRITER["volumes"], "/share": {"kind": "claim", "claim": "share"}}})
     report = with_passphrase(lab, "backup", ENVIRONMENT, lab.home / "second.backup", "--volumes")
     assert "not in the backup: volume box/share" in report
-    saved = saved_volumes(UnlockedExport(whole(lab.home / "second.backup"), "open sesame"))
+    saved = saved_volumes(UnlockedExport(verify_checksum(lab.home / "second.backup"), "open sesame"))
     assert {volume.name for volume in saved} == {"log", "tables"}
 
 

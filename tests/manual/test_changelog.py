@@ -14,7 +14,7 @@ from click.testing import CliRunner
 from core.cli.main import main
 from core.cluster.encryption.snapshot_label import SnapshotLabel
 from core.machines.bundle.archive import Index
-from core.store import change_memory, export_file, trash
+from core.store import change_history, export_file, trash
 from core.store.migrations import migrate
 from tests.manual.pages import PAGES, ROOT, table_rows
 
@@ -40,7 +40,7 @@ def test_the_command_shows_that_version() -> None:
         ("export and backup", export_file.FORMAT),
         ("bundle", Index("amd64").format),
         ("trash entry", trash.FORMAT),
-        ("observed changes", change_memory._FORMAT),
+        ("observed changes", change_history._FORMAT),
     ],
 )
 def test_the_table_lists_every_format_up_to_the_current_one(kind: str, number: int) -> None:

@@ -24,7 +24,7 @@ from core.engine.events import StepReported, StepRetried
 from core.engine.graph_run import Result
 from core.engine.plan import PlannedStep, plan
 from core.engine.policy import Policy
-from core.engine.run import Order, Run
+from core.engine.run import Run, RunRequest
 from core.engine.step import Graph, Report, Step
 from core.environment.cloud_network import ports_steps, with_network_step
 from core.environment.context import EnvironmentContext
@@ -94,7 +94,7 @@ async def deploy(store: Store, environment: Environment, publish: Publish = ()) 
         return await graph(context, publish)
 
     context = Unmet(store, environment)
-    return await _run(store, context, Order(environment.name, "deploy", dump(environment)), stage)
+    return await _run(store, context, RunRequest(environment.name, "deploy", dump(environment)), stage)
 
 
 async def destroy(store: Store, environment: Environment) -> Told:
@@ -104,7 +104,7 @@ async def destroy(store: Store, environment: Environment) -> Told:
         return await destroy_graph(context)
 
     context = Unmet(store, environment)
-    return await _run(store, context, Order(environment.name, "destroy", dump(environment), deleting=True), stage)
+    return await _run(store, context, RunRequest(environment.name, "destroy", dump(environment), deleting=True), stage)
 
 
 async def planned(store: Store, environment: Environment, publish: Publish = ()) -> list[PlannedStep]:
@@ -116,7 +116,7 @@ async def planned(store: Store, environment: Environment, publish: Publish = ())
         await context.close()
 
 
-async def _run(store: Store, context: EnvironmentContext, order: Order, stage: Callable[[Report], Any]) -> Told:
+async def _run(store: Store, context: EnvironmentContext, order: RunRequest, stage: Callable[[Report], Any]) -> Told:
     run = Run(store, order, [stage], policy=HURRIED)
     lines: list[str] = []
 

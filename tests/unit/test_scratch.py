@@ -10,14 +10,14 @@ from pathlib import Path
 
 import pytest
 
-from core.store.keys import private_draft
+from core.store.keys import open_private_file
 from core.support.scratch import scratch_directory
 
 _KILLED = """
 import os, signal, sys
 from pathlib import Path
-from core.store.keys import private_draft
-with private_draft(Path(sys.argv[1])) as file:
+from core.store.keys import open_private_file
+with open_private_file(Path(sys.argv[1])) as file:
     file.write(b"half")
     os.kill(os.getpid(), signal.SIGKILL)
 """
@@ -28,7 +28,7 @@ def test_what_a_killed_process_left_goes_with_the_next_file(tmp_path: Path) -> N
     killed = subprocess.run([sys.executable, "-c", _KILLED, str(tmp_path / "first")], check=False)
     assert killed.returncode == -signal.SIGKILL
     assert len(list(tmp_path.iterdir())) == 2
-    with private_draft(tmp_path / "second") as file:
+    with open_private_file(tmp_path / "second") as file:
         file.write(b"whole")
     assert {path.name for path in tmp_path.iterdir()} == {".gondolier-work-mine", "second"}
 

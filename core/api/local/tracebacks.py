@@ -1,6 +1,6 @@
 """Describes an unexpected error and logs its traceback, both without secrets."""
 
 from core.engine.plan import describe_error
-from core.engine.traces import log_traceback
+from core.engine.tracebacks import log_traceback
 
 __all__ = ["describe_error", "log_traceback"]

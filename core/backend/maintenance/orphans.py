@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from core.engine.step import Report
 from core.model.schema.providers import OpenStack
-from core.store.documents import parsed
+from core.store.documents import parse_stored
 from core.store.home import home_identity
 from core.store.store import Store
 from core.support.errors import Refusal, Trouble
@@ -52,7 +52,7 @@ def _providers(store: Store, name: str, document: str | None) -> list[OpenStack]
     found = []
     for text in texts:
         try:
-            provider = parsed(text, name).provider
+            provider = parse_stored(text, name).provider
         except Trouble:
             # A document of another version must not hide the other clouds.
             continue

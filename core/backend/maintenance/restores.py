@@ -16,8 +16,8 @@ from core.cluster.etcd.quorum_recovery import lost_voters, refuse_recovery
 from core.cluster.etcd.restore_request import cancel_restore, request_restore
 from core.cluster.updates.upgrade import download_programs
 from core.engine.consent import Consent, loss_lines
-from core.engine.lock import holding, refuse_active
-from core.engine.run import Order, Run, Stage
+from core.engine.lock import hold_lock, require_no_active_run
+from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Graph, Level, Loss, Report
 from core.environment.backups.restore_source import RestoreSource, lost_keys, provisional_import
 from core.environment.backups.snapshots import named_cluster
@@ -41,9 +41,9 @@ from core.environment.restore.checks import (
 from core.environment.restore.rollback import former_document, record_former_versions, rolled_back, version_changes
 from core.environment.restore.stages import prepare_restores, recovery_stages, requested_restore_stages, restore_stages
 from core.operations.journal import OpenEntry
-from core.store.documents import parsed
+from core.store.documents import parse_stored
 from core.store.keys import keys_directory
-from core.store.protection import is_protected, keep_protection
+from core.store.protection import is_protected, save_protection
 
 
 class Restores:
@@ -111,7 +111,7 @@ class Restores:
     ) -> tuple[list[Target], Consent]:
         targets = await restore_targets(context, source)
         if roll_back:
-            parsed(former_document(context.declared, targets), context.name)
+            parse_stored(former_document(context.declared, targets), context.name)
         await preflight(rolled_back(context, targets) if roll_back else context)
         losses = [loss for target in targets for loss in await restore_losses(context.clusters[target.cluster], target)]
         losses += await volume_losses(context, source)
@@ -132,7 +132,7 @@ class Restores:
         def report(text: str, level: Level = "info") -> None:
             printer.line("", "", level, text)
 
-        async with holding(self._store, context.name):
+        async with hold_lock(self._store, context.name):
             for target in targets:
                 await download_programs(rolled_back(context, targets).clusters[target.cluster])
             restores = await prepare_restores(context, source, targets, report)
@@ -192,32 +192,37 @@ class Restores:
     def _refuse_forbidden(self, environment: str) -> None:
         self._records.require_writable(environment)
         self._records.refuse_guarded("deploy", environment, "")
-        refuse_active(self._store, environment)
+        require_no_active_run(self._store, environment)
 
     def _document(self, environment: str) -> str:
         """The deployed document; an environment that has none has nothing to lose by its draft."""
         return self._records.record(environment).document or self._records.document_to_deploy(environment)[1]
 
     def _clusters(self, environment: str) -> list[str]:
-        return [cluster.name for cluster in parsed(self._document(environment), environment).clusters()]
+        return [cluster.name for cluster in parse_stored(self._document(environment), environment).clusters()]
 
     @asynccontextmanager
     async def _observed(self, environment: str, document: str) -> AsyncIterator[EnvironmentContext]:
-        async with self._records.context(parsed(document, environment)) as context:
+        async with self._records.context(parse_stored(document, environment)) as context:
             context.keep_as_installed(rebuild=True)
             await context.observe()
             yield context
 
-    def _order(self, context: EnvironmentContext) -> Order:
+    def _order(self, context: EnvironmentContext) -> RunRequest:
         record = context.record_at_opening or self._records.record(context.name)
         _, text, draft = (
             (None, record.document, None) if record.document else self._records.document_to_deploy(context.name)
         )
-        protect = partial(keep_protection, self._store, context.name, (draft and context.declared.protected) or None)
-        return Order(context.name, "restore", text, base=record.version, draft=draft, prepare=protect)
+        protect = partial(save_protection, self._store, context.name, (draft and context.declared.protected) or None)
+        return RunRequest(context.name, "restore", text, base=record.version, draft=draft, prepare=protect)
 
     async def _execute(
-        self, context: EnvironmentContext, order: Order, stages: Sequence[Stage], printer: Printer, entry: OpenEntry
+        self,
+        context: EnvironmentContext,
+        order: RunRequest,
+        stages: Sequence[Stage],
+        printer: Printer,
+        entry: OpenEntry,
     ) -> Outcome:
         try:
             return await self._foreground.execute(context, Run(self._store, order, stages), printer, entry)

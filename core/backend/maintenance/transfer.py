@@ -8,18 +8,18 @@ from contextlib import AbstractContextManager
 from pathlib import Path
 
 from core.backend.records import Records
-from core.engine.lock import holding
+from core.engine.lock import hold_lock
 from core.engine.step import Report
 from core.environment.backups.exporting import describe_file, export_to
-from core.environment.backups.importing import UnlockedExport, whole
+from core.environment.backups.importing import UnlockedExport, verify_checksum
 from core.environment.backups.snapshots import take_snapshots
 from core.environment.backups.volume_index import saved_volumes
 from core.environment.backups.volumes.saving import find_volumes
 from core.environment.backups.writing import write_backup
 from core.environment.machine_ownership import claim_machines
 from core.operations.journal import OpenEntry
-from core.store.documents import parsed
-from core.store.home import refuse_place
+from core.store.documents import parse_stored
+from core.store.home import require_new_file
 from core.support.errors import Trouble
 
 Passphrase = Callable[[], Awaitable[str]]
@@ -36,7 +36,7 @@ class Transfer:
     async def export(self, environment: str, file: Path, passphrase: Passphrase) -> str:
         """Write an environment with its keys to a new file; returns a sentence."""
         self._records.record(environment)
-        refuse_place(file)
+        require_new_file(file)
         secret = await passphrase()
         with self._entry("export", environment, environment, str(file)) as entry:
             entry.text = export_to(self._store, environment, file, secret)
@@ -48,11 +48,11 @@ class Transfer:
         """Write "ENVIRONMENT[/COMPONENT]" with its keys and new snapshots to a new file; returns a sentence."""
         environment, _, component = target.rstrip("/").partition("/")
         self._records.deployed(environment)
-        refuse_place(file)
+        require_new_file(file)
         secret = await passphrase()
         with self._entry("backup", target, target, str(file), *["--volumes"] * with_volumes) as entry:
             async with (
-                holding(self._store, environment),
+                hold_lock(self._store, environment),
                 self._records.context(self._records.deployed(environment)) as context,
             ):
                 await context.observe()
@@ -64,7 +64,7 @@ class Transfer:
 
     async def import_(self, file: Path, passphrase: Passphrase, report: Report) -> str:
         """Take in the environment of a file, and mark its machines as this home's; returns a sentence."""
-        carried = UnlockedExport(whole(file), await passphrase())
+        carried = UnlockedExport(verify_checksum(file), await passphrase())
         name = carried.environment
         with self._entry("import", name, str(file)) as entry:
             carried.import_into(self._store)
@@ -83,7 +83,10 @@ class Transfer:
     async def _claim(self, name: str, report: Report) -> None:
         if (document := self._store.environments.require(name).document) is None:
             return
-        async with holding(self._store, name), self._records.context(parsed(document, name), removing=True) as context:
+        async with (
+            hold_lock(self._store, name),
+            self._records.context(parse_stored(document, name), removing=True) as context,
+        ):
             await claim_machines(context, report)
 
     def _entry(self, action: str, subject: str, *arguments: str) -> AbstractContextManager[OpenEntry]:

@@ -8,7 +8,7 @@ from typing import Any
 from core.backend.records import Records
 from core.environment.trash.discarding import SNAPSHOTS
 from core.environment.trash.restoring import restore_entry
-from core.store.trash import Entry, Trash, files_below
+from core.store.trash import Trash, TrashEntry, files_below
 
 
 class TrashBin:
@@ -18,7 +18,7 @@ class TrashBin:
         self._records = records
         self._trash = Trash(records.store.home)
 
-    def entries(self, name: str | None = None) -> list[Entry]:
+    def entries(self, name: str | None = None) -> list[TrashEntry]:
         """The entry with this id, or all of them, newest first. Raises `NotFound` for an unknown id."""
         self._trash.expire()
         return self._trash.entries() if name is None else [self._trash.require(name)]
@@ -52,7 +52,7 @@ class TrashBin:
             written.text = "\n".join(restore_entry(self._records.store, entry))
         return written.text
 
-    def empty(self, entries: Sequence[Entry]) -> str:
+    def empty(self, entries: Sequence[TrashEntry]) -> str:
         """Delete these entries for good; returns a sentence."""
         for entry in entries:
             with self._records.journal.entry(

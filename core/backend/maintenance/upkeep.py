@@ -9,7 +9,7 @@ from core.api.home.maintenance import Destination, Retention
 from core.api.home.printer import Printer
 from core.backend.records import Records
 from core.backend.runs.foreground import ForegroundRuns
-from core.engine.lock import holding
+from core.engine.lock import hold_lock
 from core.environment.backups.writing import write_scheduled_backup
 from core.environment.maintenance import Jobs, health_result, renewal_due
 from core.environment.rotation import refuse_rotation, renewal, rotation
@@ -45,7 +45,7 @@ class Maintenance:
 
     async def _do(self, jobs: Jobs, destination: Destination | None, entry: OpenEntry) -> Outcome:
         context, store = jobs.context, self._records.store
-        async with holding(store, context.name):
+        async with hold_lock(store, context.name):
             await context.observe()
             due = any([await renewal_due(cluster) for cluster in context.clusters.values()])
             # etcd gives no snapshot while its certificates are expired.
@@ -53,7 +53,7 @@ class Maintenance:
         if due and (renewed := await self._renew(jobs, entry)) and renewed.state == "cancelled":
             return renewed
         try:
-            async with holding(store, context.name):
+            async with hold_lock(store, context.name):
                 await jobs.take_snapshots(unsaved)
                 if destination is not None:
                     await jobs.run(

@@ -20,14 +20,14 @@ from core.backend.runs.preview import preview_of
 from core.backend.runs.recorded import recorded_run, report_line
 from core.backend.runs.removal import abandon, removal_lines
 from core.engine.events import Event
-from core.engine.lock import refuse_active
+from core.engine.lock import require_no_active_run
 from core.engine.plan import plan
-from core.engine.session import follow, request_cancel, request_pause
+from core.engine.run_socket import follow, request_cancel, request_pause
 from core.engine.step import Loss
 from core.environment.plan.graph import planned_steps
 from core.environment.runs import LIVE, live_graph
 from core.model.environment import Environment
-from core.store.documents import parsed
+from core.store.documents import parse_stored
 from core.store.home import private_directory
 from core.support.errors import NotFound, Refusal
 from core.support.startup import module_command
@@ -107,7 +107,7 @@ class Runs:
             Refusal: it ended before, with its last words.
         """
         # Before the log is emptied, which is that of the active run.
-        refuse_active(self._store, environment)
+        require_no_active_run(self._store, environment)
         log = self._store.home / "logs" / f"run-{environment}.log"
         private_directory(log.parent)
         known = self._store.deployments.latest(environment)
@@ -159,7 +159,7 @@ class Runs:
 
     def _last_deployed(self, environment: str) -> Environment | None:
         document = self._store.environments.require(environment).document
-        return parsed(document, environment) if document is not None else None
+        return parse_stored(document, environment) if document is not None else None
 
     async def events(self, environment: str) -> AsyncIterator[Event]:
         async for event in follow(self._store.home, environment):
@@ -178,7 +178,7 @@ class Runs:
     async def removal(self, environment: str, action: str = "destroy") -> Sequence[str]:
         # So that nobody types a name in vain.
         refuse_removal(self._records, environment, action)
-        refuse_active(self._store, environment)
+        require_no_active_run(self._store, environment)
         return removal_lines(self._records, environment)
 
     async def abandon(self, environment: str) -> str:

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from core.backend.records import Records
-from core.engine.consent import Consent, NotAccepted, accepting_options, distinct, loss_lines
-from core.engine.lock import refuse_active
+from core.engine.consent import Consent, NotAccepted, accepting_options, loss_lines, unique_losses
+from core.engine.lock import require_no_active_run
 from core.engine.plan import plan_losses
 from core.engine.step import Loss
 from core.environment.context import EnvironmentContext
@@ -30,7 +30,7 @@ async def obtain_consent(records: Records, context: EnvironmentContext, given: C
     Raises:
         Refusal: a run is active, a guardrail denies a removal, or a loss is not accepted.
     """
-    refuse_active(records.store, context.name)
+    require_no_active_run(records.store, context.name)
     refuse_guarded_removals(records, context)
     consent = with_need(records, context.name, given)
     if not consent.needed:
@@ -64,7 +64,7 @@ async def planned_losses(context: EnvironmentContext) -> list[Loss]:
     if context.store.environments.require(context.name).document is None:
         return []
     try:
-        return distinct(loss for step in await planned_steps(context, plan_losses) for loss in step.losses)
+        return unique_losses(loss for step in await planned_steps(context, plan_losses) for loss in step.losses)
     finally:
         # The run that follows must see the machines that the plan took for replaced.
         context.assumed_gone = frozenset()

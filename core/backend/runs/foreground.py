@@ -14,7 +14,7 @@ from core.backend.runs.consent import obtain_consent, only_ends_protection, refu
 from core.backend.runs.evictions import refuse_guarded_evictions
 from core.backend.runs.outcome import outcome_of
 from core.backend.runs.removal import forget
-from core.engine.consent import UNASKED, Consent, NotAccepted
+from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, NotAccepted
 from core.engine.events import StepReported
 from core.engine.run import Run
 from core.environment.context import EnvironmentContext
@@ -32,7 +32,7 @@ from core.environment.runs import (
 from core.model.document import dump
 from core.operations.journal import OpenEntry
 from core.store.environments import EnvironmentRecord
-from core.store.replacements import forget_unwanted, is_unwanted
+from core.store.replacements import clear_replacement, is_replacement_pending
 from core.support.errors import Refusal, Trouble
 
 
@@ -50,7 +50,7 @@ class ForegroundRuns:
         return self._run is not None
 
     async def deploy(
-        self, environment: str, printer: Printer, taken: Collection[str] = (), consent: Consent = UNASKED
+        self, environment: str, printer: Printer, taken: Collection[str] = (), consent: Consent = CONSENT_NOT_REQUIRED
     ) -> Outcome:
         """Deploy the draft, or the deployed document again; `taken` are the names of machines to take over."""
         records = self._records
@@ -72,7 +72,7 @@ class ForegroundRuns:
                 return await self._follow(run, printer, entry, consent, simulated=wanted.provider.SIMULATED)
 
     async def act(
-        self, environment: str, component: str, name: str, printer: Printer, consent: Consent = UNASKED
+        self, environment: str, component: str, name: str, printer: Printer, consent: Consent = CONSENT_NOT_REQUIRED
     ) -> Outcome:
         """Run an action on a component, or on one application of a Docker host, as "HOST/APPLICATION"."""
         records = self._records
@@ -104,8 +104,8 @@ class ForegroundRuns:
         """Let a machine stay that could not be replaced; if it is gone already, the next run puts another one there."""
         store, (cluster, _, name) = self._records.store, place.partition("/")
         machine = store.machines.get(environment, name)
-        if machine is not None and is_unwanted(store, machine):
-            forget_unwanted(store, environment, cluster, name)
+        if machine is not None and is_replacement_pending(store, machine):
+            clear_replacement(store, environment, cluster, name)
 
     async def destroy(self, environment: str, printer: Printer) -> Outcome:
         """Remove the environment: machines first, its record last."""
@@ -121,13 +121,20 @@ class ForegroundRuns:
                 text = record.document or dump(shown)
                 # The environment's name, typed or given with --yes, stands for all that is lost with it.
                 run = destruction(context, text, check)
-                outcome = await self._follow(run, printer, entry, UNASKED, simulated=context.cloud.simulated)
+                outcome = await self._follow(
+                    run, printer, entry, CONSENT_NOT_REQUIRED, simulated=context.cloud.simulated
+                )
         if outcome.good:
             return replace(outcome, message=forget(self._records, environment))
         return outcome
 
     async def execute(
-        self, context: EnvironmentContext, run: Run, printer: Printer, entry: OpenEntry, consent: Consent = UNASKED
+        self,
+        context: EnvironmentContext,
+        run: Run,
+        printer: Printer,
+        entry: OpenEntry,
+        consent: Consent = CONSENT_NOT_REQUIRED,
     ) -> Outcome:
         """Execute a run, print its report, and write its result to the entry of the journal.
 

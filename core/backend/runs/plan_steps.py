@@ -7,7 +7,7 @@ from dataclasses import asdict
 from typing import Any
 
 from core.api.home.runs import SIMULATED, PlanChange, PlanStep
-from core.engine.changes import MARKS, diff_lines
+from core.engine.changes import ACTION_SYMBOLS, diff_lines
 from core.engine.consent import accepting_options, loss_lines
 from core.engine.plan import PlannedStep
 from core.engine.step import Change, Loss
@@ -66,6 +66,6 @@ def _text(step: dict[str, Any]) -> list[str]:
     lines += [f"    ! {text}" for text in step["advice"]]
     for change in step["changes"]:
         hidden = "  (content hidden)" if change["secret"] else ""
-        lines.append(f"    {MARKS[change['action']]} {change['action']} {change['subject']}{hidden}")
+        lines.append(f"    {ACTION_SYMBOLS[change['action']]} {change['action']} {change['subject']}{hidden}")
         lines += [f"        {line}" for line in change["diff"]]
     return lines

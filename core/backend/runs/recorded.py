@@ -9,7 +9,7 @@ from core.api.home.runs import RunRecord, StepRecord
 from core.api.status import ReportLine
 from core.store.deployments import Deployment
 from core.store.journal import JournalEntry
-from core.store.lines import Line
+from core.store.lines import LineRecord
 from core.store.store import Store
 
 
@@ -23,7 +23,7 @@ def recorded_run(store: Store, deployment: Deployment) -> RunRecord:
     return RunRecord(deployment.number, deployment.document, steps, lines)
 
 
-def report_line(line: Line) -> ReportLine:
+def report_line(line: LineRecord) -> ReportLine:
     """A stored line as a front end shows it."""
     return ReportLine(line.number, line.time, line.component, cast("str", line.level), line.text, line.target)
 

@@ -13,7 +13,7 @@ from core.environment.trash.discarding import restore_hint, snapshots_of, trash_
 from core.providers.state_files import assignments_file
 from core.store.keys import delete_keys, discard_directory
 from core.store.store import Store
-from core.store.trash import DAYS, Trash
+from core.store.trash import RETENTION_DAYS, Trash
 from core.support.errors import Trouble
 
 
@@ -23,7 +23,10 @@ def removal_lines(records: Records, environment: str) -> list[str]:
         return [f"environment {environment} has pods, volume claims with data, and other objects in {place}"]
     names = [machine.name for machine in records.store.machines.list(environment)]
     machines = f"{len(names)} machines: {', '.join(names)}" if names else "no machines"
-    kept = f"its keys and snapshots stay in the trash for {DAYS} days; only an export or a backup keeps them longer"
+    kept = (
+        f"its keys and snapshots stay in the trash for {RETENTION_DAYS} days; "
+        "only an export or a backup keeps them longer"
+    )
     return [f"environment {environment} has {machines}", *([kept] if names else [])]
 
 

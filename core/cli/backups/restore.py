@@ -66,13 +66,14 @@ def recover(target: str, yes: bool, accepted: tuple[str, ...], as_json: bool) ->
 
 
 async def _source(backend: Backend, file: Path, passphrase_file: Path | None, *, with_volumes: bool) -> RestoreSource:
-    from core.environment.backups.importing import UnlockedExport, whole
+    from core.environment.backups.importing import UnlockedExport, verify_checksum
     from core.environment.backups.restore_source import backup_source, snapshot_source
 
     if source := snapshot_source(backend.store, file):
         return source
     return backup_source(
-        UnlockedExport(whole(file), await read_passphrase(passphrase_file, new=False)), with_volumes=with_volumes
+        UnlockedExport(verify_checksum(file), await read_passphrase(passphrase_file, new=False)),
+        with_volumes=with_volumes,
     )
 
 

@@ -12,7 +12,7 @@ from core.cli.running import json_option, print_json, require_name, run
 
 if TYPE_CHECKING:
     from core.backend import Backend
-    from core.store.trash import Entry
+    from core.store.trash import TrashEntry
 
 
 @click.group(invoke_without_command=True)
@@ -59,7 +59,7 @@ def restore(name: str) -> None:
 def empty(name: str | None, yes: bool) -> None:
     """Delete the entry ID, or all entries, for good."""
 
-    async def chosen(backend: Backend) -> list[Entry]:
+    async def chosen(backend: Backend) -> list[TrashEntry]:
         return backend.trash.entries(name)
 
     async def work(backend: Backend) -> str:
@@ -71,6 +71,6 @@ def empty(name: str | None, yes: bool) -> None:
     say(run(work))
 
 
-def _confirm(entries: list[Entry], word: str) -> None:
+def _confirm(entries: list[TrashEntry], word: str) -> None:
     losses = [f"{entry.id}: the keys and snapshots of {entry.subject}, which was {entry.reason}" for entry in entries]
     require_name(word, f"Type {word} to delete this for good", losses, "nothing was deleted")

@@ -41,9 +41,9 @@ def demo(open_console: Callable[[str], None] | None, headless: bool) -> None:
 
 async def _deploy(backend: Backend, printer: Printer) -> Outcome:
     """Deploy here, and print the application's addresses."""
-    from core.engine.lock import refuse_active
+    from core.engine.lock import require_no_active_run
 
-    refuse_active(backend.store, ENVIRONMENT)
+    require_no_active_run(backend.store, ENVIRONMENT)
     await _apply(backend)
     outcome = await backend.foreground.deploy(ENVIRONMENT, printer)
     if outcome.good:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from core.api.home.losses import UNASKED, Consent
+from core.api.home.losses import CONSENT_NOT_REQUIRED, Consent
 from core.cli.output import say
 from core.cli.prompts import ask, at_terminal
 
@@ -27,7 +27,7 @@ take_over_option = click.option(
 
 
 async def deploy_asking(
-    backend: Backend, environment: str, taken: Collection[str], out: Printer, consent: Consent = UNASKED
+    backend: Backend, environment: str, taken: Collection[str], out: Printer, consent: Consent = CONSENT_NOT_REQUIRED
 ) -> Outcome:
     """Deploy; at a terminal, ask for the names of machines to take over.
 

@@ -9,7 +9,7 @@ import click
 
 from core.cli.output import say
 from core.cli.running import run
-from core.store.home import refuse_place
+from core.store.home import require_new_file
 
 if TYPE_CHECKING:
     from core.backend import Backend
@@ -45,7 +45,7 @@ def bundle(environment: str, file: Path, arch: str, further: tuple[str, ...], wi
         from core.environment.bundles.writing import make_bundle
 
         declared = backend.records.document_to_deploy(environment)[0]
-        refuse_place(file)
+        require_new_file(file)
         async with backend.records.context(declared) as context:
             order = BundleOptions(arch, further, not without_packages)
             return await make_bundle(context, file, order, lambda text, level="info": say(text, err=True))

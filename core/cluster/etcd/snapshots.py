@@ -27,7 +27,7 @@ from core.cluster.spec.versions import recorded_versions
 from core.engine.step import Change, Report, Step
 from core.machines.ssh.connection import Connection
 from core.model.schema.versions import version_order
-from core.store.keys import private_draft
+from core.store.keys import open_private_file
 from core.support.errors import Refusal, Transient, Trouble
 
 SNAPSHOT_PATH = "/var/lib/etcd/snapshot.db"
@@ -221,7 +221,7 @@ async def _new_label(context: ClusterContext, target: Path, report: Report) -> S
 
 async def _fetch(member: Connection, target: Path, label: SnapshotLabel) -> None:
     # Kubernetes' objects shrink to a fifth or less; the lowest priority, because etcd serves beside it.
-    with private_draft(target) as file:
+    with open_private_file(target) as file:
         file.write(label.encoded())
         async with aclosing(member.receive(f"nice -n 19 gzip -1 -c {SNAPSHOT_PATH}")) as chunks:
             async for chunk in chunks:

@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from core.model.schema.ssh_login import Login
 from core.providers.base import CloudMachine
-from core.store.documents import parsed
+from core.store.documents import parse_stored
 from core.store.machines import MachineRecord
 from core.store.store import Store
 from core.support.errors import Trouble
@@ -43,7 +43,7 @@ def former_login(store: Store, environment: str, label: str) -> Login | None:
     """The login of a host in the newest document that declared it."""
     for deployment in store.deployments.list(environment):
         with suppress(Trouble, ValueError):
-            logins = parsed(deployment.document, environment).provider.logins.values()
+            logins = parse_stored(deployment.document, environment).provider.logins.values()
             if matching_login := next((login for login in logins if login.label == label), None):
                 return matching_login
     return None

@@ -11,7 +11,7 @@ from core.environment.applications.endpoints import recorded_endpoints
 from core.environment.context import EnvironmentContext
 from core.model.environment import Environment
 from core.model.ports.connections import ApplicationHost
-from core.store.documents import parsed
+from core.store.documents import parse_stored
 from core.store.vault import Vault
 from core.support.errors import Trouble
 from core.workloads.variables import Resolver, ValueSources, Variables
@@ -51,7 +51,7 @@ def _former_documents(context: EnvironmentContext) -> Iterator[Environment]:
     for text in dict.fromkeys(deployment.document for deployment in deployments):
         # One that this version or today's catalogue cannot read is skipped.
         with suppress(Trouble):
-            yield expand_applications(parsed(text, context.name))
+            yield expand_applications(parse_stored(text, context.name))
 
 
 def variables_of(context: EnvironmentContext, holder: ApplicationHost) -> Variables:

@@ -15,15 +15,15 @@ from core.environment.access.ownership_marks import EXPORTED, IMPORT_COUNT
 from core.environment.backups.exporting import HOSTS, KEYS, MANIFEST, ROWS, SNAPSHOTS
 from core.providers.openstack.objects.names import MADE_IN
 from core.providers.state_files import assignments_file
-from core.store.export_file import ExportFile, unlock, whole
+from core.store.export_file import ExportFile, unlock, verify_checksum
 from core.store.home import home_identity
-from core.store.keys import keys_directory, private_draft, write_private
+from core.store.keys import keys_directory, open_private_file, write_private
 from core.store.store import Store
 from core.store.transfer import read_rows
 from core.support.errors import Refusal
 from core.support.scratch import is_scratch
 
-__all__ = ["UnlockedExport", "whole"]
+__all__ = ["UnlockedExport", "verify_checksum"]
 
 
 class UnlockedExport:
@@ -71,7 +71,7 @@ class UnlockedExport:
         """Store the snapshots in the home."""
         for name in self.snapshots:
             target = store.home / "snapshots" / self.environment / name
-            with self.member(f"{SNAPSHOTS}{name}") as content, private_draft(target) as file:
+            with self.member(f"{SNAPSHOTS}{name}") as content, open_private_file(target) as file:
                 shutil.copyfileobj(content, file)
 
     def import_into(self, store: Store, *, recreate_machines: bool = False) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
-from core.store.export_file import Label, inspect, is_export
+from core.store.export_file import Label, is_export, read_header
 from core.support.errors import Refusal
 
 SUFFIX = ".backup"
@@ -44,7 +44,7 @@ def _looks_like_backup(path: Path) -> bool:
 
 def _describe(path: Path) -> ListedBackup:
     try:
-        export = inspect(path)
+        export = read_header(path)
         return ListedBackup(path, path.stat().st_size, export.format, export.label)
     except Refusal as refusal:
         return ListedBackup(path, path.stat().st_size, problem=refusal.what)

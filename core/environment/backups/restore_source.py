@@ -18,7 +18,7 @@ from core.environment.backups.exporting import SNAPSHOTS
 from core.environment.backups.importing import UnlockedExport
 from core.environment.backups.volume_index import Volume, saved_volumes
 from core.providers.state_files import assignments_file
-from core.store.keys import discard_directory, keys_directory, private_draft, read_private, write_private
+from core.store.keys import discard_directory, keys_directory, open_private_file, read_private, write_private
 from core.store.store import Store
 from core.support.errors import Refusal
 
@@ -43,7 +43,7 @@ class RestoreSource:
     def keep(self, store: Store, snapshot: str) -> Path:
         """Copy a snapshot to the home, if it comes from elsewhere."""
         if self.backup or self.file:
-            with self.open(store, snapshot) as content, private_draft(self._in_home(store, snapshot)) as file:
+            with self.open(store, snapshot) as content, open_private_file(self._in_home(store, snapshot)) as file:
                 shutil.copyfileobj(content, file)
         return self._in_home(store, snapshot)
 

@@ -14,7 +14,7 @@ from core.cluster.encryption.snapshot_keys import missing_keys
 from core.cluster.etcd.snapshots import cluster_of, is_intact
 from core.cluster.spec.keyring import keys_in
 from core.environment.backups.exporting import ROWS, SNAPSHOTS
-from core.environment.backups.importing import UnlockedExport, whole
+from core.environment.backups.importing import UnlockedExport, verify_checksum
 from core.environment.backups.listing import ListedBackup
 from core.environment.backups.volume_index import Volume, saved_volumes
 from core.store.transfer import read_rows
@@ -28,7 +28,7 @@ def verify_backup(listed: ListedBackup, passphrase: str) -> ListedBackup:
     if listed.problem:
         return listed
     try:
-        return replace(listed, problem="; ".join(_problems(UnlockedExport(whole(listed.path), passphrase))))
+        return replace(listed, problem="; ".join(_problems(UnlockedExport(verify_checksum(listed.path), passphrase))))
     except Refusal as refusal:
         return replace(listed, problem=refusal.what)
     except (OSError, BadZipFile, zlib.error, sqlite3.Error) as error:

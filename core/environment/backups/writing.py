@@ -13,7 +13,7 @@ from core.environment.backups.retention import expired_backups, scheduled_backup
 from core.environment.backups.volume_index import Volume
 from core.environment.backups.volumes.saving import find_volumes, save_volumes
 from core.environment.context import EnvironmentContext
-from core.store.export_file import whole
+from core.store.export_file import verify_checksum
 from core.support.errors import Trouble
 
 
@@ -53,7 +53,7 @@ async def write_scheduled_backup(
         # Keys and snapshots are still saved. Nothing is deleted, or these would displace complete backups.
         await write_backup(context, file, passphrase, snapshots, volumes=(), report=report)
         raise Trouble(f"backup {file} has no volumes: {trouble}") from trouble
-    await asyncio.to_thread(whole, file)
+    await asyncio.to_thread(verify_checksum, file)
     deleted = _prune(context, file, retention)
     saved = f", with {len(volumes)} {'volume' if len(volumes) == 1 else 'volumes'}" if destination.volumes else ""
     older = f"; {deleted} old {'one' if deleted == 1 else 'ones'} deleted" if deleted else ""

@@ -19,7 +19,7 @@ from core.machines.bundle.packages import download_packages, local_system
 from core.model.schema.image_names import full_name, in_mirror, registry_name
 from core.model.schema.registry import MirrorLogin, Registry
 from core.model.schema.secret import Credentials
-from core.store.keys import private_draft
+from core.store.keys import open_private_file
 from core.store.secrets import read_secret
 from core.store.settings import read_settings
 from core.support.errors import Refusal
@@ -46,7 +46,7 @@ async def make_bundle(context: EnvironmentContext, file: Path, options: BundleOp
         if options.packages:
             report(f"downloading packages of {index.system}: {', '.join(sorted(downloads.packages))}")
             files |= await download_packages(sorted(downloads.packages), options.arch, folder / "apt")
-        with private_draft(file) as stream:
+        with open_private_file(file) as stream:
             await asyncio.to_thread(write_bundle, stream, index, files)
     digest = await asyncio.to_thread(file_digest, file)
     packages = (

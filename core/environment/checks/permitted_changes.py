@@ -10,7 +10,7 @@ from core.model.environment import Environment
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.declaration import declared_machines
 from core.model.schema.providers import Provider
-from core.store.documents import parsed
+from core.store.documents import parse_stored
 from core.store.store import Store
 from core.support.errors import Refusal, Trouble
 
@@ -58,7 +58,7 @@ def _deployed_provider(store: Store, environment: str) -> Provider | None:
     if record is None or record.document is None:
         return None
     try:
-        return parsed(record.document, environment).provider
+        return parse_stored(record.document, environment).provider
     except Trouble:
         # A document of another version cannot be compared, and must not block a new deployment.
         return None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from core.catalogue import expand_applications
 from core.environment.context import EnvironmentContext
 from core.model.schema.docker_host import DockerStandaloneHost
-from core.store.documents import parsed
+from core.store.documents import parse_stored
 from core.support.errors import Trouble
 
 
@@ -29,7 +29,7 @@ def _claims_when_declared(context: EnvironmentContext, former: str) -> dict[str,
     """The claims of all hosts in the newest deployed document that has this one."""
     for deployment in context.store.deployments.list(context.name):
         try:
-            hosts = expand_applications(parsed(deployment.document, context.name)).hosts()
+            hosts = expand_applications(parse_stored(deployment.document, context.name)).hosts()
         except Trouble:
             # Its volumes are then announced as lost with the host.
             continue

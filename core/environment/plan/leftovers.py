@@ -10,7 +10,7 @@ from core.environment.plan.removal_losses import last_document
 from core.environment.trash.discarding import restore_hint, trash_cluster
 from core.model.ports.connections import application_hosts
 from core.model.schema.declaration import declared_machines
-from core.store.trash import DAYS
+from core.store.trash import RETENTION_DAYS
 
 
 def removed_components(context: EnvironmentContext) -> list[str]:
@@ -27,7 +27,7 @@ def forget_step(context: EnvironmentContext, cluster: str, requires: frozenset[s
     async def probe() -> Sequence[Change]:
         has_remains = keys.exists() or context.store.values.all(context.name, cluster)
         return (
-            [Change("delete", f"keys of cluster {cluster}", after=f"kept in the trash for {DAYS} days")]
+            [Change("delete", f"keys of cluster {cluster}", after=f"kept in the trash for {RETENTION_DAYS} days")]
             if has_remains
             else []
         )

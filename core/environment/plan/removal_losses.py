@@ -13,7 +13,7 @@ from core.kube.client import paths
 from core.machines.steps import Unknown
 from core.model.environment import Environment
 from core.model.schema.declaration import declared_machines
-from core.store.documents import parsed
+from core.store.documents import parse_stored
 from core.support.errors import Trouble
 from core.workloads.docker.engine import open_engine
 
@@ -95,7 +95,7 @@ async def _as_deployed(context: EnvironmentContext, component: str) -> AsyncIter
 def last_declaration(context: EnvironmentContext, component: str) -> Environment:
     """The environment as it was last deployed with a cluster or Docker host. Raises `Trouble` if it never was."""
     if document := last_document(context, component):
-        return parsed(document, context.name)
+        return parse_stored(document, context.name)
     raise Trouble("no deployed document declares it")
 
 
@@ -103,7 +103,7 @@ def last_document(context: EnvironmentContext, component: str) -> str:
     """The newest deployed document with a cluster or Docker host; empty if there is none that can be read."""
     for deployment in context.store.deployments.list(context.name):
         with suppress(Trouble):
-            declared = parsed(deployment.document, context.name)
+            declared = parse_stored(deployment.document, context.name)
             if component in declared_machines(declared):
                 return deployment.document
     return ""

@@ -13,7 +13,7 @@ from core.cluster.spec.layout import Node
 from core.cluster.spec.membership import Member, first_unsafe_change
 from core.engine.step import Graph
 from core.environment.context import EnvironmentContext
-from core.store.replacements import is_unwanted, unwanted
+from core.store.replacements import is_replacement_pending, pending_replacements
 from core.support.errors import Refusal, Trouble
 
 ReplacementGroup = tuple[ClusterContext, tuple[Node, ...]]
@@ -36,7 +36,9 @@ def replacement_groups(context: EnvironmentContext) -> list[ReplacementGroup]:
 
 def has_replacement_request(context: EnvironmentContext) -> bool:
     """Whether a user wants a machine to be replaced."""
-    stored = (unwanted(context.store, context.name, cluster.name) for cluster in context.environment.clusters())
+    stored = (
+        pending_replacements(context.store, context.name, cluster.name) for cluster in context.environment.clusters()
+    )
     return context.replacing is not None or any(stored)
 
 
@@ -46,7 +48,7 @@ def _needs_replacement(context: EnvironmentContext, cluster: ClusterContext, nod
         return False
     if context.as_installed:
         return context.as_installed.rebuild and node.name in context.former and node.name not in context.facts
-    return node.name in context.former or record == context.replacing or is_unwanted(context.store, record)
+    return node.name in context.former or record == context.replacing or is_replacement_pending(context.store, record)
 
 
 async def replacement_graph(context: EnvironmentContext, groups: Sequence[ReplacementGroup]) -> Graph:

@@ -12,19 +12,19 @@ from core.cluster.etcd.snapshots import cluster_of
 from core.providers.state_files import assignments_file
 from core.store.keys import discard_directory, keys_directory
 from core.store.store import Store
-from core.store.trash import DAYS, Entry, Reason, Trash, files_below
+from core.store.trash import RETENTION_DAYS, Reason, Trash, TrashEntry, files_below
 
 ROWS, DOCUMENT, HOSTS, KEYS, SNAPSHOTS = "environment.sqlite", "document.yaml", "inventory.json", "keys", "snapshots"
 """What the directory of an entry may contain."""
 
 
-def trash_environment(store: Store, environment: str, reason: Reason) -> Entry:
+def trash_environment(store: Store, environment: str, reason: Reason) -> TrashEntry:
     """Move the keys and snapshots of an environment to the trash, with a copy of its records."""
     trash, origin = Trash(store.home), store.environments.require(environment).id
     keys, hosts = keys_directory(store.home, environment), assignments_file(store.home, environment)
     entry = None if keys.exists() else trash.latest(origin, reason)
     if entry is None:
-        entry = Entry.new(environment, origin, reason)
+        entry = TrashEntry.new(environment, origin, reason)
         files = _files_with_prefix(KEYS, keys) | _files_with_prefix(SNAPSHOTS, snapshots_of(store, environment))
         files |= {HOSTS: hosts} if hosts.exists() else {}
         trash.add(entry, {**files, ROWS: store.export_environment(environment)})
@@ -33,7 +33,7 @@ def trash_environment(store: Store, environment: str, reason: Reason) -> Entry:
     return entry
 
 
-def trash_cluster(store: Store, environment: str, cluster: str, document: str) -> Entry | None:
+def trash_cluster(store: Store, environment: str, cluster: str, document: str) -> TrashEntry | None:
     """Move the values, snapshots and keys of a cluster to the trash; None if it has no keys."""
     trash, origin = Trash(store.home), store.environments.require(environment).id
     keys, values = (
@@ -43,7 +43,7 @@ def trash_cluster(store: Store, environment: str, cluster: str, document: str) -
     snapshots = [path for path in snapshots_of(store, environment).glob("*") if cluster_of(path) == cluster]
     entry = None if values else trash.latest(origin, "removed", cluster)
     if entry is None and keys.exists():
-        entry = Entry.new(environment, origin, "removed", cluster, **values)
+        entry = TrashEntry.new(environment, origin, "removed", cluster, **values)
         files = _files_with_prefix(f"{KEYS}/clusters/{cluster}", keys) | {
             f"{SNAPSHOTS}/{path.name}": path for path in snapshots
         }
@@ -63,9 +63,9 @@ def forget_values(store: Store, environment: str, cluster: str) -> None:
             store.values.delete(environment, cluster, key)
 
 
-def restore_hint(entry: Entry) -> str:
+def restore_hint(entry: TrashEntry) -> str:
     """The message that says how to restore a trash entry."""
-    return f"its keys and snapshots are in the trash for {DAYS} days: `gondolier trash restore {entry.id}`"
+    return f"its keys and snapshots are in the trash for {RETENTION_DAYS} days: `gondolier trash restore {entry.id}`"
 
 
 def snapshots_of(store: Store, environment: str) -> Path:

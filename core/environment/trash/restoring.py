@@ -16,16 +16,16 @@ from core.model.environment import Environment
 from core.model.schema.cluster import KubernetesCluster
 from core.model.schema.machine_names import machines
 from core.providers.state_files import assignments_file
-from core.store.documents import parsed
+from core.store.documents import parse_stored
 from core.store.keys import keys_directory
 from core.store.own_draft import draft_of
 from core.store.store import Store
 from core.store.transfer import read_rows
-from core.store.trash import Entry, Trash, files_below, keep_file
+from core.store.trash import Trash, TrashEntry, files_below, link_or_copy
 from core.support.errors import Refusal
 
 
-def restore_entry(store: Store, entry: Entry) -> list[str]:
+def restore_entry(store: Store, entry: TrashEntry) -> list[str]:
     """Take an entry out of the trash; returns messages on what was restored and what to do next.
 
     Raises:
@@ -37,10 +37,10 @@ def restore_entry(store: Store, entry: Entry) -> list[str]:
     return messages
 
 
-def _restore_environment(store: Store, entry: Entry, directory: Path) -> list[str]:
+def _restore_environment(store: Store, entry: TrashEntry, directory: Path) -> list[str]:
     name, rows = entry.environment, (directory / ROWS).read_bytes()
     document = read_rows(rows)["environments"][0]["document"]
-    clusters = parsed(document, name).clusters() if entry.reason == "destroyed" else ()
+    clusters = parse_stored(document, name).clusters() if entry.reason == "destroyed" else ()
     # An environment that does not exist has no lock: the transaction keeps others out.
     with store.transaction():
         if store.environments.get(name):
@@ -63,7 +63,7 @@ def _finish_destruction(store: Store, environment: str) -> None:
         store.deployments.end(destruction.id, "succeeded")
 
 
-def _restore_cluster(store: Store, entry: Entry, directory: Path) -> list[str]:
+def _restore_cluster(store: Store, entry: TrashEntry, directory: Path) -> list[str]:
     name, keys = entry.environment, f"clusters/{entry.cluster}"
     with store.transaction():
         store.environments.ensure(name)
@@ -76,21 +76,23 @@ def _restore_cluster(store: Store, entry: Entry, directory: Path) -> list[str]:
         _restore_files(store, name, directory)
         for key, value in entry.values.items():
             store.values.set(name, entry.cluster, key, value)
-        (cluster,) = (declared for declared in parsed(document, name).clusters() if declared.name == entry.cluster)
+        (cluster,) = (
+            declared for declared in parse_stored(document, name).clusters() if declared.name == entry.cluster
+        )
         state = _request_rebuild(store, name, cluster, directory)
         lock.release()
     return [f"{entry.subject} is back with its keys, and your draft declares it", state, _deploy_hint(name)]
 
 
-def _document_with(store: Store, entry: Entry, file: Path) -> str:
+def _document_with(store: Store, entry: TrashEntry, file: Path) -> str:
     """Let the user's draft declare the cluster, and return it; a new one is made from the deployed document."""
     name, text = entry.environment, file.read_text(encoding="utf-8")
     draft = draft_of(store, name)
     current = draft.document if draft else store.environments.require(name).document
-    declared = parsed(current, name) if current else None
+    declared = parse_stored(current, name) if current else None
     if current and declared and any(cluster.name == entry.cluster for cluster in declared.clusters()):
         text = current
-    elif text and (merged := _merged(declared, parsed(text, name), entry.cluster)) != parsed(text, name):
+    elif text and (merged := _merged(declared, parse_stored(text, name), entry.cluster)) != parse_stored(text, name):
         text = dump(merged)
     try:
         parse(text, name)
@@ -129,9 +131,9 @@ def _restore_files(store: Store, environment: str, directory: Path) -> None:
     }
     for source, target in targets.items():
         if not target.exists():
-            keep_file(source, target)
+            link_or_copy(source, target)
     if (directory / HOSTS).exists():
-        keep_file((directory / HOSTS).read_bytes(), assignments_file(store.home, environment))
+        link_or_copy((directory / HOSTS).read_bytes(), assignments_file(store.home, environment))
 
 
 def _request_rebuild(store: Store, environment: str, cluster: KubernetesCluster, directory: Path) -> str:

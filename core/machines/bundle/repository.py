@@ -60,7 +60,8 @@ async def _missing_packages(connection: Connection, names: Sequence[str]) -> lis
     command = f"export {_ENVIRONMENT}; mkdir -p {_FOLDER}/lists/partial; dpkg --configure -a; apt-get -q update"
     completed = await connection.run(f"{command} && {simulate}", check=False, timeout=300)
     if completed.status:
-        what = f"{', '.join(names)} cannot be installed from the bundle: {last_lines(completed.stdout + completed.stderr, 4)}"
+        output = last_lines(completed.stdout + completed.stderr, 4)
+        what = f"{', '.join(names)} cannot be installed from the bundle: {output}"
         fix = "make a new bundle: the machine's packages may be newer than the bundle's"
         raise Trouble(what, where=connection.name, fix=fix)
     return [line.split()[1].partition(":")[0] for line in completed.stdout.splitlines() if line.startswith("Inst ")]

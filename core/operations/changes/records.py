@@ -15,7 +15,7 @@ from core.api.tables import Health
 from core.kube.changes.feed import SeenSpec
 from core.kube.changes.fields import hide_in_spec
 from core.kube.tables.kinds import known_kind
-from core.store.change_memory import StoredSpec
+from core.store.change_history import StoredSpec
 from core.store.operations import OperationRecord, OperationResult
 from core.support.redact import redact
 

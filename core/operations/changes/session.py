@@ -11,7 +11,7 @@ from core.kube.changes.feed import ClusterFeed, SeenSpec
 from core.kube.changes.merging import merge
 from core.operations.changes.records import journal_changes, packed, packed_specs, seen_specs, unpacked
 from core.operations.connections import ClusterConnections
-from core.store.change_memory import ChangeMemory
+from core.store.change_history import ChangeHistory
 from core.store.store import Store
 from core.support.errors import Trouble
 
@@ -35,7 +35,7 @@ class ChangeSession:
         query: ChangesQuery,
         store: Store,
         connections: ClusterConnections,
-        memory: ChangeMemory,
+        memory: ChangeHistory,
         clock: Callable[[], float],
         *,
         once: bool = False,

@@ -76,9 +76,9 @@ def _restarts(pod: Any) -> int:
 def _store(home: Path, noted: list[Noted]) -> None:
     from core.kube.changes.row_changes import row_changes
     from core.operations.changes.records import packed
-    from core.store.change_memory import ChangeMemory
+    from core.store.change_history import ChangeHistory
 
-    memory = ChangeMemory(home)
+    memory = ChangeHistory(home)
     try:
         for cluster in {one[1] for one in noted}:
             found = [change for one in noted if one[1] == cluster for change in row_changes(*one)]

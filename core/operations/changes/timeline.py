@@ -15,7 +15,7 @@ from core.kube.objects.editing import read_object
 from core.operations.changes.records import seen_versions
 from core.operations.changes.session import ChangeSession
 from core.operations.connections import ClusterConnections, client_of
-from core.store.change_memory import ChangeMemory
+from core.store.change_history import ChangeHistory
 from core.store.store import Store
 
 _PAUSE = 0.5
@@ -28,7 +28,7 @@ class Changes:
     def __init__(self, store: Store, connections: ClusterConnections, clock: Callable[[], float] = time.time) -> None:
         self._store = store
         self._connections = connections
-        self._memory = ChangeMemory(store.home, clock)
+        self._memory = ChangeHistory(store.home, clock)
         self._clock = clock
 
     async def timeline(self, query: ChangesQuery) -> AsyncGenerator[Timeline, None]:

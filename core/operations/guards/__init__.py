@@ -99,10 +99,10 @@ class Guards:
 def _context_of(record: EnvironmentRecord) -> str:
     """The context that a deployed document names; "" if it has another provider."""
     from core.model.schema.providers import Kubeconfig
-    from core.store.documents import parsed
+    from core.store.documents import parse_stored
 
     try:
-        provider = parsed(record.document or "", record.name).provider
+        provider = parse_stored(record.document or "", record.name).provider
     except Trouble:
         # No connection can be opened with this document either.
         return ""

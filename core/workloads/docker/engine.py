@@ -47,8 +47,8 @@ _FINAL = (
 class Container:
     """A container as listed by the engine.
 
-    `address` is its address on Gondolier's network, empty if it has none. `just_started` containers have run for less than
-    three seconds. `volumes` are the names of its volumes.
+    `address` is its address on Gondolier's network, empty if it has none. `just_started` containers have run for
+    less than three seconds. `volumes` are the names of its volumes.
     """
 
     id: str

@@ -7,7 +7,7 @@ import json
 import sys
 from pathlib import Path
 
-from core.engine.run import Order, Run
+from core.engine.run import Run, RunRequest
 from core.engine.step import Graph, Report
 from core.machines.artifacts import Artifacts
 from core.machines.artifacts.table import Source, VersionTable
@@ -68,7 +68,7 @@ async def main(folder: Path) -> int:
 
     with Store(folder / "store") as store:
         store.environments.ensure("bench")
-        result = await Run(store, Order("bench", "deploy", "document"), [stage]).execute()
+        result = await Run(store, RunRequest("bench", "deploy", "document"), [stage]).execute()
     await pool.close()
     await artifacts.close()
     return 0 if result.state == "succeeded" else 1

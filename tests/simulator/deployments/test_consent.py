@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from core.engine.consent import Consent, NotAccepted
-from core.engine.lock import holding
+from core.engine.lock import hold_lock
 from core.engine.step import Loss
 from core.model.document import parse
 from core.store.store import Store
@@ -153,7 +153,7 @@ async def test_plans_of_actions_and_of_new_machines_change_nothing(lab: Lab, hom
 
 
 async def test_a_replacement_beside_a_run_leaves_no_request_behind(lab: Lab) -> None:
-    async with holding(lab.backend.store, "lab"):
+    async with hold_lock(lab.backend.store, "lab"):
         with pytest.raises(Refusal, match="has been active"):
             await lab.act("alpha/kube-2", "replace-node")
     await lab.backend.documents.discard("lab")

@@ -12,7 +12,7 @@ import yaml
 from core.api.home.maintenance import Retention
 from core.cluster.spec import pki
 from core.cluster.spec.key_rotation import ROTATIONS, activate, begin
-from core.engine.lock import holding
+from core.engine.lock import hold_lock
 from core.machines.artifacts import version_table
 from core.operations.guards import READ_ONLY
 from core.store.keys import keys_directory
@@ -123,7 +123,7 @@ async def test_upkeep_creates_no_machine(lab: OperatedLab, monkeypatch: pytest.M
 
 
 async def test_maintenance_keeps_away_from_a_run(lab: OperatedLab) -> None:
-    async with holding(lab.backend.store, "lab"):
+    async with hold_lock(lab.backend.store, "lab"):
         with pytest.raises(Refusal, match="has been active"):
             await lab.backend.maintenance.maintain("lab", Lines(), Retention())
     assert (await lab.backend.maintenance.maintain("lab", Lines(), Retention())).good

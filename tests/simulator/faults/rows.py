@@ -116,7 +116,7 @@ ROWS: tuple[Row, ...] = (
             KILLED + "a_deployment_and_changes_that_are_killed",
             KILLED + "a_deployment_that_is_killed_anywhere",
             KILLED + "a_scaling_that_is_killed_anywhere",
-            ENGINE + "killed.py::test_the_next_run_reports_interrupted_steps_and_continues",
+            ENGINE + "killed_run.py::test_the_next_run_reports_interrupted_steps_and_continues",
             "kubernetes/test_killed.py::test_the_next_run_converges_and_the_one_after_plans_nothing",
             "openstack/test_killed.py::test_killed_after_every_single_write",
         ),
@@ -338,7 +338,7 @@ ROWS: tuple[Row, ...] = (
         "a run of the console goes on in its own process and can be followed from elsewhere",
         (
             RUNS + "a_run_of_the_console_goes_on_without_it_and_is_followed_from_elsewhere",
-            ENGINE + "session.py::test_every_follower_gets_previous_and_live_events",
+            ENGINE + "run_socket.py::test_every_follower_gets_previous_and_live_events",
         ),
     ),
     Row(

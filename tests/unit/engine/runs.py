@@ -7,12 +7,12 @@ from collections.abc import Sequence
 from core.engine.bus import Bus
 from core.engine.graph_run import Result
 from core.engine.policy import Policy
-from core.engine.run import Order, Run, Stage
+from core.engine.run import Run, RunRequest, Stage
 from core.store import Store
 
 
 async def run(
-    store: Store, order: Order, stages: Sequence[Stage], bus: Bus | None = None, policy: Policy | None = None
+    store: Store, order: RunRequest, stages: Sequence[Stage], bus: Bus | None = None, policy: Policy | None = None
 ) -> Result:
     """See `Run.execute`."""
     return await Run(store, order, stages, bus, policy).execute()

@@ -28,8 +28,8 @@ async def test_running_steps_finish_and_no_new_ones_start(store: Store, world: W
 
     running = runner(store, world.step("a", act=cancel_and_go_on), world.step("b", "a"), policy=time.policy())
     result = await running.run()
-    assert {name: ending.outcome for name, ending in result.endings.items()} == {"a": "done", "b": "skipped"}
-    assert (result.state, result.endings["b"].text) == ("cancelled", "not started: the run was cancelled")
+    assert {name: ending.outcome for name, ending in result.step_results.items()} == {"a": "done", "b": "skipped"}
+    assert (result.state, result.step_results["b"].text) == ("cancelled", "not started: the run was cancelled")
     assert "probe b" not in world.log
 
 
@@ -42,7 +42,7 @@ async def test_a_step_that_exceeds_the_grace_period_is_stopped_and_reported_as_i
 
     running = runner(store, world.step("a", act=hang, phase="etcd"), policy=time.policy(grace=0.01))
     result = await running.run()
-    assert result.endings["a"].text == "m-a etcd: was applying 1 change: create thing a"
+    assert result.step_results["a"].text == "m-a etcd: was applying 1 change: create thing a"
     last = store.journal.of(1)[-1]
     assert (last.event, last.text) == ("cancelled", "m-a etcd: was applying 1 change: create thing a")
 
@@ -50,11 +50,11 @@ async def test_a_step_that_exceeds_the_grace_period_is_stopped_and_reported_as_i
 async def test_a_second_cancel_ends_the_grace(store: Store, world: World, time: Time) -> None:
     async def hang(report: Report) -> None:
         running.cancel()
-        running.cancel(at_once=True)
+        running.cancel(immediately=True)
         await asyncio.Event().wait()
 
     running = runner(store, world.step("a", act=hang), policy=time.policy(grace=100_000.0))
-    assert (await running.run()).endings["a"].outcome == "cancelled"
+    assert (await running.run()).step_results["a"].outcome == "cancelled"
 
 
 async def test_a_cancel_ends_the_wait_for_a_retry(store: Store, world: World) -> None:
@@ -64,7 +64,7 @@ async def test_a_cancel_ends_the_wait_for_a_retry(store: Store, world: World) ->
 
     policy = Policy(grace=100_000.0, sleep=sleep_for_ever)
     running = runner(store, world.step("a", fails=[Unreachable("no answer")]), policy=policy)
-    ending = (await running.run()).endings["a"]
+    ending = (await running.run()).step_results["a"]
     assert (ending.outcome, ending.text) == (
         "cancelled",
         "m-a make: failed to apply 1 change: create thing a",
@@ -79,7 +79,7 @@ async def test_a_step_that_fails_after_the_cancel_is_failed_with_its_own_error(
         raise Unreachable("no answer")
 
     running = runner(store, world.step("a", act=cancel_and_fail), policy=time.policy())
-    ending = (await running.run()).endings["a"]
+    ending = (await running.run()).step_results["a"]
     assert (ending.outcome, ending.text, time.slept) == ("failed", "no answer", [])
 
 
@@ -87,7 +87,7 @@ async def test_a_step_that_does_not_stop_is_abandoned(store: Store, world: World
     release = asyncio.Event()
 
     async def stubborn(report: Report) -> None:
-        running.cancel(at_once=True)
+        running.cancel(immediately=True)
         while not release.is_set():
             try:
                 await release.wait()
@@ -99,8 +99,8 @@ async def test_a_step_that_does_not_stop_is_abandoned(store: Store, world: World
         result = await running.run()
     finally:
         release.set()
-    assert result.endings["a"].outcome == "cancelled"
-    assert "did not stop" in result.endings["a"].text
+    assert result.step_results["a"].outcome == "cancelled"
+    assert "did not stop" in result.step_results["a"].text
 
 
 async def test_cancelling_the_calling_task_records_the_running_steps(store: Store, world: World, time: Time) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from core.engine.changes import MOST_LINES, diff_text, outline
+from core.engine.changes import MAX_LINES, diff_text, list_changes
 from core.engine.step import Change
 
 
@@ -32,8 +32,8 @@ def test_secrets_are_never_shown() -> None:
 
 
 def test_long_diffs_are_truncated() -> None:
-    text = diff_text([Change("create", "file /etc/long", after="\n".join(str(n) for n in range(2 * MOST_LINES)))])
-    assert len(text.splitlines()) == MOST_LINES + 1
+    text = diff_text([Change("create", "file /etc/long", after="\n".join(str(n) for n in range(2 * MAX_LINES)))])
+    assert len(text.splitlines()) == MAX_LINES + 1
     assert text.endswith("more lines")
 
 
@@ -44,10 +44,10 @@ def test_the_stored_outline_has_names_and_counts_but_no_content() -> None:
         Change("create", "file /etc/key", after="very\nprivate", secret=True),
         Change("create", "package etcd"),
     ]
-    assert outline(changes).splitlines() == [
+    assert list_changes(changes).splitlines() == [
         "+ create file /etc/a  (+2 −0 lines)",
         "~ update file /etc/b  (+1 −1 lines)",
         "+ create file /etc/key",
         "+ create package etcd",
     ]
-    assert outline([Change("start", f"unit {n}") for n in range(MOST_LINES + 2)]).endswith("… 2 more")
+    assert list_changes([Change("start", f"unit {n}") for n in range(MAX_LINES + 2)]).endswith("… 2 more")

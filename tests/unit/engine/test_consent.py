@@ -7,11 +7,11 @@ from dataclasses import replace
 
 import pytest
 
-from core.engine.consent import UNASKED, Consent, accepting_options, names_to_accept
+from core.engine.consent import CONSENT_NOT_REQUIRED, Consent, accepting_options, names_to_accept
 from core.engine.graph_run import Result
 from core.engine.lock import acquire
 from core.engine.plan import plan, plan_losses
-from core.engine.run import Order, Run, Stage
+from core.engine.run import Run, RunRequest, Stage
 from core.engine.step import Graph, Loss, Step
 from core.store import Store
 from core.support.errors import Refusal, Transient, Unreachable
@@ -40,7 +40,7 @@ def losing(step: Step, *answers: Sequence[Loss] | Exception) -> Step:
 
 
 async def run(store: Store, consent: Consent, *stages: Stage) -> Result:
-    return await Run(store, Order("lab", "deploy", "one"), stages, policy=Time().policy()).execute(consent)
+    return await Run(store, RunRequest("lab", "deploy", "one"), stages, policy=Time().policy()).execute(consent)
 
 
 def warnings(store: Store) -> list[str]:
@@ -78,7 +78,7 @@ async def test_losses_that_cannot_be_determined_are_a_loss(world: World) -> None
     assert planned.losses == (Loss("unknown", "a", 'what "make a" would lose is unknown: the API is away'),)
 
 
-@pytest.mark.parametrize("consent", [UNASKED, needed(CLAIM.name)])
+@pytest.mark.parametrize("consent", [CONSENT_NOT_REQUIRED, needed(CLAIM.name)])
 async def test_an_allowed_loss_is_reported_once(store: Store, world: World, consent: Consent) -> None:
     result = await run(store, consent, stage(losing(world.step("a", fails=[Transient("busy")]), [CLAIM])))
     assert result.state == "succeeded"
@@ -99,7 +99,7 @@ async def test_every_attempt_needs_consent(store: Store, world: World) -> None:
     assert (result.state, world.log.count("apply a"), world.made) == ("failed", 1, set())
 
 
-@pytest.mark.parametrize(("consent", "applied"), [(needed(), False), (needed("a"), True), (UNASKED, True)])
+@pytest.mark.parametrize(("consent", "applied"), [(needed(), False), (needed("a"), True), (CONSENT_NOT_REQUIRED, True)])
 async def test_a_step_with_unknown_losses_needs_consent_too(
     store: Store, world: World, consent: Consent, applied: bool
 ) -> None:
@@ -118,7 +118,7 @@ async def test_nothing_stays_prepared_for_a_run_that_is_refused(store: Store, ob
     if obstacle == "lock":
         acquire(store, "lab")
     base = 7 if obstacle == "version" else None
-    order = Order("lab", "deploy", "one", base, prepare=lambda: store.values.set("lab", "alpha", "request", 1))
+    order = RunRequest("lab", "deploy", "one", base, prepare=lambda: store.values.set("lab", "alpha", "request", 1))
     with pytest.raises(Refusal):
         await Run(store, order, []).execute()
     assert (store.values.all("lab", "alpha"), store.deployments.list("lab")) == ({}, [])

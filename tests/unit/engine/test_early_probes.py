@@ -5,13 +5,13 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 
-from core.engine.run import Order
+from core.engine.run import RunRequest
 from core.engine.step import Change, Report, Step
 from core.store import Store
 from tests.unit.engine.doubles import Act, Time, World, stage
 from tests.unit.engine.runs import run
 
-ORDER = Order("lab", "deploy", "one", owner="ann")
+ORDER = RunRequest("lab", "deploy", "one", owner="ann")
 
 
 async def test_a_run_without_changes_probes_all_steps_in_parallel(store: Store) -> None:
@@ -42,7 +42,7 @@ async def test_dependants_of_a_changed_step_are_probed_again(store: Store, world
     world.made = {"b", "c"}
     steps = stage(world.step("a", act=_discard(world, "c")), world.step("b", "a"), world.step("c", "b"))
     result = await run(store, ORDER, [steps])
-    assert [result.endings[name].outcome for name in "abc"] == ["done", "unchanged", "done"]
+    assert [result.step_results[name].outcome for name in "abc"] == ["done", "unchanged", "done"]
     assert world.log == ["probe a", "apply a", "probe a", "probe b", "probe c", "apply c", "probe c"]
 
 
@@ -58,7 +58,7 @@ async def test_an_early_probe_is_discarded_after_a_later_change(store: Store, wo
 
     slow_a = Step("a", "alpha", "m-a", "make", "make a", slow, plain.apply, frozenset(), 300.0)
     result = await run(store, ORDER, [stage(slow_a, world.step("b", "a"), world.step("c", "b"))])
-    assert [result.endings[name].outcome for name in "abc"] == ["done", "unchanged", "done"]
+    assert [result.step_results[name].outcome for name in "abc"] == ["done", "unchanged", "done"]
     assert "c" in world.made
 
 

@@ -11,7 +11,7 @@ from core.engine.bus import Bus
 from core.engine.graph_run import Runner
 from core.engine.journal import Journal
 from core.engine.step import Graph
-from core.store import JournalEntry, Line, Store
+from core.store import JournalEntry, LineRecord, Store
 from core.support.errors import Trouble
 from tests.unit.engine.doubles import World
 
@@ -25,7 +25,7 @@ class Commits:
         self._append = store.journal.append
         monkeypatch.setattr(store.journal, "append", self.append)
 
-    def append(self, deployment: int, entries: Sequence[JournalEntry], lines: Sequence[Line] = ()) -> None:
+    def append(self, deployment: int, entries: Sequence[JournalEntry], lines: Sequence[LineRecord] = ()) -> None:
         self.count += 1
         if self.count <= self._fail:
             raise Trouble("disk full")

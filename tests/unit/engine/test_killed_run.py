@@ -6,7 +6,7 @@ import signal
 import subprocess
 import sys
 
-from core.engine.run import Order
+from core.engine.run import RunRequest
 from core.store import Store
 from tests.unit.engine.doubles import World, stage
 from tests.unit.engine.runs import run
@@ -14,7 +14,7 @@ from tests.unit.engine.runs import run
 RUN_AND_HANG = """
 import asyncio, sys
 from pathlib import Path
-from core.engine.run import Order
+from core.engine.run import RunRequest
 from tests.unit.engine.runs import run
 from core.store import Store
 from tests.unit.engine.doubles import World, stage
@@ -27,7 +27,7 @@ async def hang(report):
 world = World()
 steps = stage(world.step("a"), world.step("b", "a", act=hang, phase="etcd"), world.step("c", "b"))
 with Store(Path(sys.argv[1])) as store:
-    asyncio.run(run(store, Order("lab", "deploy", "one", owner="ann"), [steps]))
+    asyncio.run(run(store, RunRequest("lab", "deploy", "one", owner="ann"), [steps]))
 """
 
 
@@ -49,7 +49,7 @@ async def test_the_next_run_reports_interrupted_steps_and_continues(store: Store
     ]
     world = World(made={"a"})
     steps = stage(world.step("a"), world.step("b", "a"), world.step("c", "b"))
-    result = await run(store, Order("lab", "deploy", "one", owner="bob"), [steps])
+    result = await run(store, RunRequest("lab", "deploy", "one", owner="bob"), [steps])
     assert result.counts == {"unchanged": 1, "done": 2}
     assert store.deployments.numbered("lab", 1).state == "interrupted"
     assert store.environments.require("lab").status == "ready"
@@ -62,6 +62,6 @@ async def test_finished_steps_of_a_killed_run_are_not_applied_again(store: Store
     kill_in_the_middle(store)
     world = World(made={"a", "b", "c"})
     steps = stage(world.step("a"), world.step("b", "a"), world.step("c", "b"))
-    result = await run(store, Order("lab", "deploy", "one", owner="bob"), [steps])
+    result = await run(store, RunRequest("lab", "deploy", "one", owner="bob"), [steps])
     assert result.counts == {"unchanged": 3}
     assert not any(line.startswith("apply") for line in world.log)

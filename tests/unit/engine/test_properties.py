@@ -27,7 +27,7 @@ def needs(drawn: Drawn, number: int) -> set[int]:
     return {need for need in drawn[number][0] if need < number}
 
 
-def blocked(drawn: Drawn) -> set[int]:
+def blocked_steps(drawn: Drawn) -> set[int]:
     """The indexes of steps that require a failing one, directly or indirectly."""
     affected: set[int] = set()
     for number in range(len(drawn)):
@@ -58,10 +58,10 @@ def test_steps_that_do_not_depend_on_a_failure_finish_in_order(drawn: Drawn) -> 
     world = World(made={str(number) for number, (_, kind) in enumerate(drawn) if kind == "o"})
     with tempfile.TemporaryDirectory() as home:
         result = asyncio.run(run(drawn, world, Path(home)))
-    blocked = blocked(drawn)
+    blocked = blocked_steps(drawn)
     for number, (_, kind) in enumerate(drawn):
         outcome = {"w": "done", "t": "done", "f": "failed", "o": "unchanged"}[kind]
-        assert result.endings[str(number)].outcome == ("skipped" if number in blocked else outcome)
+        assert result.step_results[str(number)].outcome == ("skipped" if number in blocked else outcome)
     assert result.state == ("failed" if any(kind == "f" for _, kind in drawn) else "succeeded")
     assert_order(drawn, world, blocked)
 

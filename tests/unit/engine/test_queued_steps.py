@@ -24,13 +24,13 @@ async def test_one_after_another_and_none_after_a_failure(world: World, run_step
     bad = world.step("b", fails=[Trouble("no room", where="m-b", fix="make room")])
     result = await run_steps(*queue([world.step("a"), bad, world.step("c"), world.step("d")]))
     assert [entry for entry in world.log if entry.startswith("apply")] == ["apply a", "apply b"]
-    assert {name: ending.outcome for name, ending in result.endings.items()} == {
+    assert {name: ending.outcome for name, ending in result.step_results.items()} == {
         "a": "done",
         "b": "failed",
         "c": "skipped",
         "d": "skipped",
     }
-    assert result.endings["d"].text == "not started: b failed"
+    assert result.step_results["d"].text == "not started: b failed"
 
 
 async def test_a_step_without_changes_neither_waits_nor_lets_others_pass(world: World, run_steps: RunSteps) -> None:

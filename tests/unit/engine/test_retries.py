@@ -9,7 +9,7 @@ from dataclasses import replace
 import pytest
 
 from core.engine.policy import RETRIES, Policy, Retry
-from core.engine.report_context import tell
+from core.engine.report_context import add_report_line
 from core.engine.step import Change
 from core.store import Store
 from core.support.errors import Refusal, Transient, Trouble, Unreachable
@@ -44,12 +44,12 @@ async def test_a_probe_can_report_what_it_waits_for(world: World, run_steps: Run
     step = world.step("a")
 
     async def probe() -> Sequence[Change]:
-        tell("waiting for the cloud", "warning")
+        add_report_line("waiting for the cloud", "warning")
         return await step.probe()
 
     await run_steps(replace(step, probe=probe))
     assert "waiting for the cloud" in [line.text for line in store.lines.after(1)]
-    tell("nobody hears this")
+    add_report_line("nobody hears this")
 
 
 async def test_a_step_that_succeeded_despite_an_error_is_not_applied_again(world: World, run_steps: RunSteps) -> None:
@@ -58,7 +58,7 @@ async def test_a_step_that_succeeded_despite_an_error_is_not_applied_again(world
         raise Unreachable("the connection is lost")
 
     result = await run_steps(world.step("a", act=made_but_connection_lost))
-    assert (result.endings["a"].outcome, world.log) == ("done", ["probe a", "apply a", "probe a"])
+    assert (result.step_results["a"].outcome, world.log) == ("done", ["probe a", "apply a", "probe a"])
 
 
 async def test_an_unreachable_probe_is_retried(world: World, run_steps: RunSteps) -> None:
@@ -99,7 +99,7 @@ async def test_a_group_of_errors_is_handled_like_its_most_severe_one(world: Worl
 
 
 def test_jitter_takes_off_up_to_a_half_and_can_be_seeded() -> None:
-    retry = Retry(attempts=9, first=4.0, most=100.0)
+    retry = Retry(attempts=9, first=4.0, maximum=100.0)
     assert [retry.wait(1, 0.0), retry.wait(1, 1.0), retry.wait(3, 0.0)] == [4.0, 2.0, 16.0]
     first, second = random.Random(7).random, random.Random(7).random
     assert [retry.wait(n, first()) for n in (1, 2, 3)] == [retry.wait(n, second()) for n in (1, 2, 3)]

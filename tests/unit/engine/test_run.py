@@ -10,15 +10,15 @@ import pytest
 from core.engine.bus import Bus
 from core.engine.events import Event, RunFinished, RunStarted, StageStarted, StepFinished
 from core.engine.lock import acquire, live_holder
-from core.engine.run import Order, Run
-from core.engine.session import follow, request_cancel, request_pause, socket_path
+from core.engine.run import Run, RunRequest
+from core.engine.run_socket import follow, request_cancel, request_pause, socket_path
 from core.engine.step import Graph, Report
 from core.store import Store
 from core.support.errors import Refusal, Trouble
 from tests.unit.engine.doubles import Time, World, stage
 from tests.unit.engine.runs import run
 
-ORDER = Order("lab", "deploy", "one", owner="ann")
+ORDER = RunRequest("lab", "deploy", "one", owner="ann")
 
 
 def ending(store: Store) -> tuple[str, str, bool]:
@@ -55,13 +55,13 @@ async def test_a_later_stage_is_built_when_the_earlier_one_is_done(store: Store,
         return Graph.of([world.step("b")])
 
     result = await run(store, ORDER, [stage(world.step("a")), build])
-    assert list(result.endings) == ["a", "b"]
+    assert list(result.step_results) == ["a", "b"]
     assert "made so far: ['a']" in texts(store)
 
 
 async def test_after_a_failed_stage_the_next_is_not_built(store: Store, world: World) -> None:
     result = await run(store, ORDER, [stage(world.step("a", fails=[Trouble("no")])), stage(world.step("b"))])
-    assert (result.state, list(result.endings)) == ("failed", ["a"])
+    assert (result.state, list(result.step_results)) == ("failed", ["a"])
     assert ending(store) == ("failed", "deploy failure", True)
     assert texts(store)[-1] == "deploy failed"
 
@@ -89,14 +89,14 @@ async def test_a_second_run_is_refused_and_leaves_no_trace(store: Store, world: 
 
 async def test_a_stale_draft_is_refused_and_the_lock_given_back(store: Store, world: World) -> None:
     first, second = store.drafts.save("lab", "one", "ann"), store.drafts.save("lab", "two", "bob")
-    await run(store, Order("lab", "deploy", "one", draft=first), [stage()])
+    await run(store, RunRequest("lab", "deploy", "one", draft=first), [stage()])
     with pytest.raises(Refusal, match="on version 0"):
-        await run(store, Order("lab", "deploy", "two", draft=second), [stage(world.step("a"))])
+        await run(store, RunRequest("lab", "deploy", "two", draft=second), [stage(world.step("a"))])
     assert (ending(store), world.log) == (("succeeded", "pending", True), [])
 
 
 async def test_a_run_that_deletes_leaves_a_new_environment(store: Store, world: World) -> None:
-    await run(store, Order("lab", "destroy", "one", deleting=True), [stage(world.step("a"))])
+    await run(store, RunRequest("lab", "destroy", "one", deleting=True), [stage(world.step("a"))])
     assert ending(store) == ("succeeded", "new", True)
 
 
@@ -148,7 +148,7 @@ async def test_cancelling_between_stages_starts_no_other(store: Store, world: Wo
 
     live = Run(store, ORDER, [stage(world.step("a", act=cancel)), stage(world.step("b"))])
     result = await live.execute()
-    assert (result.state, list(result.endings)) == ("cancelled", ["a"])
+    assert (result.state, list(result.step_results)) == ("cancelled", ["a"])
     assert ending(store) == ("cancelled", "deploy failure", True)
 
 
@@ -215,7 +215,10 @@ async def test_a_paused_run_can_be_cancelled(store: Store, world: World) -> None
 
     live = Run(store, ORDER, [stage(world.step("a", act=pause), world.step("b", "a"))])
     result = await live.execute()
-    assert (result.state, [ending.outcome for ending in result.endings.values()]) == ("cancelled", ["done", "skipped"])
+    assert (result.state, [ending.outcome for ending in result.step_results.values()]) == (
+        "cancelled",
+        ["done", "skipped"],
+    )
 
 
 async def test_a_task_that_is_cancelled_from_outside_still_ends_its_run_properly(store: Store, world: World) -> None:

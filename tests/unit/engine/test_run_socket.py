@@ -9,7 +9,7 @@ from pathlib import Path
 
 from core.engine.bus import Bus
 from core.engine.events import Event, RequestRefused, RunCancelled, StepStarted
-from core.engine.session import LONGEST_LINE, Session, follow, request_cancel, socket_path
+from core.engine.run_socket import MAX_LINE_BYTES, RunSocket, follow, request_cancel, socket_path
 from core.store.home import socket_address
 
 
@@ -27,7 +27,7 @@ class Live:
     def __init__(self, home: Path, environment: str = "lab") -> None:
         self.bus = Bus()
         self.reasons: list[str] = []
-        self.session = Session(home, environment, self.bus, self)
+        self.session = RunSocket(home, environment, self.bus, self)
 
     def cancel(self, reason: str) -> None:
         self.reasons.append(reason)
@@ -85,7 +85,7 @@ async def test_a_follower_can_cancel_and_gets_a_confirmation(tmp_path: Path) -> 
 
 async def test_an_invalid_request_is_refused_and_ignored(tmp_path: Path) -> None:
     async with Live(tmp_path) as live:
-        reader, writer = await asyncio.open_unix_connection(str(socket_path(tmp_path, "lab")), limit=LONGEST_LINE)
+        reader, writer = await asyncio.open_unix_connection(str(socket_path(tmp_path, "lab")), limit=MAX_LINE_BYTES)
         for request in (b'{"delete": true}\n', b"nonsense\n", b'{"cancel": false}\n', b"x" * 5000 + b"\n"):
             writer.write(request)
         answers = [await reader.readline() for _ in range(3)]

@@ -16,7 +16,7 @@ from tests.unit.engine.doubles import World
 
 
 def outcomes(result: Result) -> dict[str, str]:
-    return {step: ending.outcome for step, ending in result.endings.items()}
+    return {step: ending.outcome for step, ending in result.step_results.items()}
 
 
 def entries(store: Store, step: str) -> list[JournalEntry]:

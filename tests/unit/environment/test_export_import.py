@@ -13,15 +13,15 @@ from click.testing import CliRunner, Result
 from core.cli.main import main
 from core.engine.lock import acquire
 from core.environment.backups.exporting import export_to
-from core.environment.backups.importing import UnlockedExport, whole
+from core.environment.backups.importing import UnlockedExport, verify_checksum
 from core.environment.backups.restore_source import RestoreSource, backup_source, provisional_import
 from core.model.document import parse
 from core.providers.factory import ProviderContext, open_provider
 from core.providers.openstack.objects.names import Marks
 from core.providers.openstack.provider import OpenStackCloud
 from core.store import migrations, sealed
-from core.store.keys import keys_directory, private_draft, write_private
-from core.store.lines import Line
+from core.store.keys import keys_directory, open_private_file, write_private
+from core.store.lines import LineRecord
 from core.store.machines import MachineRecord
 from core.store.store import Store
 from core.support.errors import Refusal
@@ -45,7 +45,7 @@ def deployed(home: Path, text: str = DOCUMENT) -> None:
         store.deployments.begin("other", "deploy", DOCUMENT, "ada")
         store.environments.ensure("lab")
         entry = store.deployments.begin("lab", "deploy", text, "ada")
-        store.lines.append([Line(entry.id, 1, 1.0, "alpha", "info", "reached", "kube-1")])
+        store.lines.append([LineRecord(entry.id, 1, 1.0, "alpha", "info", "reached", "kube-1")])
         store.deployments.end(entry.id, "succeeded")
         store.machines.upsert(MachineRecord("lab", "alpha", "kube-1", "control-plane", 1, 1, "192.0.2.1"))
         store.values.set("lab", "alpha", "up", True)
@@ -101,7 +101,7 @@ def test_an_unfinished_key_is_not_exported(tmp_path: Path, monkeypatch: pytest.M
     monkeypatch.setenv("GONDOLIER_PASSPHRASE", "open sesame")
     deployed(tmp_path / "ada")
     monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path / "ada"))
-    with private_draft(keys_directory(tmp_path / "ada", "lab") / "clusters/alpha/half.key"):
+    with open_private_file(keys_directory(tmp_path / "ada", "lab") / "clusters/alpha/half.key"):
         assert run("export", "lab", str(tmp_path / "lab.export")).exit_code == 0
     monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path / "bob"))
     assert run("import", str(tmp_path / "lab.export")).exit_code == 0
@@ -284,7 +284,7 @@ def test_a_backup_can_be_imported_and_brings_its_snapshots(file: Path, tmp_path:
 def test_lost_keys_come_back_with_a_backup_but_never_those_of_another_cluster(file: Path, tmp_path: Path) -> None:
     keys = keys_directory(tmp_path / "ada", "lab") / "clusters/alpha"
     write_private(keys / "ca.crt", b"the authority")
-    content = whole(backed_up(tmp_path))
+    content = verify_checksum(backed_up(tmp_path))
     source = backup_source(UnlockedExport(content, "open sesame"))
     assert (source.environment, source.snapshots) == ("lab", [SNAPSHOT])
     (keys / "ca.key").unlink()
@@ -301,7 +301,7 @@ def test_lost_keys_come_back_with_a_backup_but_never_those_of_another_cluster(fi
 
 
 def test_a_refused_restore_leaves_no_environment_in_a_new_home(file: Path, tmp_path: Path) -> None:
-    source = backup_source(UnlockedExport(whole(backed_up(tmp_path)), "open sesame"))
+    source = backup_source(UnlockedExport(verify_checksum(backed_up(tmp_path)), "open sesame"))
     with Store(tmp_path / "bob") as bob:
         with pytest.raises(Refusal, match="in the way"), provisional_import(bob, source, []):
             raise Refusal(f"something stands in the way of {bob.environments.require('lab').name}")
@@ -311,7 +311,7 @@ def test_a_refused_restore_leaves_no_environment_in_a_new_home(file: Path, tmp_p
 
 def test_a_restore_without_snapshots_is_refused_with_its_reason_in_a_new_home(file: Path, tmp_path: Path) -> None:
     """A backup of Docker hosts has none."""
-    source = RestoreSource("lab", [], UnlockedExport(whole(file), "open sesame"))
+    source = RestoreSource("lab", [], UnlockedExport(verify_checksum(file), "open sesame"))
     with (
         Store(tmp_path / "bob") as bob,
         pytest.raises(Refusal, match="in the way"),

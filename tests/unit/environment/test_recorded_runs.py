@@ -7,7 +7,7 @@ from dataclasses import replace
 from core.backend.runs.recorded import recorded_run
 from core.store import Store
 from core.store.journal import JournalEntry, StepEvent
-from core.store.lines import Line
+from core.store.lines import LineRecord
 
 
 def entry(run: int, step: str, event: StepEvent, time: float, text: str = "", *, attempt: int = 1) -> JournalEntry:
@@ -28,7 +28,10 @@ def test_a_run_has_its_steps_as_they_ended_and_its_report(store: Store) -> None:
             entry(run.id, "a", "done", 15, attempt=2),
             entry(run.id, "c", "intent", 16, "start unit"),
         ],
-        [Line(run.id, 1, 10.0, "alpha", "info", "begun"), Line(run.id, 2, 10.5, "alpha", "info", "made", "kube-1")],
+        [
+            LineRecord(run.id, 1, 10.0, "alpha", "info", "begun"),
+            LineRecord(run.id, 2, 10.5, "alpha", "info", "made", "kube-1"),
+        ],
     )
     record = recorded_run(store, run)
     assert [(step.id, step.outcome, step.attempts) for step in record.steps] == [

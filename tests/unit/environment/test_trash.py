@@ -18,7 +18,7 @@ from core.environment.trash import discarding
 from core.environment.trash.discarding import trash_cluster
 from core.store.keys import write_private
 from core.store.store import Store
-from core.store.trash import DAYS, Trash, files_below
+from core.store.trash import RETENTION_DAYS, Trash, files_below
 from core.support.errors import Refusal
 from core.support.user import current_user
 from tests.unit.environment.conftest import DOCUMENT
@@ -133,7 +133,7 @@ def test_the_trash_is_private_and_emptied_only_after_a_question(backend: Backend
     assert list((store.home / "trash").iterdir()) == []
 
 
-@pytest.mark.parametrize(("age", "left"), [(DAYS - 1, 1), (DAYS + 1, 0)])
+@pytest.mark.parametrize(("age", "left"), [(RETENTION_DAYS - 1, 1), (RETENTION_DAYS + 1, 0)])
 def test_any_command_deletes_entries_after_their_time(store: Store, age: int, left: int) -> None:
     stored = FORMAT_1.replace("TIME", str(time.time() - age * 86400))
     write_private(store.home / "trash" / "lab-alpha-3fa91c" / "entry.json", stored.encode())

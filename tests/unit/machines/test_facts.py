@@ -177,8 +177,10 @@ async def test_simultaneous_requests_for_facts_are_combined(
         DesiredState(files=(File(str(path), b"found"),), sysctls={"net.ipv4.tcp_rmem": "1"}),
         DesiredState(absent=(str(path),), sysctls={"net/ipv4/tcp_rmem": "1"}, packages=("coreutils",)),
     )
-    one, other = states
-    first, second, host = await asyncio.gather(gather(machine, one), gather(machine, other), gather_host(machine))
+    first_state, second_state = states
+    first, second, host = await asyncio.gather(
+        gather(machine, first_state), gather(machine, second_state), gather_host(machine)
+    )
     assert len(sent_requests) == 1
     assert host.kernel == platform.release()
     assert sent_requests[0].count(f"path {path}\n") == 1

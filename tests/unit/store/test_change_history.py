@@ -8,21 +8,21 @@ from pathlib import Path
 
 import pytest
 
-from core.store import change_memory
-from core.store.change_memory import FILE, ChangeMemory, StoredSpec
+from core.store import change_history
+from core.store.change_history import FILE, ChangeHistory, StoredSpec
 
 NOW = 100 * 86400.0
 
 
 @pytest.fixture
-def memory(tmp_path: Path) -> Iterator[ChangeMemory]:
-    opened = ChangeMemory(tmp_path, lambda: NOW)
+def memory(tmp_path: Path) -> Iterator[ChangeHistory]:
+    opened = ChangeHistory(tmp_path, lambda: NOW)
     yield opened
     opened.close()
 
 
-def test_two_consoles_keep_what_both_saw_once(memory: ChangeMemory, tmp_path: Path) -> None:
-    other = ChangeMemory(tmp_path, lambda: NOW)
+def test_two_consoles_keep_what_both_saw_once(memory: ChangeHistory, tmp_path: Path) -> None:
+    other = ChangeHistory(tmp_path, lambda: NOW)
     memory.add("alpha", [("a", NOW - 5, b"rollout"), ("b", NOW - 3, b"restart")])
     other.add("alpha", [("b", NOW - 3, b"restart"), ("c", NOW - 1, b"edit")])
     assert memory.changes("alpha", NOW - 4) == [b"restart", b"edit"]
@@ -31,14 +31,14 @@ def test_two_consoles_keep_what_both_saw_once(memory: ChangeMemory, tmp_path: Pa
     other.close()
 
 
-def test_old_changes_and_versions_make_room(memory: ChangeMemory, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(change_memory, "_MOST_ROWS", 3)
+def test_old_changes_and_versions_make_room(memory: ChangeHistory, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(change_history, "_MOST_ROWS", 3)
     memory.add("alpha", [("old", NOW - 8 * 86400, b"old")])
     memory.add("alpha", [(str(number), NOW - number, str(number).encode()) for number in range(9)])
     assert memory.changes("alpha", 0) == [b"2", b"1", b"0"]
 
 
-def test_the_last_version_of_each_object_is_found(memory: ChangeMemory) -> None:
+def test_the_last_version_of_each_object_is_found(memory: ChangeHistory) -> None:
     specs = [StoredSpec("u", "Deployment shop/web", number, NOW, b"x") for number in range(1, 14)]
     memory.add("alpha", [], specs)
     assert [spec.generation for spec in memory.newest_specs("alpha")] == [13]
@@ -49,10 +49,10 @@ def test_the_last_version_of_each_object_is_found(memory: ChangeMemory) -> None:
 
 def test_a_damaged_file_and_another_format_are_replaced(tmp_path: Path) -> None:
     (tmp_path / FILE).write_bytes(b"no database" * 1000)
-    first = ChangeMemory(tmp_path)
+    first = ChangeHistory(tmp_path)
     assert first.changes("alpha", 0) == []
     first.close()
     with sqlite3.connect(tmp_path / FILE) as connection:
         connection.execute("PRAGMA user_version = 99")
     connection.close()
-    assert ChangeMemory(tmp_path).newest_specs("alpha") == []
+    assert ChangeHistory(tmp_path).newest_specs("alpha") == []

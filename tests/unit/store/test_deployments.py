@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from core.store import Deployment, JournalEntry, Line, Store
-from core.store.deployments import Ending
+from core.store import Deployment, JournalEntry, LineRecord, Store
+from core.store.deployments import FinalState
 from core.store.journal import StepEvent
 from core.support.errors import Refusal
 
@@ -23,8 +23,8 @@ def entry(deployment: Deployment, step: str, event: StepEvent, seconds: float | 
     return JournalEntry(deployment.id, step, "alpha", step, "etcd", 1, event, 10.0, seconds, "1 change")
 
 
-def line(deployment: Deployment, number: int, component: str = "alpha") -> Line:
-    return Line(deployment.id, number, 1.5, component, "info", f"line {number}")
+def line(deployment: Deployment, number: int, component: str = "alpha") -> LineRecord:
+    return LineRecord(deployment.id, number, 1.5, component, "info", f"line {number}")
 
 
 def test_deployments_are_numbered_within_their_environment(store: Store, deployment: Deployment) -> None:
@@ -54,7 +54,7 @@ def test_deployments_are_numbered_within_their_environment(store: Store, deploym
     ],
 )
 def test_a_deployment_updates_the_environments_status(
-    store: Store, deleting: bool, ending: Ending, status: str
+    store: Store, deleting: bool, ending: FinalState, status: str
 ) -> None:
     store.environments.create("lab")
     started = store.deployments.begin("lab", "deploy", "one", "ann", deleting=deleting)
@@ -97,7 +97,7 @@ def test_a_components_lines_are_read_over_all_deployments_in_order(store: Store,
     store.deployments.end(deployment.id, "succeeded")
     second = store.deployments.begin("lab", "deploy", "one", "ann")
     store.lines.append([line(second, 1)])
-    newest = store.lines.of_component("lab", "alpha", most=2)
+    newest = store.lines.of_component("lab", "alpha", limit=2)
     assert [(stored_line.deployment, stored_line.number) for stored_line in newest] == [
         (deployment.id, 3),
         (second.id, 1),

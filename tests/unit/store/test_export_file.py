@@ -14,7 +14,7 @@ import pytest
 
 from core.environment.backups.importing import UnlockedExport
 from core.store import sealed
-from core.store.export_file import Label, inspect, new_archive, unlock, whole
+from core.store.export_file import Label, new_archive, read_header, unlock, verify_checksum
 from core.store.sealed import CHUNK, Sealer, Unsealer, read_key
 from core.store.store import Store
 from core.support.errors import Refusal, Trouble
@@ -49,7 +49,7 @@ def file(tmp_path: Path, quickly: None) -> Path:
 def test_a_stored_file_opens_however_its_passphrase_is_spelled(sample: str, passphrase: str, tmp_path: Path) -> None:
     """`format-1` was sealed with the composed passphrase, the others with the decomposed one."""
     with Store(tmp_path) as store:
-        UnlockedExport(whole(SAMPLES / f"{sample}.backup"), passphrase).import_into(store)
+        UnlockedExport(verify_checksum(SAMPLES / f"{sample}.backup"), passphrase).import_into(store)
         assert [machine.name for machine in store.machines.list("lab")] == ["kube-1"]
     assert (tmp_path / "keys/lab/clusters/alpha/ca.key").read_bytes() == b"the authority's key"
     assert [path.name for path in (tmp_path / "snapshots/lab").iterdir()] == ["alpha-20260102T030405Z-77.db.gz"]
@@ -71,17 +71,17 @@ def test_a_stream_of_any_size_is_read_from_any_place(size: int) -> None:
 
 
 def test_the_label_needs_no_passphrase_and_the_content_does(file: Path) -> None:
-    assert inspect(file).label == LABEL
+    assert read_header(file).label == LABEL
     assert b"data" not in file.read_bytes()
     with pytest.raises(Refusal, match="the passphrase is wrong"):
-        unlock(whole(file), "open barley")
+        unlock(verify_checksum(file), "open barley")
 
 
 @pytest.mark.parametrize("time", [b"864e100", b"86400.:", b'"86400"'])
 def test_a_label_that_makes_no_sense_is_damage(file: Path, time: bytes) -> None:
     file.write_bytes(file.read_bytes().replace(b"86400.0", time))
     with pytest.raises(Refusal, match="its label cannot be read"):
-        inspect(file)
+        read_header(file)
 
 
 CHANGES: dict[str, Callable[[bytes, list[bytes]], list[bytes]]] = {
@@ -103,7 +103,7 @@ def test_a_changed_file_is_damaged_even_with_a_fitting_checksum(file: Path, chan
     changed = b"".join(CHANGES[change](rest[:start], chunks))
     file.write_bytes(f"gondolier-export 2 {len(changed)} {hashlib.sha256(changed).hexdigest()}\n".encode() + changed)
     with pytest.raises(Refusal, match="the file is damaged: chunk"):
-        unlock(whole(file), "open sesame")
+        unlock(verify_checksum(file), "open sesame")
 
 
 @pytest.mark.usefixtures("quickly")
@@ -138,7 +138,7 @@ def test_memory_does_not_grow_with_the_content(tmp_path: Path) -> None:
         with new_archive(tmp_path / "file", LABEL, "word") as archive, archive.open("data", "w") as member:
             for _ in range(pieces):
                 member.write(piece)
-        with unlock(whole(tmp_path / "file"), "word")() as archive, archive.open("data") as member:
+        with unlock(verify_checksum(tmp_path / "file"), "word")() as archive, archive.open("data") as member:
             assert sum(map(len, iter(lambda: member.read(CHUNK), b""))) == pieces * CHUNK
         assert tracemalloc.get_traced_memory()[1] < pieces * CHUNK / 8
     finally:

@@ -17,7 +17,7 @@ def test_operations_are_found_by_column_and_text(store: Store) -> None:
     assert [operation.id for operation in store.operations.find(text="BUDGET")] == [second]
     assert [operation.id for operation in store.operations.find(action="scale", cluster="alpha")] == [first]
     assert store.operations.find(text="50%") == []
-    assert [operation.id for operation in store.operations.find(most=1)] == [second]
+    assert [operation.id for operation in store.operations.find(limit=1)] == [second]
     assert store.operations.find(since=store.operations.find()[0].started + 1) == []
 
 

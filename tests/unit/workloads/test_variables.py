@@ -74,7 +74,7 @@ def test_marks_differ_between_environments(tmp_path: Path) -> None:
     for name in ("one", "two"):
         vault = Vault(tmp_path / name)
         vault.prepare()
-        marks.add(vault.hidden("the same text").mark)
+        marks.add(vault.mark_secret("the same text").mark)
     assert len(marks) == 2
 
 

@@ -92,8 +92,8 @@ class World:
     async def plan(self, declaration: Declaration) -> dict[str, list[Change]]:
         """The changes of all steps that have any."""
         steps = Graph.of(pod_steps(self.site(declaration))).steps
-        found = {step.id: list(await step.probe()) for step in steps}
-        return {step: changes for step, changes in found.items() if changes}
+        by_step = {step.id: list(await step.probe()) for step in steps}
+        return {step: changes for step, changes in by_step.items() if changes}
 
     async def deploy(self, declaration: Declaration, patience: float = 20) -> list[str]:
         """Apply all steps with changes, like the engine, and return their ids."""

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 
-from core.engine.report_context import tell
+from core.engine.report_context import add_report_line
 from core.support.errors import Transient
 
 NOTICE_DELAY = 5.0
@@ -46,6 +46,8 @@ class SlowCallNotices:
             return
         self._muted_until[reason] = now + call.retry_timeout
         if trouble is None:
-            tell(f"cloud {self._cloud}: no answer for {NOTICE_DELAY:.0f} s; still waiting")
+            add_report_line(f"cloud {self._cloud}: no answer for {NOTICE_DELAY:.0f} s; still waiting")
         else:
-            tell(f"cloud {self._cloud}: {trouble.what}; retrying for at most {call.retry_timeout:.0f} s", "warning")
+            add_report_line(
+                f"cloud {self._cloud}: {trouble.what}; retrying for at most {call.retry_timeout:.0f} s", "warning"
+            )

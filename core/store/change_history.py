@@ -1,4 +1,4 @@
-"""What consoles saw happen in clusters, in a bounded file of its own that may be deleted at any time."""
+"""The changes that consoles have observed in clusters, in a separate bounded database that may be deleted."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ _FORMAT = 1
 
 _BUSY_SECONDS = 5.0
 _DAY = 86400.0
-_MOST_ROWS = 20_000
-_MOST_GENERATIONS = 10
+_MAX_ROWS = 20_000
+_MAX_GENERATIONS = 10
 """The number of versions that are kept of an object."""
 
-_KEPT_DAYS = {"changes": 7, "specs": 30}
+_RETENTION_DAYS = {"changes": 7, "specs": 30}
 
 _TABLES = (
     "DROP TABLE IF EXISTS changes",
@@ -53,7 +53,7 @@ class StoredSpec:
     body: bytes
 
 
-class ChangeMemory:
+class ChangeHistory:
     """The file in a home directory; several processes and threads may use it at once."""
 
     def __init__(self, home: Path, clock: Callable[[], float] = time.time) -> None:
@@ -85,18 +85,18 @@ class ChangeMemory:
         specs: Iterable[StoredSpec] = (),
         deleted: Iterable[str] = (),
     ) -> None:
-        """Keep changes, given by key, time and content, and specifications; old ones make room for them.
+        """Store changes, given as key, time and content, and specifications; old entries are evicted.
 
         `deleted` are the uids of objects whose specifications are no longer needed.
         """
         with self._open() as connection, connection:
             rows = [(key, cluster, time, body) for key, time, body in changes]
             connection.executemany("INSERT OR REPLACE INTO changes VALUES (?, ?, ?, ?)", rows)
-            found = [(cluster, *astuple(one)) for one in specs]
-            connection.executemany("INSERT OR IGNORE INTO specs VALUES (?, ?, ?, ?, ?, ?)", found)
-            gone = [(cluster, uid) for uid in deleted]
-            connection.executemany("DELETE FROM specs WHERE cluster = ? AND uid = ?", gone)
-            self._trim(connection, cluster, {uid: generation for _, uid, _, generation, *_ in found})
+            spec_rows = [(cluster, *astuple(spec)) for spec in specs]
+            connection.executemany("INSERT OR IGNORE INTO specs VALUES (?, ?, ?, ?, ?, ?)", spec_rows)
+            deleted_rows = [(cluster, uid) for uid in deleted]
+            connection.executemany("DELETE FROM specs WHERE cluster = ? AND uid = ?", deleted_rows)
+            self._trim(connection, cluster, {uid: generation for _, uid, _, generation, *_ in spec_rows})
 
     def close(self) -> None:
         """Close the file."""
@@ -118,11 +118,11 @@ class ChangeMemory:
             yield self._connection
 
     def _trim(self, connection: sqlite3.Connection, cluster: str, newest: Mapping[str, int]) -> None:
-        """Delete what is old or too much."""
-        old = [(cluster, uid, generation - _MOST_GENERATIONS) for uid, generation in newest.items()]
+        """Delete expired and excess rows."""
+        old = [(cluster, uid, generation - _MAX_GENERATIONS) for uid, generation in newest.items()]
         connection.executemany("DELETE FROM specs WHERE cluster = ? AND uid = ? AND generation <= ?", old)
-        for table, days in _KEPT_DAYS.items():
-            excess = connection.execute(_EXCESS.format(table=table, most=_MOST_ROWS)).fetchone()
+        for table, days in _RETENTION_DAYS.items():
+            excess = connection.execute(_EXCESS.format(table=table, most=_MAX_ROWS)).fetchone()
             oldest = max(self._clock() - days * _DAY, excess[0] if excess else 0.0)
             connection.execute(f"DELETE FROM {table} WHERE time <= ?", (oldest,))
 
@@ -130,15 +130,15 @@ class ChangeMemory:
 def _connect(path: Path) -> sqlite3.Connection:
     """Open the file, or begin a new one if this one is damaged."""
     try:
-        return _prepared(path)
+        return _initialize(path)
     except sqlite3.OperationalError:
         raise
     except sqlite3.DatabaseError:
         path.unlink()
-        return _prepared(path)
+        return _initialize(path)
 
 
-def _prepared(path: Path) -> sqlite3.Connection:
+def _initialize(path: Path) -> sqlite3.Connection:
     path.touch(mode=0o600)
     connection = sqlite3.connect(path, timeout=_BUSY_SECONDS, check_same_thread=False)
     try:

@@ -18,10 +18,10 @@ from core.engine.events import Event, RequestRefused, RunCancelled, RunPaused, R
 from core.store.home import private_directory, socket_address
 from core.support.errors import Trouble
 
-LONGEST_LINE = 64 * 1024 * 1024
+MAX_LINE_BYTES = 64 * 1024 * 1024
 """Maximum length of a line in bytes; a stage with thousands of steps is one line."""
 
-_LONGEST_REQUEST = 4096
+_MAX_REQUEST_BYTES = 4096
 _PLAIN = frozenset("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.")
 
 _log = logging.getLogger(__name__)
@@ -54,7 +54,7 @@ def _hash(environment: str) -> str:
     return "~" + hashlib.sha256(environment.encode()).hexdigest()[:16]
 
 
-class Session:
+class RunSocket:
     """Serves the events of one run. The caller holds the environment's lock, so an existing socket is a leftover."""
 
     def __init__(self, home: Path, environment: str, bus: Bus, run: Controls) -> None:
@@ -75,7 +75,7 @@ class Session:
             private_directory(self._path.parent)
             self._path.unlink(missing_ok=True)
             with socket_address(self._path) as address:
-                self._server = await asyncio.start_unix_server(self._follower, address, limit=_LONGEST_REQUEST)
+                self._server = await asyncio.start_unix_server(self._follower, address, limit=_MAX_REQUEST_BYTES)
             self._path.chmod(0o600)
             self._inode = self._path.stat().st_ino
         except OSError as error:
@@ -94,11 +94,11 @@ class Session:
         if self._path.stat().st_ino == self._inode:
             self._path.unlink()
 
-    async def close(self, patience: float = 2.0) -> None:
-        """Wait at most `patience` seconds until followers have read all events, then disconnect them."""
+    async def close(self, timeout: float = 2.0) -> None:
+        """Wait at most `timeout` seconds until followers have read all events, then disconnect them."""
         self.stop_listening()
         if self._followers:
-            _, slow = await asyncio.wait(self._followers, timeout=patience)
+            _, slow = await asyncio.wait(self._followers, timeout=timeout)
             for task in slow:
                 task.cancel()
 
@@ -120,7 +120,7 @@ class Session:
             while line := await reader.readline():
                 self._request(line, events)
         except ValueError:
-            _refuse(events, f"the request is longer than {_LONGEST_REQUEST} bytes")
+            _refuse(events, f"the request is longer than {_MAX_REQUEST_BYTES} bytes")
         except ConnectionError:
             _log.debug("a follower disconnected")
         else:
@@ -196,13 +196,13 @@ async def _request(home: Path, environment: str, request: Request, confirmation:
     if connection is None:
         return False
     reader, writer = connection
-    asked = time.time()
+    sent_at = time.time()
     try:
         writer.write(msgspec.json.encode(request) + b"\n")
         async for line in _lines(reader):
             event = decode(line)
-            # All former events come first, among them the answers to former requests.
-            if isinstance(event, confirmation) and (request.cancel or event.time >= asked):
+            # All earlier events are replayed first, including the responses to earlier requests.
+            if isinstance(event, confirmation) and (request.cancel or event.time >= sent_at):
                 return True
     finally:
         writer.close()
@@ -213,7 +213,7 @@ async def _connect(home: Path, environment: str) -> tuple[asyncio.StreamReader, 
     path = socket_path(home, environment)
     try:
         with socket_address(path) as address:
-            return await asyncio.open_unix_connection(address, limit=LONGEST_LINE)
+            return await asyncio.open_unix_connection(address, limit=MAX_LINE_BYTES)
     except (FileNotFoundError, ConnectionError):
         return None
     except OSError as error:
