@@ -1,8 +1,11 @@
-"""Themes as data: one TOML file each, beside this file."""
+"""The shipped themes, one TOML file each.
+
+They are data only: `tui.themes` loads and validates them.
+"""
 
 from __future__ import annotations
 
 from pathlib import Path
 
 DIRECTORY = Path(__file__).parent
-"""Where the shipped themes lie."""
+"""The directory of the shipped themes."""

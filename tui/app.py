@@ -18,9 +18,9 @@ from textual.theme import BUILTIN_THEMES, Theme
 
 from themes import DIRECTORY
 from tui.main.main_screen import MainScreen
-from tui.state.context import Context, describe_error
 from tui.state.feeds import Connect
-from tui.state.opening import Opening
+from tui.state.shared import SharedState, describe_error
+from tui.state.start_options import StartOptions
 from tui.terminal.driver import BlockingDriver
 from tui.terminal.ordered_keys import OrderedKeysApp
 from tui.themes.colourless import Colourless
@@ -28,10 +28,10 @@ from tui.themes.preferences import config_file, read_preferences, themes_directo
 from tui.themes.theming import DEFAULT_THEME, ThemeError, chosen_theme, load_theme, load_themes
 from tui.themes.user_themes import UserThemes
 from tui.widgets.background_work import start_worker
-from tui.widgets.foreign_text import ControlFilter
 from tui.widgets.glyphs import glyphs_for
 from tui.widgets.messages import Notice, ThemeChosen
 from tui.widgets.notice_line import NoticeLine
+from tui.widgets.untrusted_text import ControlFilter
 
 if TYPE_CHECKING:
     from core.api.backend import ConsoleApi
@@ -68,22 +68,22 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         connect: Connect,
         *,
         environ: Mapping[str, str] = os.environ,
-        context: Context | None = None,
+        shared: SharedState | None = None,
         first_paint: Callable[[], None] | None = None,
         first_view: Callable[[ConsoleApi], Awaitable[None]] | None = None,
         first: tuple[str, ...] = (),
-        opening: Opening | None = None,
+        start_options: StartOptions | None = None,
     ) -> None:
         super().__init__(_language(environ))
         self._environ = environ
         self._preferences = read_preferences(config_file(environ))
         self._user_themes = UserThemes(themes_directory(environ))
-        self.shared = context or Context(glyphs_for(environ, locale.getpreferredencoding(False)))
+        self.shared = shared or SharedState(glyphs_for(environ, locale.getpreferredencoding(False)))
         self.shared.contexts.groups = self._preferences.groups
         self.shared.aliases = self._preferences.aliases
         self.shared.workspaces = self._preferences.workspaces
         self.shared.keys = self._preferences.keys
-        self.main = MainScreen(self.shared, connect, first, opening)
+        self.main = MainScreen(self.shared, connect, first, start_options)
         self.main.contexts.after_first_view = first_view
         self._first_paint = first_paint
         self._theme_errors: list[ThemeError] = []
@@ -93,8 +93,8 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         self._choose_theme(chosen_theme(environ, self._preferences.theme))
 
     def get_driver_class(self) -> type[Driver]:
-        found = super().get_driver_class()
-        return BlockingDriver if issubclass(BlockingDriver, found) else found
+        default_driver = super().get_driver_class()
+        return BlockingDriver if issubclass(BlockingDriver, default_driver) else default_driver
 
     def get_default_screen(self) -> Screen[None]:
         return self.main
@@ -125,11 +125,11 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
 
         Errors are found one after the other; those still on the screen are repeated.
         """
-        found = [error for error in errors if error]
-        if found:
-            shown = self.main.query_one(NoticeLine).text
+        messages = [error for error in errors if error]
+        if messages:
+            current_notice = self.main.query_one(NoticeLine).text
             self._last_notice = "; ".join(
-                [*([self._last_notice] if shown == self._last_notice and shown else []), *found]
+                [*([self._last_notice] if current_notice == self._last_notice and current_notice else []), *messages]
             )
             self.main.show_notice(Notice(self._last_notice))
 
@@ -153,8 +153,8 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
 
         from tui.keymap import bindings, find_keymap_errors
 
-        known = await asyncio.to_thread(bindings)
-        self._show_errors(find_keymap_errors(self._preferences.keys, known))
+        all_bindings = await asyncio.to_thread(bindings)
+        self._show_errors(find_keymap_errors(self._preferences.keys, all_bindings))
 
     async def _bind_commands(self) -> None:
         """Bind the user's own commands to keys that are free, in the background because this imports every module."""
@@ -164,13 +164,13 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
         from tui.objects.objects_tab import ObjectsTab
         from tui.widgets.table_lines import TableLines
 
-        commands, known = self._preferences.commands, await asyncio.to_thread(bindings)
+        commands, all_bindings = self._preferences.commands, await asyncio.to_thread(bindings)
         active = (type(self), MainScreen, ObjectsTab, TableLines)
-        taken = find_taken_keys({command.key: command.title for command in commands}, known, active)
+        conflicts = find_taken_keys({command.key: command.title for command in commands}, all_bindings, active)
         for command in commands:
-            if command.key not in taken:
+            if command.key not in conflicts:
                 self.main.actions.bind_command(command)
-        self._show_errors(taken.values())
+        self._show_errors(conflicts.values())
 
     def _reload_themes(self) -> None:
         """Load changed user themes and apply the active one again."""
@@ -231,13 +231,13 @@ class GondolierApp(OrderedKeysApp, inherit_bindings=False):
                     return load_theme(path)
                 except ThemeError as error:
                     self._theme_errors.append(error)
-        own, _ = load_themes(sorted(themes_directory(self._environ).glob("*.toml")))
-        for theme in own:
+        user_themes, _ = load_themes(sorted(themes_directory(self._environ).glob("*.toml")))
+        for theme in user_themes:
             if theme.name == name:
                 return theme
         if not self._theme_errors:
             names = ", ".join(
-                sorted({*(file.stem for file in DIRECTORY.glob("*.toml")), *(theme.name for theme in own)})
+                sorted({*(file.stem for file in DIRECTORY.glob("*.toml")), *(theme.name for theme in user_themes)})
             )
             self._theme_errors.append(ThemeError(f"unknown theme {name!r} – choose one of {names}"))
         return load_theme(DIRECTORY / f"{DEFAULT_THEME}.toml")

@@ -37,15 +37,15 @@ class KeyBinding:
 
 def classes_with_bindings() -> list[type[DOMNode]]:
     """The console's classes that define bindings; imports all modules of the console."""
-    found: list[type[DOMNode]] = []
+    classes: list[type[DOMNode]] = []
     for module in pkgutil.walk_packages(tui.__path__, "tui."):
         if module.name == "tui.__main__":
             continue
-        for thing in vars(importlib.import_module(module.name)).values():
-            is_own = isinstance(thing, type) and thing.__module__ == module.name
-            if is_own and issubclass(thing, DOMNode) and "BINDINGS" in vars(thing):
-                found.append(thing)
-    return found
+        for member in vars(importlib.import_module(module.name)).values():
+            is_own = isinstance(member, type) and member.__module__ == module.name
+            if is_own and issubclass(member, DOMNode) and "BINDINGS" in vars(member):
+                classes.append(member)
+    return classes
 
 
 def bindings() -> list[KeyBinding]:
@@ -53,37 +53,37 @@ def bindings() -> list[KeyBinding]:
     return [binding for owner in classes_with_bindings() for binding in _bindings_of(owner)]
 
 
-def find_keymap_errors(chosen: Mapping[str, str], known: Iterable[KeyBinding]) -> list[str]:
+def find_keymap_errors(keymap: Mapping[str, str], all_bindings: Iterable[KeyBinding]) -> list[str]:
     """Find unknown IDs, invalid keys, and keys with two meanings that are active at the same time."""
-    bound = {binding.id: binding for binding in known}
-    errors = [f'keys: unknown id "{name}"' for name in chosen if name not in bound]
-    for name, keys in chosen.items():
-        wrong = [key for key in map(str.strip, keys.split(",")) if not _is_key(key)]
-        errors += [f'keys: {name}: "{key}" is not a valid key: {_SYNTAX}' for key in wrong]
-    for name, keys in chosen.items():
+    bound = {binding.id: binding for binding in all_bindings}
+    errors = [f'keys: unknown id "{name}"' for name in keymap if name not in bound]
+    for name, keys in keymap.items():
+        invalid_keys = [key for key in map(str.strip, keys.split(",")) if not _is_key(key)]
+        errors += [f'keys: {name}: "{key}" is not a valid key: {_SYNTAX}' for key in invalid_keys]
+    for name, keys in keymap.items():
         if name in bound:
             for other in bound.values():
-                shared = set(_split(keys)) & set(_keys(other, chosen))
+                shared = set(_split(keys)) & set(_keys(other, keymap))
                 if (
                     other.id != name
                     and shared
                     and _are_active_together(bound[name], other)
                     and not _share_default_key(bound[name], other)
                 ):
-                    what = f"{', '.join(sorted(shared))} is {bound[name].title} ({name})"
-                    errors.append(f"keys: {what} and {other.title} ({other.id}): choose another key")
+                    meaning = f"{', '.join(sorted(shared))} is {bound[name].title} ({name})"
+                    errors.append(f"keys: {meaning} and {other.title} ({other.id}): choose another key")
     return list(dict.fromkeys(errors))
 
 
 def find_taken_keys(
-    chosen: Mapping[str, str], known: Iterable[KeyBinding], active: Iterable[type[DOMNode]]
+    titles_by_key: Mapping[str, str], all_bindings: Iterable[KeyBinding], active: Iterable[type[DOMNode]]
 ) -> dict[str, str]:
     """An error for each of these keys that is invalid, or means something else in one of these classes."""
-    errors = {key: f'commands: "{key}" is not a valid key: {_SYNTAX}' for key in chosen if not _is_key(key)}
+    errors = {key: f'commands: "{key}" is not a valid key: {_SYNTAX}' for key in titles_by_key if not _is_key(key)}
     owners = {owner for widget in active for owner in widget.__mro__}
-    for binding in known:
-        for key in set(chosen) & set(binding.keys) if binding.owner in owners else ():
-            errors[key] = f"commands: {key} is {binding.title}: choose another key for {chosen[key]}"
+    for binding in all_bindings:
+        for key in set(titles_by_key) & set(binding.keys) if binding.owner in owners else ():
+            errors[key] = f"commands: {key} is {binding.title}: choose another key for {titles_by_key[key]}"
     return errors
 
 
@@ -93,8 +93,8 @@ def _bindings_of(owner: type[DOMNode]) -> Iterator[KeyBinding]:
             yield KeyBinding(binding.id, binding.description, tuple(_split(binding.key)), owner)
 
 
-def _keys(binding: KeyBinding, chosen: Mapping[str, str]) -> tuple[str, ...]:
-    return tuple(_split(chosen[binding.id])) if binding.id in chosen else binding.keys
+def _keys(binding: KeyBinding, keymap: Mapping[str, str]) -> tuple[str, ...]:
+    return tuple(_split(keymap[binding.id])) if binding.id in keymap else binding.keys
 
 
 def _split(keys: str) -> list[str]:

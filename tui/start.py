@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from core.support.gc_tuning import tune_garbage_collection
 from core.support.startup import prepare_process
-from tui.state.opening import Opening, parse_opening
+from tui.state.start_options import StartOptions, parse_start_options
 
 if TYPE_CHECKING:
     from core.api.backend import ConsoleApi
@@ -43,8 +43,8 @@ def main() -> None:
     """Open the console, or run the command line if there are arguments."""
     prepare_process()
     tune_garbage_collection()
-    opening = parse_opening(sys.argv[1:])
-    if opening is None:
+    options = parse_start_options(sys.argv[1:])
+    if options is None:
         from core.cli.main import main as command_line
         from tui.terminal.serving import serve
 
@@ -54,9 +54,9 @@ def main() -> None:
     if not (_DRIVER in os.environ or (sys.stdin.isatty() and sys.stdout.isatty())):
         sys.stderr.write(_NO_TERMINAL)
         sys.exit(_USAGE)
-    if opening.kubeconfig:
-        _use_kubeconfig(opening.kubeconfig)
-    _open_console(opening=opening)
+    if options.kubeconfig:
+        _use_kubeconfig(options.kubeconfig)
+    _open_console(options=options)
 
 
 def _use_kubeconfig(name: str) -> None:
@@ -73,7 +73,7 @@ async def connect() -> ConsoleApi:
 
     from core.kube.client.lazy_imports import load_aiohttp
 
-    # Beside the backend: a third of the time, it reads certificates and leaves the interpreter to others.
+    # Load in parallel: reading certificates, a third of the time, releases the GIL.
     asyncio.get_running_loop().run_in_executor(None, load_aiohttp)
     return await asyncio.to_thread(_backend)
 
@@ -101,7 +101,7 @@ def _preload() -> None:
         import_module(name)
 
 
-def _open_console(*first: str, opening: Opening | None = None) -> None:
+def _open_console(*first: str, options: StartOptions | None = None) -> None:
     """Open the console with this line of the tree selected: `"demo"` is the line of that environment."""
     # Garbage collection would traverse the modules again and again while they are imported.
     gc.disable()
@@ -109,7 +109,7 @@ def _open_console(*first: str, opening: Opening | None = None) -> None:
     from tui.app import GondolierApp
 
     steps = (_after_first_paint, _after_first_view)
-    app = GondolierApp(connect, first_paint=steps[0], first_view=steps[1], first=first, opening=opening)
+    app = GondolierApp(connect, first_paint=steps[0], first_view=steps[1], first=first, start_options=options)
     app.run()
     sys.exit(app.return_code or 0)
 

@@ -33,7 +33,7 @@ from tui.app import GondolierApp
 from tui.logs.log_lines import LogLines
 from tui.objects.objects_tab import ObjectsTab
 from tui.start import _PRELOADED, GC_THRESHOLDS
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.widgets.glyphs import UNICODE
 
 PODS = 10_000
@@ -139,7 +139,7 @@ async def main() -> None:
     for name in _PRELOADED:
         import_module(name)
     fake = crowded()
-    app = GondolierApp(fake.connect, environ={}, context=Context(UNICODE, clock=lambda: NOON))
+    app = GondolierApp(fake.connect, environ={}, shared=SharedState(UNICODE, clock=lambda: NOON))
     async with app.run_test(size=(160, 45)) as pilot:
         await settled(pilot, app, fake)
         driven, paints, lateness = Driven(app, pilot, fake), Paints(app), Lateness()

@@ -29,7 +29,7 @@ from tests.tui.fakes.data import NOON, landscape
 from tui.app import GondolierApp
 from tui.logs.log_lines import LogLines
 from tui.start import _PRELOADED, GC_THRESHOLDS
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.widgets.glyphs import UNICODE
 
 UPDATES, LINES = 500, 5_000
@@ -50,7 +50,7 @@ async def console(load: Load, home: Path) -> AsyncIterator[Driven]:
     with Store(home) as store:
         async with Cluster(load.kubeconfig, "alpha") as cluster:
             fake.live = Live(store, SingleConnection(cluster))  # type: ignore[assignment]
-            app = GondolierApp(fake.connect, environ={}, context=Context(UNICODE, clock=lambda: NOON))
+            app = GondolierApp(fake.connect, environ={}, shared=SharedState(UNICODE, clock=lambda: NOON))
             async with app.run_test(size=(160, 45)) as pilot:
                 await settled(pilot, app, fake)
                 # As the console's own start leaves the collector.

@@ -12,8 +12,8 @@ from tests.tui.driving import Driven, drained, settled
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import NOON, landscape
 from tui.app import GondolierApp
-from tui.state.context import Context
-from tui.state.tree import Key
+from tui.state.shared import SharedState
+from tui.state.tree import LineKey
 from tui.widgets.glyphs import UNICODE, Glyphs
 
 WIDE = (160, 32)
@@ -46,8 +46,10 @@ def console(fake: FakeBackend) -> Open:
     """Open the console and wait until it is idle; `size` is columns and lines, `first` the initially selected line."""
 
     @asynccontextmanager
-    async def opened(size: tuple[int, int] = WIDE, glyphs: Glyphs = UNICODE, first: Key = ()) -> AsyncIterator[Driven]:
-        app = GondolierApp(fake.connect, environ={}, context=Context(glyphs, clock=lambda: NOON), first=first)
+    async def opened(
+        size: tuple[int, int] = WIDE, glyphs: Glyphs = UNICODE, first: LineKey = ()
+    ) -> AsyncIterator[Driven]:
+        app = GondolierApp(fake.connect, environ={}, shared=SharedState(glyphs, clock=lambda: NOON), first=first)
         async with app.run_test(size=size) as pilot:
             await settled(pilot, app, fake)
             yield Driven(app, pilot, fake)

@@ -19,7 +19,7 @@ from tui.dialogs.pane_tab import PaneTab
 from tui.key_names import key_name
 from tui.main.key_line import KeyLine
 from tui.main.main_screen import MainScreen
-from tui.state.tree import Key
+from tui.state.tree import LineKey
 from tui.terminal.asyncio_internals import has_ready_callbacks
 from tui.terminal.ordered_keys import OrderedKeysApp
 from tui.widgets.line_view import LineView
@@ -63,11 +63,11 @@ class Driven:
         await self.pilot.pause()
 
     @property
-    def selected(self) -> Key:
+    def selected(self) -> LineKey:
         line = self.main.environments.selected
         return line.key if line else ()
 
-    def stands_on(self, key: Key) -> bool:
+    def stands_on(self, key: LineKey) -> bool:
         """Whether the cursor is on this line."""
         return self.selected == key
 

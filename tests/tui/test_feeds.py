@@ -12,8 +12,8 @@ from core.support.errors import Trouble
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import NOON, landscape
 from tui.state.board import Board
-from tui.state.context import Context
 from tui.state.feeds import Feeds
+from tui.state.shared import SharedState
 from tui.widgets.batches import BATCH_LIMIT, batches
 
 
@@ -26,7 +26,7 @@ async def until(holds: Callable[[], bool]) -> None:
 async def test_a_failed_connection_is_reported_and_retried() -> None:
     fake, board, told = landscape(), Board(), list[str]()
     fake.failures["connect"] = Trouble("no database", where="/data", fix="make it readable")
-    feeds = Feeds(fake.connect, Context(clock=lambda: NOON), board, lambda: None, told.append)
+    feeds = Feeds(fake.connect, SharedState(clock=lambda: NOON), board, lambda: None, told.append)
     task = asyncio.create_task(feeds.run())
     await until(lambda: told == ["/data: no database – make it readable"])
     fake.failures.clear()
@@ -38,7 +38,7 @@ async def test_a_failed_connection_is_reported_and_retried() -> None:
 async def test_a_recurring_error_of_the_list_is_reported_once() -> None:
     fake, told = landscape(), list[str]()
     fake.failures["environments"] = Trouble("locked")
-    feeds = Feeds(fake.connect, Context(), Board(), lambda: None, told.append)
+    feeds = Feeds(fake.connect, SharedState(), Board(), lambda: None, told.append)
     task = asyncio.create_task(feeds.run())
     await until(lambda: len(fake.called("environments")) == 1)
     feeds.retry()
@@ -53,7 +53,7 @@ async def test_each_listing_updates_the_screen_because_ages_grow() -> None:
     def changed() -> None:
         shown.append(len(fake.called("environments")))
 
-    feeds = Feeds(fake.connect, Context(), Board(), changed, lambda _: None)
+    feeds = Feeds(fake.connect, SharedState(), Board(), changed, lambda _: None)
     task = asyncio.create_task(feeds.run())
     await until(lambda: 1 in shown)
     feeds.retry()
@@ -63,7 +63,7 @@ async def test_each_listing_updates_the_screen_because_ages_grow() -> None:
 
 async def test_all_watches_end_with_the_feeds() -> None:
     fake = landscape()
-    feeds = Feeds(fake.connect, Context(), Board(), lambda: None, lambda _: None)
+    feeds = Feeds(fake.connect, SharedState(), Board(), lambda: None, lambda _: None)
     before = asyncio.all_tasks()
     task = asyncio.create_task(feeds.run())
     await until(lambda: len(fake.called("changes")) == 3)
@@ -85,7 +85,7 @@ async def test_a_watch_cancelled_elsewhere_is_retried() -> None:
 
     board, fake = Board(), landscape()
     closing = Closing(statuses=fake.statuses)
-    feeds = Feeds(closing.connect, Context(clock=lambda: NOON), board, lambda: None, lambda _: None)
+    feeds = Feeds(closing.connect, SharedState(clock=lambda: NOON), board, lambda: None, lambda _: None)
     task = asyncio.create_task(feeds.run())
     await until(lambda: len(board) == 3 and all(branch.stale_since is not None for branch in board))
     feeds.retry()

@@ -16,7 +16,7 @@ from tui.app import GondolierApp
 from tui.dialogs.choose import ChooseScreen
 from tui.keymap import KeyBinding, bindings, find_keymap_errors
 from tui.main.main_screen import MainScreen
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.themes.preferences import Preferences, config_file, read_preferences
 from tui.themes.saved_theme import save_theme
 from tui.themes.user_themes import UserThemes
@@ -34,7 +34,7 @@ def write(path: Path, text: str) -> Path:
 
 def console(path: Path, fake: FakeBackend) -> GondolierApp:
     environ = {"GONDOLIER_CONFIG": str(path)}
-    return GondolierApp(fake.connect, environ=environ, context=Context(UNICODE, clock=lambda: NOON))
+    return GondolierApp(fake.connect, environ=environ, shared=SharedState(UNICODE, clock=lambda: NOON))
 
 
 async def test_configured_keys_are_used(tmp_path: Path) -> None:

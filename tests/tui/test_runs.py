@@ -22,7 +22,7 @@ from tui.dialogs.text import TextScreen
 from tui.documents.conflict_screen import ConflictScreen
 from tui.runs.deployment_tab import DeploymentTab
 from tui.runs.live_runs_screen import LiveRunsScreen
-from tui.runs.matrix import columns_with, matrix_head, matrix_line
+from tui.runs.matrix import columns_with, matrix_header, matrix_line
 from tui.runs.matrix_lines import MatrixLines
 from tui.runs.plan import plan_heading, plan_rows
 from tui.runs.plan_screen import PlanScreen
@@ -357,16 +357,16 @@ def test_a_plan_shows_diffs_and_problems_of_its_steps() -> None:
 
 def test_a_run_counts_finished_steps_and_estimates_the_remaining_time() -> None:
     run = RunView(RUN)
-    lines = run.take(EVENTS)
+    lines = run.apply(EVENTS)
     assert [line.id for line in lines] == [1, 2, 3]
     assert (run.done, len(run.steps), run.targets[:3], run.phases[0]) == (17, 39, ["alpha", "kube-1", "kube-5"], "pki")
     assert run.remaining(NOON - 8) == 8.0 - 4 + 3 * 8.0
-    run.take([StepRetried(time=NOON, step="alpha/kube-5/etcd", attempt=1, wait=2, error="busy")])
-    run.take([RunPaused(time=NOON, reason="asked")])
+    run.apply([StepRetried(time=NOON, step="alpha/kube-5/etcd", attempt=1, wait=2, error="busy")])
+    run.apply([RunPaused(time=NOON, reason="asked")])
     assert "paused" in plain(run_heading("lab", run, 120, NOON, UNICODE)[0])
-    run.take([RunResumed(time=NOON, reason="asked")])
+    run.apply([RunResumed(time=NOON, reason="asked")])
     assert "running" in plain(run_heading("lab", run, 120, NOON, UNICODE)[0])
-    run.take([RunCancelled(time=NOON, reason="asked", grace=30)])
+    run.apply([RunCancelled(time=NOON, reason="asked", grace=30)])
     words = step_text(run.steps["alpha/kube-5/etcd"], run.lines)
     assert "attempt 1 failed: busy" in words
     assert "Outcome:    retrying" in words
@@ -375,7 +375,7 @@ def test_a_run_counts_finished_steps_and_estimates_the_remaining_time() -> None:
 
 def test_an_unplanned_step_is_shown() -> None:
     run = RunView(RUN)
-    run.take([finished("kube-9", "ready"), told(1, 0, "hello")])
+    run.apply([finished("kube-9", "ready"), told(1, 0, "hello")])
     assert run.steps["alpha/kube-9/ready"].state == "ready"
 
 
@@ -398,11 +398,11 @@ def test_skipped_steps_do_not_count_as_progress() -> None:
 @pytest.mark.parametrize("width", [30, 60, 120])
 def test_the_matrix_fits_and_titles_are_aligned_with_their_columns(width: int, phase: str) -> None:
     run = RunView(RUN)
-    run.take(EVENTS)
+    run.apply(EVENTS)
     columns, left = columns_with(run, run.phases.index(phase), width)
     assert phase in columns.phases
     assert columns.phases[0] == run.phases[left]
-    head = [plain(line) for line in matrix_head(columns, phase, UNICODE)]
+    head = [plain(line) for line in matrix_header(columns, phase, UNICODE)]
     line = matrix_line(run, "kube-5", columns, phase, UNICODE)
     assert max(map(len, [*head, plain(line)])) <= width
     assert plain(line)[18:].startswith("[") == (phase == columns.phases[0])

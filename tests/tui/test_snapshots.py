@@ -21,7 +21,7 @@ from tests.tui.picture import main_scene
 from tests.tui.snapshots import difference, screen_styles, screen_text
 from tui.app import GondolierApp
 from tui.main.main_screen import MainScreen
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.widgets.glyphs import ASCII, UNICODE, Glyphs
 from tui.widgets.line_view import LineView
 from tui.widgets.table_lines import TableLines
@@ -146,7 +146,7 @@ async def drawn(
 
 def console(fake: FakeBackend, theme: str = "lagoon", glyphs: Glyphs = UNICODE) -> GondolierApp:
     environ = {"GONDOLIER_THEME": theme, "GONDOLIER_CONFIG": "/nowhere/config.toml"}
-    return GondolierApp(fake.connect, environ=environ, context=Context(glyphs, clock=lambda: NOON + 11))
+    return GondolierApp(fake.connect, environ=environ, shared=SharedState(glyphs, clock=lambda: NOON + 11))
 
 
 @pytest.mark.parametrize("size", SIZES)

@@ -15,7 +15,7 @@ from tui.objects.endpoints import endpoint_lines, endpoints_of
 from tui.runs.report import report_lines
 from tui.state.board import Board, Branch
 from tui.state.console_actions import KEYED_ACTIONS, describe_subjects, find_offer, offers
-from tui.state.key_line import key_hints, key_line
+from tui.state.key_hints import key_hints, key_line
 from tui.state.tree import TreeLine, tree_lines
 from tui.widgets.glyphs import ASCII, UNICODE, glyphs_for
 from tui.widgets.health import age

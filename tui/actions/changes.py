@@ -18,7 +18,7 @@ _OBJECT_SECONDS = 86400.0
 
 
 async def timeline(screen: MainView, offer: Offer) -> None:
-    """Show what happened to an object and those that it owns; for a namespace, to everything in it."""
+    """Show what happened to an object and its dependents; for a namespace, to everything in it."""
     target = offer.selection.objects[0]
     if target.kind.built_in == "Namespace":
         await open_changes(screen, ChangesQuery((target.cluster,), (target.name,), seconds=_OBJECT_SECONDS))
@@ -33,9 +33,9 @@ async def open_changes(screen: MainView, query: ChangesQuery, filter: str = "") 
     if not query.clusters:
         screen.show_notice(Notice("there is no cluster yet whose changes could be shown", "unknown"))
         return
-    found = await screen.app.push_screen_wait(ChangesScreen(screen.shared, query, filter))
-    if found is not None:
-        await screen.open_objects(view_of_object(found))
+    target = await screen.app.push_screen_wait(ChangesScreen(screen.shared, query, filter))
+    if target is not None:
+        await screen.open_objects(view_of_object(target))
 
 
 def selected_changes(screen: MainView) -> ChangesQuery:

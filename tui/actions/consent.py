@@ -23,7 +23,7 @@ _MAX_LISTED = 4
 
 async def start_run(screen: MainView, environment: str, place: str = "", action: str = "") -> bool:
     """Start and follow a deployment, or an action on a place; returns False if the user does not accept its losses."""
-    runs = screen.shared.ask().runs
+    runs = screen.shared.backend().runs
     losses = await runs.losses(environment, place, action)
     if losses:
         dialog = AskScreen(screen.shared, loss_question(environment, losses), loss_fields(losses))

@@ -26,7 +26,7 @@ async def choose_container(screen: MainView, offer: Offer) -> Offer | None:
     ):
         return offer
     target = offer.selection.objects[0]
-    names = await screen.shared.ask().live.containers(target)
+    names = await screen.shared.backend().live.containers(target)
     chosen: list[str] | None = [names[0]]
     if len(names) > 1:
         title = f"{offer.action.title}: which container of {target.name}?"

@@ -26,9 +26,9 @@ async def shell(screen: MainView, offer: Offer) -> None:
     target = offer.selection.objects[0]
     place = f"{target.container} of {target.name}"
     try:
-        status = await run_session(screen.app, screen.shared.ask().live.shell(target), f"shell in {place}")
+        status = await run_session(screen.app, screen.shared.backend().live.shell(target), f"shell in {place}")
     except NoShell as missing:
-        await _offer_instead(screen, offer, str(missing))
+        await _offer_debug_container(screen, offer, str(missing))
         return
     result = "was closed" if status is None else f"ended with exit code {status}"
     screen.show_notice(Notice(f"the shell in {place} {result}", "ready" if status == 0 else "unknown"))
@@ -38,15 +38,15 @@ async def debug(screen: MainView, offer: Offer, reason: str = "") -> None:
     """Start a debug container after asking for its image, and attach to it."""
     if screen.app.is_web:
         raise Refusal("a debug container needs a terminal", fix="open the console in a terminal")
-    target, image = offer.selection.objects[0], await screen.shared.ask().debugging.default_image()
-    question = live_question(offer, screen.shared.ask().live.command(offer.action.id, [target], {"image": image}))
+    target, image = offer.selection.objects[0], await screen.shared.backend().debugging.default_image()
+    question = live_question(offer, screen.shared.backend().live.command(offer.action.id, [target], {"image": image}))
     if reason:
         question = replace(question, sentences=[(reason, "warn"), ("", "text"), *question.sentences])
     fields = [replace(field, text=image) if field.name == "image" else field for field in live_fields(offer)]
     values = await screen.app.push_screen_wait(AskScreen(screen.shared, question, fields))
     if values is None:
         return
-    api, target = screen.shared.ask().debugging, offer.confirmed.selection.objects[0]
+    api, target = screen.shared.backend().debugging, offer.confirmed.selection.objects[0]
     chosen = {name: str(values.get(name) or "") for name in ("image", "namespace")}
     session = None
     async with aclosing(api.start(target, profile=cast("Profile", values["profile"]), **chosen)) as steps:
@@ -59,30 +59,32 @@ async def debug(screen: MainView, offer: Offer, reason: str = "") -> None:
         await _attach(screen, session)
 
 
-async def _offer_instead(screen: MainView, offer: Offer, reason: str) -> None:
+async def _offer_debug_container(screen: MainView, offer: Offer, reason: str) -> None:
     """Open the dialog for a debug container, or say why there can be none."""
-    wanted = replace(offer, action=action("debug"))
-    refusal = wanted.action.refusal(wanted.selection)
+    debug_offer = replace(offer, action=action("debug"))
+    refusal = debug_offer.action.refusal(debug_offer.selection)
     if refusal is not None:
         screen.show_notice(Notice(f"{reason}; no debug container: {refusal}", "degraded"))
         return
-    await debug(screen, wanted, reason)
+    await debug(screen, debug_offer, reason)
 
 
 async def _attach(screen: MainView, session: DebugSession) -> None:
-    """Attach to a debug container, and say afterwards what stays; also the end of the console ends the session."""
-    api, target = screen.shared.ask(), session.target
-    said = ""
+    """Attach to a debug container, and report what remains of it; quitting the console also ends the session."""
+    api, target = screen.shared.backend(), session.target
+    outcome = ""
     try:
-        await run_session(screen.app, _prompted(api.live.attach(target)), f"{target.container} in {target.name}")
+        await run_session(
+            screen.app, _with_fresh_prompt(api.live.attach(target)), f"{target.container} in {target.name}"
+        )
     finally:
-        said = await api.debugging.end(session)
+        outcome = await api.debugging.end(session)
     advice = f"; {action('recreate').key} recreates the pod without it" if session.replaceable else ""
-    screen.show_notice(Notice(f"{said}{advice}", "ready" if session.node else "unknown"))
+    screen.show_notice(Notice(f"{outcome}{advice}", "ready" if session.node else "unknown"))
 
 
 @asynccontextmanager
-async def _prompted(opening: AbstractAsyncContextManager[Terminal]) -> AsyncIterator[Terminal]:
+async def _with_fresh_prompt(opening: AbstractAsyncContextManager[Terminal]) -> AsyncIterator[Terminal]:
     """Let the shell repeat its prompt, which it wrote before anybody was attached."""
     async with opening as terminal:
         await terminal.write(b"\r")

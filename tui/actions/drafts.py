@@ -23,7 +23,7 @@ async def resolve_stale_draft(screen: MainView, environment: str) -> bool:
 
     Returns True if there is no such conflict, or if the draft was rebased or discarded.
     """
-    documents = screen.shared.ask().documents
+    documents = screen.shared.backend().documents
     state = await documents.state(environment)
     if not state.stale:
         return True
@@ -53,19 +53,19 @@ async def show_draft(screen: MainView, offer: Offer) -> None:
     The user's own stale draft is shown next to the changes deployed since, which it would otherwise seem to revert.
     """
     environment = offer.selection.environment.environment
-    state = await screen.shared.ask().documents.state(environment)
-    other = None
+    state = await screen.shared.backend().documents.state(environment)
+    other_draft = None
     if state.others:
         author = await _choose_author(screen, state)
         if author is None:
             return
-        other = next((draft for draft in state.others if draft.author == author), None)
-    if other is None and state.stale:
+        other_draft = next((draft for draft in state.others if draft.author == author), None)
+    if other_draft is None and state.stale:
         await resolve_stale_draft(screen, environment)
-    elif other is None:
+    elif other_draft is None:
         _show(screen, state)
     else:
-        await _compare_with_other(screen, state, other)
+        await _compare_with_other(screen, state, other_draft)
 
 
 async def _choose_author(screen: MainView, state: DocumentState) -> str | None:
@@ -85,35 +85,36 @@ def _show(screen: MainView, state: DocumentState) -> None:
     from tui.dialogs.text import TextScreen
 
     async def read() -> str:
-        now = await screen.shared.ask().documents.state(state.environment)
-        head = f"draft of {now.author}, based on version {now.base}"
-        return "\n".join([head, "", difference(now.deployed or "", now.draft or "")])
+        current = await screen.shared.backend().documents.state(state.environment)
+        heading = f"draft of {current.author}, based on version {current.base}"
+        return "\n".join([heading, "", difference(current.deployed or "", current.draft or "")])
 
     screen.app.push_screen(TextScreen(screen.shared, f"draft of {state.environment}", read, "diff"))
 
 
-async def _compare_with_other(screen: MainView, state: DocumentState, other: OtherDraft) -> None:
+async def _compare_with_other(screen: MainView, state: DocumentState, other_draft: OtherDraft) -> None:
     """Compare another user's draft with the user's own or the deployed document, and offer to adopt or merge it."""
     environment, mine = state.environment, state.text
     has_own = state.draft is not None and state.own
     message = (
-        f"This draft of {other.author} is based on version {other.base}; version {state.version} is deployed. "
-        f"If you adopt or merge it, the result becomes your draft; {other.author}'s draft does not change."
+        f"This draft of {other_draft.author} is based on version {other_draft.base}; "
+        f"version {state.version} is deployed. "
+        f"If you adopt or merge it, the result becomes your draft; {other_draft.author}'s draft does not change."
     )
-    title = f"{environment}: the draft of {other.author}"
+    title = f"{environment}: the draft of {other_draft.author}"
     sides = _with_collisions(
-        Conflict(title, message, other.ancestor or "", mine, other.text,
-              "Changes in your draft" if has_own else "Changes deployed since", f"Changes by {other.author}")
+        Conflict(title, message, other_draft.ancestor or "", mine, other_draft.text,
+              "Changes in your draft" if has_own else "Changes deployed since", f"Changes by {other_draft.author}")
     )  # fmt: skip
     resolution = await _ask_resolution(screen, sides, ("merge", "theirs"), discards_own=has_own)
-    base = other.base if state.base is None else min(other.base, state.base)
+    base = other_draft.base if state.base is None else min(other_draft.base, state.base)
     if resolution == "merge":
         await _merge(screen, environment, sides, base)
     elif resolution == "theirs":
-        await screen.shared.ask().documents.save(other.text, base=other.base)
+        await screen.shared.backend().documents.save(other_draft.text, base=other_draft.base)
         screen.action_retry()
         screen.show_notice(
-            Notice(f"{environment}: copied the draft of {other.author} to yours; press P for the plan", "ready")
+            Notice(f"{environment}: copied the draft of {other_draft.author} to yours; press P for the plan", "ready")
         )
 
 

@@ -37,7 +37,7 @@ async def deploy(screen: MainView, offer: Offer) -> None:
     environment = _name(offer)
     if not await resolve_stale_draft(screen, environment):
         return
-    confirmation, notes = question(offer), (await screen.shared.ask().documents.state(environment)).notes
+    confirmation, notes = question(offer), (await screen.shared.backend().documents.state(environment)).notes
     confirmation = replace(confirmation, sentences=[*((note, "warn") for note in notes), *confirmation.sentences])
     if await screen.app.push_screen_wait(ConfirmScreen(screen.shared, confirmation)):
         await start_run(screen, environment)
@@ -47,7 +47,7 @@ async def edit(screen: MainView, offer: Offer) -> None:
     """Edit the document in a form; a stale draft must be resolved first."""
     environment = _name(offer)
     if await resolve_stale_draft(screen, environment):
-        state = await screen.shared.ask().documents.state(environment)
+        state = await screen.shared.backend().documents.state(environment)
         await open_form(screen, f"Document of {environment}", state.text, state.version, notes=state.notes)
 
 
@@ -74,7 +74,7 @@ async def document(screen: MainView, offer: Offer) -> None:
     environment = _name(offer)
 
     async def read() -> str:
-        return (await screen.shared.ask().documents.state(environment)).text
+        return (await screen.shared.backend().documents.state(environment)).text
 
     screen.app.push_screen(TextScreen(screen.shared, f"document of {environment}", read, "yaml"))
 
@@ -88,7 +88,7 @@ async def drop_draft(screen: MainView, offer: Offer) -> None:
     text = "Changes that were not deployed will be lost. Everything that is running stays as it is."
     question = Question(f"Discard the draft of {environment}?", [(text, "text")], "Discard", defaults_to_no=True)
     if await screen.app.push_screen_wait(ConfirmScreen(screen.shared, question)):
-        await screen.shared.ask().documents.discard(environment)
+        await screen.shared.backend().documents.discard(environment)
         screen.action_retry()
 
 
@@ -97,7 +97,7 @@ async def rename(screen: MainView, offer: Offer) -> None:
     environment = _name(offer)
     name = await _ask_name(screen, f"Rename {environment}", environment, "possible only before the first deployment")
     if name:
-        await screen.shared.ask().documents.rename(environment, name)
+        await screen.shared.backend().documents.rename(environment, name)
         screen.action_retry()
         screen.select_environment(name)
 
@@ -107,7 +107,7 @@ async def clone(screen: MainView, offer: Offer) -> None:
     environment = _name(offer)
     name = await _ask_name(screen, f"Clone {environment}", f"{environment}-2", "name of the new environment")
     if name:
-        await screen.shared.ask().documents.clone(environment, name)
+        await screen.shared.backend().documents.clone(environment, name)
         screen.action_retry()
         screen.select_environment(name)
         screen.show_notice(Notice(f"created the draft {name} from the document of {environment}", "ready"))
@@ -118,8 +118,8 @@ async def export(screen: MainView, offer: Offer) -> None:
     environment = _name(offer)
     path = await _ask_name(screen, f"Export the document of {environment}", f"{environment}.yaml", "a new file", "To")
     if path:
-        written = await screen.shared.ask().documents.export(environment, Path(path))
-        screen.show_notice(Notice(f"exported to {written}", "ready"))
+        saved_path = await screen.shared.backend().documents.export(environment, Path(path))
+        screen.show_notice(Notice(f"exported to {saved_path}", "ready"))
 
 
 async def destroy(screen: MainView, offer: Offer) -> None:
@@ -127,7 +127,7 @@ async def destroy(screen: MainView, offer: Offer) -> None:
     from tui.dialogs.ask import AskScreen
     from tui.dialogs.questions import destroy_fields, destroy_question
 
-    environment, runs = _name(offer), screen.shared.ask().runs
+    environment, runs = _name(offer), screen.shared.backend().runs
     confirmation = destroy_question(environment, await runs.removal(environment))
     if await screen.app.push_screen_wait(AskScreen(screen.shared, confirmation, destroy_fields(environment))):
         await runs.destroy(environment)
@@ -139,7 +139,7 @@ async def abandon(screen: MainView, offer: Offer) -> None:
     from tui.dialogs.ask import AskScreen
     from tui.dialogs.questions import abandon_question, destroy_fields
 
-    environment, runs = _name(offer), screen.shared.ask().runs
+    environment, runs = _name(offer), screen.shared.backend().runs
     confirmation = abandon_question(environment, await runs.removal(environment, "abandon"))
     if await screen.app.push_screen_wait(AskScreen(screen.shared, confirmation, destroy_fields(environment))):
         message = await runs.abandon(environment)
@@ -164,7 +164,7 @@ async def component_log(screen: MainView, offer: Offer) -> None:
     assert component is not None, "this action is only offered for components"
 
     async def read() -> str:
-        lines = await screen.shared.ask().runs.component_lines(environment, component.name)
+        lines = await screen.shared.backend().runs.component_lines(environment, component.name)
         times = (datetime.fromtimestamp(line.time).strftime("%Y-%m-%d %H:%M:%S") for line in lines)
         text = (f"{time}  {line.level:<7}  {line.text}" for time, line in zip(times, lines, strict=True))
         return "\n".join(text) or "no reports yet"
@@ -176,13 +176,13 @@ async def new(screen: MainView) -> None:
     """Create an environment, starting with a small example."""
     name = await _ask_name(screen, "New environment", "lab", "a name of at most 40 letters, digits and dashes")
     if name:
-        text = await screen.shared.ask().documents.sample(name, protected=True)
+        text = await screen.shared.backend().documents.sample(name, protected=True)
         await open_form(screen, f"New environment {name}", text, None)
 
 
 async def read_file(screen: MainView, path: str) -> None:
     """Create or change an environment from a file."""
-    text = await screen.shared.ask().documents.read(Path(path))
+    text = await screen.shared.backend().documents.read(Path(path))
     await open_form(screen, f"Document from {path}", text, None)
 
 

@@ -1,4 +1,4 @@
-"""The question of a guardrail that holds for something an action would remove beside its targets."""
+"""Asks for confirmation when a guardrail protects something that an action would remove besides its targets."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ if TYPE_CHECKING:
     from tui.actions.main_view import MainView
 
 
-async def pass_removals(screen: MainView, offer: Offer, arguments: Arguments) -> Sequence[Target] | None:
-    """The targets, confirmed as the guardrails ask for; None if the user cancels.
+async def check_removals(screen: MainView, offer: Offer, arguments: Arguments) -> Sequence[Target] | None:
+    """The targets, with the confirmation that the guardrails require; None if the user cancels.
 
     What an action removes depends on its arguments, so this comes after its own question.
 
@@ -28,7 +28,7 @@ async def pass_removals(screen: MainView, offer: Offer, arguments: Arguments) ->
     targets = offer.confirmed.selection.objects
     try:
         if offer.selection.guardrails.rules:
-            await screen.shared.ask().live.check_allowed(offer.action.id, targets, arguments)
+            await screen.shared.backend().live.check_allowed(offer.action.id, targets, arguments)
     except Unconfirmed as needed:
         return await confirm_removals(screen, offer, needed)
     return targets

@@ -9,7 +9,7 @@ from textual.app import App
 
 from core.api.objects import Target
 from core.api.status import EnvironmentStatus
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.state.tree import TreeLine
 from tui.widgets.messages import Notice
 
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 class MainView(Protocol):
     """The part of the main screen that actions depend on."""
 
-    shared: Context
+    shared: SharedState
 
     @property
     def app(self) -> App[Any]: ...
@@ -48,7 +48,7 @@ class MainView(Protocol):
         ...
 
     def status_of(self, environment: str) -> EnvironmentStatus | None:
-        """The status of an environment, or what stands for one with a context; None if it is unknown."""
+        """The status of an environment, or the equivalent for a context; None if it is unknown."""
         ...
 
     def show_notice(self, message: Notice) -> None:

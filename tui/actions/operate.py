@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
-from tui.actions.guardrails import pass_removals
+from tui.actions.guardrails import check_removals
 from tui.actions.managers import caution_text, find_caution
 from tui.dialogs.ask import AskScreen
 from tui.dialogs.confirm import ConfirmScreen
@@ -20,12 +20,12 @@ if TYPE_CHECKING:
     from tui.actions.main_view import MainView
 
 
-async def operate(screen: MainView, offer: Offer, given: Mapping[str, str] | None = None) -> None:
-    """Run an operation on live objects after asking for its arguments; `given` fills in some of them."""
-    arguments = await _arguments(screen, offer, given or {})
+async def operate(screen: MainView, offer: Offer, presets: Mapping[str, str] | None = None) -> None:
+    """Run an operation on live objects after asking for its arguments; `presets` fills in some of them."""
+    arguments = await _arguments(screen, offer, presets or {})
     if arguments is None:
         return
-    live, objects = screen.shared.ask().live, await pass_removals(screen, offer, arguments)
+    live, objects = screen.shared.backend().live, await check_removals(screen, offer, arguments)
     if objects is None:
         return
     title = f"{offer.action.title}: {offer.target}"
@@ -38,14 +38,14 @@ async def operate(screen: MainView, offer: Offer, given: Mapping[str, str] | Non
 
 
 async def _arguments(
-    screen: MainView, offer: Offer, given: Mapping[str, str]
+    screen: MainView, offer: Offer, presets: Mapping[str, str]
 ) -> dict[str, str | int | bool | None] | None:
     """Ask for the arguments of an action, if it has any; returns None if the user cancels."""
     if offer.action.id in UNCONFIRMED and not offer.text_to_type:
         return {}
-    command = screen.shared.ask().live.command(offer.action.id, offer.selection.objects, given or None)
+    command = screen.shared.backend().live.command(offer.action.id, offer.selection.objects, presets or None)
     confirmation, caution = live_question(offer, command), partial(find_caution, screen, offer)
-    fields = [replace(field, text=given.get(field.name, field.text)) for field in live_fields(offer)]
+    fields = [replace(field, text=presets.get(field.name, field.text)) for field in live_fields(offer)]
     if not fields:
         return {} if await screen.app.push_screen_wait(ConfirmScreen(screen.shared, confirmation, caution)) else None
     values = await screen.app.push_screen_wait(AskScreen(screen.shared, confirmation, fields, find_caution=caution))

@@ -23,7 +23,7 @@ from tui.dialogs.form import Field
 from tui.dialogs.questions import guardrail_field, live_fields, live_question, port_field, question
 from tui.documents.conflict_screen import Conflict, ConflictScreen, Resolution
 from tui.state.console_actions import Offer
-from tui.state.context import describe_error
+from tui.state.shared import describe_error
 from tui.widgets.messages import Notice
 
 if TYPE_CHECKING:
@@ -36,12 +36,12 @@ async def perform(screen: MainView, chosen: Offer) -> None:
     Raises:
         Trouble: the core refused the action or failed.
     """
-    offer = await choose_container(screen, _bound(screen, chosen))
+    offer = await choose_container(screen, _with_origins(screen, chosen))
     if offer is None:
         return
     name = offer.action.id
     if offer.action.shows and not offer.action.parameters:
-        offer = await _pass_guardrail(screen, offer)
+        offer = await _confirm_guardrail(screen, offer)
         if offer is None:
             return
     if name in ENVIRONMENT_ACTIONS:
@@ -61,8 +61,8 @@ async def perform(screen: MainView, chosen: Offer) -> None:
         await _run(screen, offer)
 
 
-def _bound(screen: MainView, offer: Offer) -> Offer:
-    """Bind the targets that are no rows, such as a namespace in the tree, to the server that the console shows."""
+def _with_origins(screen: MainView, offer: Offer) -> Offer:
+    """Bind targets that are not table rows, such as a namespace in the tree, to the server that is displayed."""
     contexts = screen.shared.contexts
     objects = (
         replace(target, origin=target.origin or contexts.origin_of(target.cluster))
@@ -71,11 +71,11 @@ def _bound(screen: MainView, offer: Offer) -> Offer:
     return replace(offer, selection=replace(offer.selection, objects=tuple(objects)))
 
 
-async def _pass_guardrail(screen: MainView, offer: Offer) -> Offer | None:
+async def _confirm_guardrail(screen: MainView, offer: Offer) -> Offer | None:
     """Let the user type what a guardrail asks for before a view without a dialog; None if the user cancels."""
     if not offer.text_to_type:
         return offer
-    confirmation = live_question(offer, screen.shared.ask().live.command(offer.action.id, offer.selection.objects))
+    confirmation = live_question(offer, screen.shared.backend().live.command(offer.action.id, offer.selection.objects))
     values = await screen.app.push_screen_wait(
         AskScreen(screen.shared, confirmation, [guardrail_field(offer.text_to_type)])
     )
@@ -84,7 +84,7 @@ async def _pass_guardrail(screen: MainView, offer: Offer) -> Offer | None:
 
 async def _run(screen: MainView, offer: Offer) -> None:
     """Start an action on a component, or cancel, pause or resume the environment's run; then follow the run."""
-    runs, environment = screen.shared.ask().runs, offer.selection.environment.environment
+    runs, environment = screen.shared.backend().runs, offer.selection.environment.environment
     if offer.action.id == "cancel":
         await runs.cancel(environment)
     elif offer.action.id == "pause":
@@ -99,7 +99,7 @@ async def _run(screen: MainView, offer: Offer) -> None:
 async def _forward(screen: MainView, offer: Offer) -> None:
     """Forward a local port to the object."""
     target = offer.selection.objects[0]
-    live = screen.shared.ask().live
+    live = screen.shared.backend().live
     confirmation = live_question(offer, live.command("forward", [target], None))
     fields = live_fields(offer)
 
@@ -123,7 +123,7 @@ async def _edit(screen: MainView, offer: Offer) -> None:
     """Edit the object in the user's editor until the server accepts it or the user cancels."""
     from tui.terminal.editor import edit_text
 
-    live, target = screen.shared.ask().live, offer.selection.objects[0]
+    live, target = screen.shared.backend().live, offer.selection.objects[0]
     base, caution = await asyncio.gather(live.yaml(target), caution_text(screen, offer))
     unchanged, notes = base, [f"{target} of {target.cluster}: close the file unchanged to cancel", *caution]
     text = base
@@ -147,7 +147,7 @@ async def _edit(screen: MainView, offer: Offer) -> None:
 
 async def _replace(screen: MainView, offer: Offer, base: str, text: str) -> Replaced | EditConflict:
     """Save an edit; one that scales down may need a confirmation for the pods or their claims."""
-    live = screen.shared.ask().live
+    live = screen.shared.backend().live
     try:
         return await live.replace(offer.selection.objects[0], base, text)
     except Unconfirmed as needed:

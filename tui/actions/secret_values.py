@@ -21,7 +21,7 @@ _ALL = ""
 async def reveal(screen: MainView, offer: Offer) -> None:
     """Let the user choose one of the values, or all of them."""
     target = offer.selection.objects[0]
-    values = await screen.shared.ask().live.secret(target)
+    values = await screen.shared.backend().live.secret(target)
     if not values:
         raise Refusal(f"{target} has no values")
     chosen = await _choose(screen, target.name, values)

@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING
 from core.api.logs import LogQuery
 from core.api.objects import ClusterRef, Target
 from tui.actions.changes import timeline
-from tui.actions.comparing import compare
+from tui.actions.compare import compare
+from tui.actions.daemon_status import etcd_text, gateway_text
 from tui.actions.debugging import debug, shell
 from tui.actions.incident import save_incident
-from tui.actions.inside import etcd_text, gateway_text
 from tui.actions.releases import release, release_objects
 from tui.actions.secret_values import reveal
 from tui.dialogs.choose import Choice, ChooseScreen
@@ -120,8 +120,8 @@ async def used_by(screen: MainView, offer: Offer) -> None:
 async def tree(screen: MainView, offer: Offer) -> None:
     """Show the tree that the object belongs to, with the cursor on the object."""
     target = offer.selection.objects[0]
-    found = await _live(screen).owners(target) if getattr(target.row, "metadata", None) else ()
-    root = next((owner for owner in reversed(found) if owner.kind.built_in != "Node"), target)
+    owners = await _live(screen).owners(target) if getattr(target.row, "metadata", None) else ()
+    root = next((owner for owner in reversed(owners) if owner.kind.built_in != "Node"), target)
     await screen.open_objects(tree_view(root, target.name))
 
 
@@ -135,7 +135,7 @@ async def history(screen: MainView, offer: Offer) -> None:
     screen.app.push_screen(TextScreen(screen.shared, f"rollout of {target.name}", read))
 
 
-async def inside(screen: MainView, offer: Offer) -> None:
+async def daemon_status(screen: MainView, offer: Offer) -> None:
     """Show the state of a gateway's HAProxy or a cluster's etcd, with regular updates."""
     gateways = _gateways(screen, offer)
     cluster = offer.selection.objects[0].cluster if offer.selection.objects else clusters_of(screen.line)[0]
@@ -163,23 +163,23 @@ def _gateways(screen: MainView, offer: Offer) -> Sequence[str]:
     return [name for name in gateways if name in names or not names]
 
 
-async def _jump(screen: MainView, title: str, found: Sequence[Target], nothing: str) -> None:
+async def _jump(screen: MainView, title: str, targets: Sequence[Target], empty_notice: str) -> None:
     """Show the found object; if there are several, let the user choose."""
-    if not found:
-        screen.show_notice(Notice(nothing, "unknown"))
+    if not targets:
+        screen.show_notice(Notice(empty_notice, "unknown"))
         return
-    chosen = found[0]
-    if len(found) > 1:
-        choices = [Choice(str(number), str(target)) for number, target in enumerate(found)]
+    chosen = targets[0]
+    if len(targets) > 1:
+        choices = [Choice(str(number), str(target)) for number, target in enumerate(targets)]
         answer = await screen.app.push_screen_wait(ChooseScreen(screen.shared, title, choices))
         if not answer:
             return
-        chosen = found[int(answer[0])]
+        chosen = targets[int(answer[0])]
     await screen.open_objects(view_of_object(chosen))
 
 
 def _live(screen: MainView) -> LiveApi:
-    return screen.shared.ask().live
+    return screen.shared.backend().live
 
 
 VIEW_ACTIONS: Mapping[str, ViewAction] = {
@@ -202,7 +202,7 @@ VIEW_ACTIONS: Mapping[str, ViewAction] = {
     "history": history,
     "timeline": timeline,
     "reveal": reveal,
-    "inside": inside,
+    "inside": daemon_status,
     "release": release,
     "release-objects": release_objects,
 }

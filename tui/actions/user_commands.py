@@ -1,4 +1,4 @@
-"""The user's own programs on keys, as the settings define them."""
+"""Runs the user-defined commands that the settings bind to keys."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ async def _is_confirmed(screen: MainView, command: UserCommand, offer: Offer) ->
 
 async def _run(screen: MainView, command: UserCommand, target: Target) -> None:
     def program() -> AbstractAsyncContextManager[Mapping[str, str]]:
-        return screen.shared.ask().live.program(target, command.run, dangerous=command.dangerous)
+        return screen.shared.backend().live.program(target, command.run, dangerous=command.dangerous)
 
     async def read() -> str:
         async with program() as variables:

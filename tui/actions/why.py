@@ -1,4 +1,4 @@
-"""Opens the page that says why an object is not healthy, and runs the actions that it leads to."""
+"""Opens the page that says why an object is not healthy, and runs the remedies that it offers."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from core.actions import Selection, action
 from core.api.live.diagnosis import ActionLink
 from core.api.objects import Rights, Target
 from core.api.status import EnvironmentStatus
-from tui.objects.diagnosis_screen import DiagnosisScreen, Ways
+from tui.objects.diagnosis_screen import DiagnosisScreen, PageActions
 from tui.state.console_actions import Offer
-from tui.state.context import Context, describe_error
-from tui.state.live_targets import ailing_target, workload_of
+from tui.state.live_targets import unhealthy_target, workload_of
 from tui.state.pane_tabs import Tab
+from tui.state.shared import SharedState, describe_error
 from tui.state.tree import TreeLine
 from tui.widgets.background_work import start_worker
 from tui.widgets.messages import Notice
@@ -38,7 +38,7 @@ async def why(screen: MainView, offer: Offer, perform: Perform) -> None:
     target = selected.objects[0] if selected.objects else None
     if target is None and selected.component is not None:
         target = workload_of(selected.environment.environment, selected.component)
-    target = target or ailing_target(screen.line)
+    target = target or unhealthy_target(screen.line)
     if target is None:
         name = selected.place or selected.environment.environment
         screen.show_notice(Notice(f"nothing is known to be wrong with {name}", "unknown"))
@@ -47,11 +47,11 @@ async def why(screen: MainView, offer: Offer, perform: Perform) -> None:
 
 
 def _open_page(main: MainView, selected: Selection, target: Target, perform: Perform) -> None:
-    links = _PageWays(main, replace(selected, component=None, objects=()), perform)
-    main.app.push_screen(DiagnosisScreen(main.shared, target, Ways(links.open, links.refusal, links.review)))
+    runner = _RemedyRunner(main, replace(selected, component=None, objects=()), perform)
+    main.app.push_screen(DiagnosisScreen(main.shared, target, PageActions(runner.open, runner.refusal, runner.review)))
 
 
-class _PageWays:
+class _RemedyRunner:
     """Runs actions for the page as the main screen runs them for its selection."""
 
     def __init__(self, main: MainView, selected: Selection, perform: Perform) -> None:
@@ -71,12 +71,14 @@ class _PageWays:
 
     async def review(self, links: Sequence[ActionLink]) -> None:
         """Read the rights that these actions need; without an answer, the server refuses what is not allowed."""
-        wanted = [(link.target.cluster, need.of(link.target)) for link in links for need in action(link.action).needs]
+        needed_rights = [
+            (link.target.cluster, need.of(link.target)) for link in links for need in action(link.action).needs
+        ]
         try:
-            found = await self._main.shared.ask().live.rights(wanted)
+            rights = await self._main.shared.backend().live.rights(needed_rights)
         except Exception:
             return
-        self._selected = replace(self._selected, rights=Rights({**self._selected.rights.answers, **found.answers}))
+        self._selected = replace(self._selected, rights=Rights({**self._selected.rights.answers, **rights.answers}))
 
     def open(self, page: DiagnosisScreen, link: ActionLink) -> None:
         if link.action == "why":
@@ -87,16 +89,16 @@ class _PageWays:
     async def _run(self, page: DiagnosisScreen, link: ActionLink) -> None:
         offer = Offer(action(link.action), self._selection(link), None)
         try:
-            await self._perform(_OnPage(self._main.shared, self._main, page, link.target), offer)
+            await self._perform(_PageView(self._main.shared, self._main, page, link.target), offer)
         except Exception as error:
             page.show_notice(f"{offer.action.title}: {describe_error(error)}")
 
 
 @dataclass(slots=True)
-class _OnPage:
-    """The main screen, as actions see it that are run on the page: notices are shown there."""
+class _PageView:
+    """The main screen for actions that are run from the page, which shows their notices."""
 
-    shared: Context
+    shared: SharedState
     main: MainView
     page: DiagnosisScreen
     target: Target

@@ -1,0 +1,4 @@
+"""The screens that compare two objects or two namespaces.
+
+The backend finds the differences; this package only aligns and displays them.
+"""

@@ -10,10 +10,10 @@ from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
 from core.api.live.comparison import ObjectComparison
-from tui.compare.aligned import Row, align, unified, with_parents
+from tui.compare.aligned import DiffRow, align, unified, with_parents
 from tui.compare.lines import difference_lines, title_line
 from tui.dialogs.page import Page
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.terminal.saving import save
 from tui.widgets.background_work import start_worker
 from tui.widgets.line_list import LineList
@@ -42,14 +42,14 @@ class DifferenceScreen(Page[None], inherit_bindings=False):
         Binding("S,ctrl+s", "save", "Save the differences", id="difference.save"),
     ]
 
-    def __init__(self, context: Context, title: str, read: Read) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, title: str, read: Read) -> None:
+        super().__init__(shared)
         self._heading = title
         self._read = read
         self._compared: ObjectComparison | None = None
-        self._rows: Sequence[Row] = ()
-        self._changed: Sequence[Row] = ()
-        self._trouble = ""
+        self._rows: Sequence[DiffRow] = ()
+        self._changed: Sequence[DiffRow] = ()
+        self._error = ""
         self._all = self._status = False
 
     def body(self) -> Iterable[Widget]:
@@ -86,37 +86,37 @@ class DifferenceScreen(Page[None], inherit_bindings=False):
     async def _load(self) -> None:
         self._show()
         try:
-            found = await self._read(self._status)
+            comparison = await self._read(self._status)
             # Two texts of thousands of lines take longer than a key press may wait.
-            self._rows = await asyncio.to_thread(align, found.left, found.right)
+            self._rows = await asyncio.to_thread(align, comparison.left, comparison.right)
             self._changed = await asyncio.to_thread(with_parents, self._rows)
-            self._compared, self._trouble = found, ""
+            self._compared, self._error = comparison, ""
         except Exception as error:
-            self._trouble = describe_error(error)
+            self._error = describe_error(error)
         self._show()
 
     def _text(self) -> Sequence[str]:
-        found = self._compared
-        head = [f"--- {found.left_title}", f"+++ {found.right_title}"] if found else []
-        return [*head, *unified(self._shown)]
+        comparison = self._compared
+        header = [f"--- {comparison.left_title}", f"+++ {comparison.right_title}"] if comparison else []
+        return [*header, *unified(self._shown)]
 
     @property
-    def _shown(self) -> Sequence[Row]:
+    def _shown(self) -> Sequence[DiffRow]:
         return self._rows if self._all else self._changed
 
     def _show(self) -> None:
-        glyphs, found = self.shared.glyphs, self._compared
-        told = f"   {_count(found)}" if found is not None else ""
-        self.show_heading((Span(f" {glyphs.fold(self._heading)}", "title"), Span(told, "dim")))
-        titles = (found.left_title, found.right_title) if found is not None else ("", "")
+        glyphs, comparison = self.shared.glyphs, self._compared
+        summary = f"   {_count(comparison)}" if comparison is not None else ""
+        self.show_heading((Span(f" {glyphs.fold(self._heading)}", "title"), Span(summary, "dim")))
+        titles = (comparison.left_title, comparison.right_title) if comparison is not None else ("", "")
         sides = self.query_one("#difference-sides", StripLine)
-        sides.show(lambda width: [(Span("  "), *title_line(*titles, width - _FRAME, glyphs))] if found else [()])
+        sides.show(lambda width: [(Span("  "), *title_line(*titles, width - _FRAME, glyphs))] if comparison else [()])
         self.query_one("#difference", LineList).show(self._build_lines)
 
     def _build_lines(self, width: int) -> list[Line]:
         glyphs = self.shared.glyphs
-        if self._trouble:
-            return [(glyphs.mark("failed"), Span(f" {glyphs.fold(self._trouble)}", "bad"))]
+        if self._error:
+            return [(glyphs.mark("failed"), Span(f" {glyphs.fold(self._error)}", "bad"))]
         if self._compared is None:
             return [(Span("loading", "dim"),)]
         if not self._compared.fields and not self._all:
@@ -124,7 +124,7 @@ class DifferenceScreen(Page[None], inherit_bindings=False):
         return difference_lines(self._shown, width, glyphs)
 
 
-def _count(found: ObjectComparison) -> str:
-    if not found.fields:
+def _count(comparison: ObjectComparison) -> str:
+    if not comparison.fields:
         return "equal"
-    return f"{format_count(len(found.fields), 'field')} differ{'s' if len(found.fields) == 1 else ''}"
+    return f"{format_count(len(comparison.fields), 'field')} differ{'s' if len(comparison.fields) == 1 else ''}"

@@ -15,7 +15,7 @@ from tui.compare.difference_screen import DifferenceScreen
 from tui.compare.pairs_table import PairRow, pairs_table, side_names
 from tui.dialogs.table_page import TablePage
 from tui.dialogs.text import TextScreen
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.state.unread import unread_text
 from tui.terminal.saving import save
 from tui.widgets.background_work import start_worker
@@ -49,8 +49,8 @@ class NamespacesScreen(TablePage[ObjectPair | None], inherit_bindings=False):
         Binding("S,ctrl+s", "save", "Save the table", id="namespaces.save"),
     ]
 
-    def __init__(self, context: Context, left: NamespaceRef, right: NamespaceRef) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, left: NamespaceRef, right: NamespaceRef) -> None:
+        super().__init__(shared)
         self._sides = left, right
         self._progress = ""
 
@@ -65,7 +65,7 @@ class NamespacesScreen(TablePage[ObjectPair | None], inherit_bindings=False):
         self.lines.show_table(pairs_table(*self._sides))
         self._show("connecting")
         try:
-            async for progress in self.shared.ask().comparison.namespaces(*self._sides):
+            async for progress in self.shared.backend().comparison.namespaces(*self._sides):
                 unread += progress.unread
                 self.add_rows(map(PairRow, progress.pairs))
                 self._show(
@@ -102,7 +102,7 @@ class NamespacesScreen(TablePage[ObjectPair | None], inherit_bindings=False):
     def on_table_lines_row_chosen(self, event: TableLines.RowChosen) -> None:
         event.stop()
         pair: ObjectPair = event.row.pair
-        target, backend = pair.target, self.shared.ask()
+        target, backend = pair.target, self.shared.backend()
         if pair.left is None or pair.right is None:
             title = f"{target}, only in {target.cluster}"
             self.app.push_screen(TextScreen(self.shared, title, partial(backend.live.yaml, target), "yaml"))
@@ -133,15 +133,15 @@ class NamespacesScreen(TablePage[ObjectPair | None], inherit_bindings=False):
         self.show_notice(f"saved: {path}", "ready")
 
     async def action_filter(self) -> None:
-        asked = Prompt("filter", "", "a part of a name or kind", on_change=self._narrow,
+        prompt = Prompt("filter", "", "a part of a name or kind", on_change=self._narrow,
                        on_submit=self._end_filter, on_cancel=partial(self._end_filter, ""))  # fmt: skip
-        await show_prompt(self, asked, before="#namespaces-keys")
+        await show_prompt(self, prompt, before="#namespaces-keys")
 
     def _narrow(self, text: str) -> None:
         from core.api.live.filters import parse_filter
 
-        wanted, table = parse_filter(text), self.lines.table
-        table.narrow(lambda row: wanted.passes(row.key), table.only_faults)
+        row_filter, table = parse_filter(text), self.lines.table
+        table.narrow(lambda row: row_filter.passes(row.key), table.only_faults)
         self.lines.rearrange()
 
     def _end_filter(self, text: str) -> None:

@@ -12,9 +12,9 @@ from tui.widgets.table import Column, Table, natural_key
 from tui.widgets.text import shorten
 
 _STATES: Mapping[str, State] = {"different": "degraded", "missing": "failed", "equal": "ready"}
-_LONGEST = 40
+_MAX_VALUE_WIDTH = 40
 _HIDDEN = "[hidden"
-"""Begins what is shown instead of the value of a Secret."""
+"""The prefix of the placeholder for the value of a Secret."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +49,7 @@ def pairs_table(left: NamespaceRef, right: NamespaceRef) -> Table[PairRow]:
         [
             Column("NAME", lambda row, now: row.pair.target.name, lambda row: (natural_key(row.pair.target.name),)),
             Column("KIND", lambda row, now: row.pair.kind.kind, lambda row: (row.pair.kind.kind,)),
-            Column("RESULT", result, lambda row: (order.index(row.result), row.pair.left is None, _place(row)),
+            Column("RESULT", result, lambda row: (order.index(row.result), row.pair.left is None, _sort_key(row)),
                    shows_state=True),
             Column("FIELDS", lambda row, now: str(row.pair.count or ""), lambda row: (-row.pair.count,), right=True),
             Column("DIFFERENCE", lambda row, now: difference_text(row.pair), lambda row: (difference_text(row.pair),),
@@ -83,7 +83,7 @@ def _field_text(field: FieldDifference) -> str:
     name = _field_name(field.path)
     if field.left is None or field.right is None:
         return f"{name} {'added' if field.left is None else 'removed'}"
-    left, right = (shorten(side, _LONGEST, "…") for side in (field.left, field.right))
+    left, right = (shorten(side, _MAX_VALUE_WIDTH, "…") for side in (field.left, field.right))
     if left == right or left.startswith(_HIDDEN):
         return f"{name} changed"
     # The registry and the repository of an image are rarely what differs.
@@ -100,5 +100,5 @@ def _field_name(path: str) -> str:
     return holder.rpartition(".")[2] if item.isdigit() else item
 
 
-def _place(row: PairRow) -> tuple[int, str]:
+def _sort_key(row: PairRow) -> tuple[int, str]:
     return importance(row.pair.kind), natural_key(row.pair.target.name)

@@ -15,7 +15,7 @@ from tui.dialogs.caution import FindCaution
 from tui.dialogs.field_line import FieldLine
 from tui.dialogs.form import Field, LoadSuggestions, Value, values
 from tui.dialogs.question import SUSPEND, Question, QuestionScreen
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.widgets.background_work import start_worker
 from tui.widgets.containers import Scroll, SideBySide
 from tui.widgets.strip_line import StripLine
@@ -38,20 +38,20 @@ class AskScreen(QuestionScreen[dict[str, Value] | None], inherit_bindings=False)
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+s", "suspend", SUSPEND, id="ask.suspend"),
-        Binding("escape", "drop", "Cancel", id="ask.drop"),
+        Binding("escape", "cancel", "Cancel", id="ask.drop"),
         Binding("tab", "app.focus_next", "Next field", id="ask.next"),
         Binding("shift+tab", "app.focus_previous", "Previous field", id="ask.before"),
     ]
 
     def __init__(
         self,
-        context: Context,
+        shared: SharedState,
         question: Question,
         fields: Sequence[Field],
         load_suggestions: LoadSuggestions | None = None,
         find_caution: FindCaution | None = None,
     ) -> None:
-        super().__init__(context, question, find_caution)
+        super().__init__(shared, question, find_caution)
         self._fields = fields
         self._load_suggestions = load_suggestions
 
@@ -114,14 +114,14 @@ class AskScreen(QuestionScreen[dict[str, Value] | None], inherit_bindings=False)
         else:
             self.dismiss(None)
 
-    def action_drop(self) -> None:
+    def action_cancel(self) -> None:
         self.dismiss(None)
 
     async def _suggest(self, load_suggestions: LoadSuggestions) -> None:
-        found = {field.name: field for field in await load_suggestions()}
+        suggestions = {field.name: field for field in await load_suggestions()}
         for line in self.lines:
-            if line.field.name in found:
-                line.suggest(found[line.field.name])
+            if line.field.name in suggestions:
+                line.suggest(suggestions[line.field.name])
                 if line.has_focus_within:
                     self._show_about(line)
 

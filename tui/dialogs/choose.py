@@ -10,11 +10,11 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.events import Key
 
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.widgets.dialog import Dialog
-from tui.widgets.foreign_text import plain_title
 from tui.widgets.line_list import LineList
 from tui.widgets.text import Line, Span, spread
+from tui.widgets.untrusted_text import plain_title
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,15 +46,15 @@ class ChooseScreen(Dialog[list[str] | None], inherit_bindings=False):
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("escape,q", "drop", "Back", id="choose.drop"),
-        Binding("enter", "take", "Confirm", id="choose.take"),
+        Binding("escape,q", "cancel", "Back", id="choose.drop"),
+        Binding("enter", "confirm", "Confirm", id="choose.take"),
         Binding("space", "choose", "Select or deselect", id="choose.toggle"),
         Binding("asterisk", "choose_all", "Select all or none", id="choose.all"),
     ]
 
     def __init__(
         self,
-        context: Context,
+        shared: SharedState,
         title: str,
         choices: Sequence[Choice],
         *,
@@ -63,7 +63,7 @@ class ChooseScreen(Dialog[list[str] | None], inherit_bindings=False):
         on_move: Callable[[str], None] | None = None,
     ) -> None:
         super().__init__()
-        self._shared = context
+        self._shared = shared
         self._title = title
         self._choices = choices
         self._multiple = chosen is not None
@@ -94,18 +94,18 @@ class ChooseScreen(Dialog[list[str] | None], inherit_bindings=False):
             self._on_move(self._choices[self.view.cursor].value)
 
     def on_line_list_line_chosen(self) -> None:
-        self.action_choose() if self._multiple else self.action_take()
+        self.action_choose() if self._multiple else self.action_confirm()
 
     def on_key(self, event: Key) -> None:
-        found = next((choice for choice in self._choices if choice.key and choice.key == event.character), None)
-        if found is not None:
+        keyed_choice = next((choice for choice in self._choices if choice.key and choice.key == event.character), None)
+        if keyed_choice is not None:
             event.stop()
-            self.dismiss([found.value])
+            self.dismiss([keyed_choice.value])
 
-    def action_drop(self) -> None:
+    def action_cancel(self) -> None:
         self.dismiss(None)
 
-    def action_take(self) -> None:
+    def action_confirm(self) -> None:
         if not self._choices:
             self.dismiss(None)
         elif self._multiple:
@@ -130,10 +130,10 @@ class ChooseScreen(Dialog[list[str] | None], inherit_bindings=False):
     def _line(self, choice: Choice, width: int) -> Line:
         glyphs = self._shared.glyphs
         box = (
-            (glyphs.states["ready"] if choice.value in self._chosen else glyphs.states["wanted"])
+            (glyphs.states["ready"] if choice.value in self._chosen else glyphs.states["planned"])
             if self._multiple
             else ""
         )
-        head = " ".join(part for part in (box, choice.key) if part)
-        left: Line = (Span(f"{head} " if head else "", "key"), Span(glyphs.fold(choice.title)))
+        prefix = " ".join(part for part in (box, choice.key) if part)
+        left: Line = (Span(f"{prefix} " if prefix else "", "key"), Span(glyphs.fold(choice.title)))
         return spread(left, (Span(glyphs.fold(choice.note), "dim"),), width, glyphs.ellipsis)

@@ -6,7 +6,7 @@ from typing import ClassVar
 
 from textual.app import ComposeResult
 
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.widgets.dialog import Dialog
 from tui.widgets.line_view import LineView
 from tui.widgets.text import Line
@@ -30,9 +30,9 @@ class Overlay(Dialog[None], inherit_bindings=False):
     }
     """
 
-    def __init__(self, context: Context) -> None:
+    def __init__(self, shared: SharedState) -> None:
         super().__init__()
-        self.shared = context
+        self.shared = shared
 
     def compose(self) -> ComposeResult:
         view = LineView(self.shared.glyphs)

@@ -10,8 +10,8 @@ from textual.app import ComposeResult
 from textual.screen import Screen, ScreenResultType
 from textual.widget import Widget
 
-from tui.state.context import Context
-from tui.state.key_line import hint_line
+from tui.state.key_hints import hint_line
+from tui.state.shared import SharedState
 from tui.widgets.containers import UniformContainer
 from tui.widgets.glyphs import State
 from tui.widgets.messages import Notice
@@ -41,9 +41,9 @@ class Page(Screen[ScreenResultType], UniformContainer, inherit_bindings=False):
     }
     """
 
-    def __init__(self, context: Context) -> None:
+    def __init__(self, shared: SharedState) -> None:
         super().__init__()
-        self.shared = context
+        self.shared = shared
 
     def compose(self) -> ComposeResult:
         glyphs = self.shared.glyphs

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from textual.widget import Widget
 
 from core.api.objects import ClusterRef, Target
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.state.tree import TreeLine
 from tui.widgets.containers import Stack
 
@@ -20,9 +20,9 @@ class PaneTab(Stack):
 
     DEFAULT_CSS = "PaneTab { height: 1fr; padding: 1 1 0 1; }"
 
-    def __init__(self, context: Context, *, id: str) -> None:
+    def __init__(self, shared: SharedState, *, id: str) -> None:
         super().__init__(id=id)
-        self.shared = context
+        self.shared = shared
 
     @property
     def target(self) -> Widget:
@@ -41,22 +41,22 @@ class PaneTab(Stack):
 
     @property
     def filled(self) -> bool:
-        """Whether everything has arrived that the tab shows at first."""
+        """Whether the tab's initial content has been loaded completely."""
         return True
 
     @property
     def filling(self) -> bool:
-        """Whether a part of it has arrived, and more is coming."""
+        """Whether the initial content has been loaded only in part."""
         return False
 
     def usage_changed(self) -> None:
         """Handle new resource usage of a cluster."""
 
     def forget(self) -> None:
-        """Read the selected line anew when it is shown next, because its cluster is another one now."""
+        """Reload the selected line when it is next shown, because its context now points to another cluster."""
 
-    def show_line(self, line: TreeLine | None, again: bool = False) -> None:
-        """Show the selected line; `again` restarts streams that may have ended."""
+    def show_line(self, line: TreeLine | None, restart: bool = False) -> None:
+        """Show the selected line; `restart` reopens streams that may have ended."""
         raise NotImplementedError
 
     def tick(self) -> None:

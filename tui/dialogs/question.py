@@ -12,13 +12,13 @@ from textual.screen import ScreenResultType
 
 from tui.dialogs.answer import Answer
 from tui.dialogs.caution import Caution, FindCaution
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import start_worker
 from tui.widgets.containers import Scroll
 from tui.widgets.dialog import Dialog
-from tui.widgets.foreign_text import plain_title
 from tui.widgets.strip_line import StripLine
 from tui.widgets.text import EMPTY, Line, Span, Tone, wrap_text
+from tui.widgets.untrusted_text import plain_title
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,9 +55,9 @@ class QuestionScreen(Dialog[ScreenResultType], inherit_bindings=False):
 
     AUTO_FOCUS: ClassVar[str | None] = ""
 
-    def __init__(self, context: Context, question: Question, find_caution: FindCaution | None = None) -> None:
+    def __init__(self, shared: SharedState, question: Question, find_caution: FindCaution | None = None) -> None:
         super().__init__()
-        self.shared = context
+        self.shared = shared
         self.question = question
         self._find_caution = find_caution
         self._caution: Caution | None = None
@@ -84,7 +84,7 @@ class QuestionScreen(Dialog[ScreenResultType], inherit_bindings=False):
             start_worker(self, partial(self._warn, self._find_caution), "caution")
 
     async def _warn(self, find_caution: FindCaution) -> None:
-        """Add the warning, if there is one; a question is also answered where it cannot be found out."""
+        """Add the warning, if there is one; the question can be answered even if the check fails."""
         try:
             self._show_caution(await find_caution())
         except Exception as error:

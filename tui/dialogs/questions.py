@@ -63,16 +63,16 @@ _REPLACEMENTS = {
 }
 
 
-def _describe_scaling(component: ComponentStatus, what: str, by: int, name: str = "") -> tuple[str, Tone]:
+def _describe_scaling(component: ComponentStatus, group: str, delta: int, name: str = "") -> tuple[str, Tone]:
     """The old and new declared number, of a pool if it has a name, with the running number if it differs."""
     pool = next((pool for pool in component.pools if pool.name == name), None)
-    declared: int = pool.count if pool else getattr(component, what)
-    machines = [node for node in component.nodes if f"{node.role}s" == what and node.pool == (name if pool else "")]
-    what = pool.name if pool else what
-    running = len(component.instances if what == "replicas" else machines)
+    declared: int = pool.count if pool else getattr(component, group)
+    machines = [node for node in component.nodes if f"{node.role}s" == group and node.pool == (name if pool else "")]
+    group = pool.name if pool else group
+    running = len(component.instances if group == "replicas" else machines)
     if running in (0, declared):
-        return f"{what}: {declared} now, then {declared + by}", "strong"
-    return f"{what}: {declared} declared, {running} running now, then {declared + by}", "warn"
+        return f"{group}: {declared} now, then {declared + delta}", "strong"
+    return f"{group}: {declared} declared, {running} running now, then {declared + delta}", "warn"
 
 
 def live_question(offer: Offer, command: str) -> Question:
@@ -86,14 +86,14 @@ def live_question(offer: Offer, command: str) -> Question:
 
 
 def command_question(offer: Offer, run: str) -> Question:
-    """The confirmation of a command of the user's own, which shows its line."""
+    """The confirmation of a user-defined command, which shows its command line."""
     title, target, dangerous = offer.action.title, offer.selection.objects[0], offer.action.danger != "none"
     sentences: list[tuple[str, Tone]] = [*_named([target]), ("", "text"), (run, "accent")]
     return Question(f"{title}: {target}", sentences, "Run", defaults_to_no=dangerous)
 
 
 def removal_question(offer: Offer, removed: Sequence[Target]) -> Question:
-    """The confirmation of what an action would remove beside its targets."""
+    """The confirmation of what an action would remove besides its targets."""
     warning: list[tuple[str, Tone]] = [("This also removes objects that a guardrail holds for:", "warn")]
     sentences = [*warning, *_named(removed)] if removed else _named(offer.selection.objects)
     return Question(f"{offer.action.title}: {offer.target}", sentences, offer.action.title, defaults_to_no=True)
@@ -173,12 +173,12 @@ def _default_text(ask: Parameter, target: Target) -> str:
     """The object's current value for an argument, "" if it has none."""
     row = target.row
     if ask.name == "replicas":
-        found = _get(row, "spec.replicas")
-        return "" if found is None else str(found)
+        replicas = _get(row, "spec.replicas")
+        return "" if replicas is None else str(replicas)
     spec = "spec" if _get(row, "spec.containers") else "spec.template.spec"
     containers = (*(_get(row, f"{spec}.containers") or ()), *(_get(row, f"{spec}.init_containers") or ()))
     if ask.name in ("container", "image") and containers and not ask.optional:
-        chosen = next((one for one in containers if one.name == target.container), containers[0])
+        chosen = next((container for container in containers if container.name == target.container), containers[0])
         return str(chosen.name if ask.name == "container" else chosen.image)
     ports = _get(row, "spec.ports") or ()
     return str(ports[0].port) if ask.name == "remote" and ask.kind == "number" and ports else ""

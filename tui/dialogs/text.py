@@ -11,10 +11,10 @@ from textual.widget import Widget
 
 from core.support.cleaning import without_escapes
 from tui.dialogs.page import Page
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.terminal.saving import save
 from tui.widgets.background_work import repeat, start_worker
-from tui.widgets.highlighting import KEYS, Syntax, found_lines, reader_heading
+from tui.widgets.highlighting import KEYS, Syntax, lines_with_matches, reader_heading
 from tui.widgets.line_list import LineList
 from tui.widgets.prompt_line import Prompt, show_prompt
 from tui.widgets.search_query import QueryError, SearchQuery, parse_query
@@ -41,18 +41,18 @@ class TextScreen(Page[None], inherit_bindings=False):
     ]
 
     def __init__(
-        self, context: Context, title: str, read: Read, syntax: Syntax = "plain", *, interval: float | None = None
+        self, shared: SharedState, title: str, read: Read, syntax: Syntax = "plain", *, interval: float | None = None
     ) -> None:
-        super().__init__(context)
+        super().__init__(shared)
         self._interval = interval
         self.heading = title
         self._read = read
-        self._toned = syntax
+        self._syntax = syntax
         self._text: str | None = None
-        self._trouble = ""
+        self._error = ""
         self._query: SearchQuery | None = None
         self._wrap = True
-        self._found: list[int] = []
+        self._match_rows: list[int] = []
 
     def body(self) -> Iterable[Widget]:
         yield LineList(self.shared.glyphs, id="text").add_class("page-body")
@@ -86,7 +86,7 @@ class TextScreen(Page[None], inherit_bindings=False):
         self.show_notice(f"copied: {format_count(len(self.text.splitlines()), 'line')}", "ready")
 
     def action_save(self) -> None:
-        ending = "yaml" if self._toned == "yaml" else "txt"
+        ending = "yaml" if self._syntax == "yaml" else "txt"
         try:
             path = save(self.heading, ending, self.shared.clock(), self.text.splitlines())
         except Exception as error:
@@ -100,7 +100,7 @@ class TextScreen(Page[None], inherit_bindings=False):
         await show_prompt(self, prompt, before="#text-keys")
 
     def action_match(self, step: int) -> None:
-        matches = self._found
+        matches = self._match_rows
         later = [number for number in matches if (number - self.view.cursor) * step > 0]
         if matches:
             ends = matches[0] if step > 0 else matches[-1]
@@ -108,9 +108,9 @@ class TextScreen(Page[None], inherit_bindings=False):
 
     async def _load(self) -> None:
         try:
-            self._text, self._trouble = without_escapes(await self._read()), ""
+            self._text, self._error = without_escapes(await self._read()), ""
         except Exception as error:
-            self._trouble = describe_error(error)
+            self._error = describe_error(error)
         self._show()
 
     def _search(self, text: str) -> None:
@@ -119,7 +119,7 @@ class TextScreen(Page[None], inherit_bindings=False):
         except QueryError:
             return
         self._show()
-        if self._found and self.view.cursor not in self._found:
+        if self._match_rows and self.view.cursor not in self._match_rows:
             self.action_match(1)
 
     def _end_search(self, text: str) -> None:
@@ -132,14 +132,14 @@ class TextScreen(Page[None], inherit_bindings=False):
 
     def _show(self) -> None:
         self.view.show(self._build_lines)
-        self.show_heading(reader_heading(self.heading, self._query, len(self._found)))
+        self.show_heading(reader_heading(self.heading, self._query, len(self._match_rows)))
 
     def _build_lines(self, width: int) -> list[Line]:
         glyphs = self.shared.glyphs
-        if self._trouble:
-            return [(glyphs.mark("failed"), Span(f" {glyphs.fold(self._trouble)}", "bad"))]
+        if self._error:
+            return [(glyphs.mark("failed"), Span(f" {glyphs.fold(self._error)}", "bad"))]
         if self._text is None:
             return [(Span("loading", "dim"),)]
         rows = width if self._wrap else 0
-        lines, self._found = found_lines(self._text, self._toned, self._query, rows, glyphs)
+        lines, self._match_rows = lines_with_matches(self._text, self._syntax, self._query, rows, glyphs)
         return lines

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from tui.dialogs.text import TextScreen
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.terminal.saving import save_bytes
 
 
@@ -17,7 +17,7 @@ def value_text(value: bytes) -> str | None:
 
 
 def describe_value(value: bytes) -> str:
-    """What a text does not show of itself: "1,204 bytes, ends with a newline"."""
+    """What cannot be seen in the text: "1,204 bytes, ends with a newline"."""
     size = f"{len(value):,} byte{'' if len(value) == 1 else 's'}"
     if value_text(value) is None:
         return f"binary, {size}"
@@ -27,8 +27,8 @@ def describe_value(value: bytes) -> str:
 class ValueScreen(TextScreen, inherit_bindings=True):
     """Shows a value with its own line ends, without quotes."""
 
-    def __init__(self, context: Context, owner: str, name: str, value: bytes) -> None:
-        super().__init__(context, f"{name} of {owner}   {describe_value(value)}", self._shown)
+    def __init__(self, shared: SharedState, owner: str, name: str, value: bytes) -> None:
+        super().__init__(shared, f"{name} of {owner}   {describe_value(value)}", self._shown)
         self._file = f"{owner}-{name}"
         self._value = value
 

@@ -98,7 +98,7 @@ def _entry_lines(entry: Entry, width: int, glyphs: Glyphs) -> Iterator[Line]:
     yield EMPTY
     for label, text in _facts(entry):
         yield from wrap_text((Span(f"{label:<{_LABEL_WIDTH}}", "dim"),), glyphs.fold(text), width)
-    yield from _companions(entry, width, glyphs)
+    yield from _included_lines(entry, width, glyphs)
     if entry.parameters:
         yield EMPTY
         yield (Span("Parameters", "strong"),)
@@ -114,11 +114,12 @@ def _facts(entry: Entry) -> Iterator[tuple[str, str]]:
         yield "replaces", f"{entry.predecessor}: {entry.note}" if entry.note else entry.predecessor
 
 
-def _companions(entry: Entry, width: int, glyphs: Glyphs) -> Iterator[Line]:
+def _included_lines(entry: Entry, width: int, glyphs: Glyphs) -> Iterator[Line]:
     """The pods that the entry consists of, and the applications that it needs."""
     texts = [f"{pod.name}: {format_count(pod.replicas, 'replica')} of {pod.entry}" for pod in entry.pods]
     texts += [
-        f"{other}, unless the parameter {name} names an existing one" for name, other in entry.required_entries.items()
+        f"{dependency}, unless the parameter {name} names an existing one"
+        for name, dependency in entry.required_entries.items()
     ]
     if texts:
         yield EMPTY
@@ -128,8 +129,8 @@ def _companions(entry: Entry, width: int, glyphs: Glyphs) -> Iterator[Line]:
 
 
 def _parameter_lines(name: str, parameter: Parameter, width: int, glyphs: Glyphs) -> Iterator[Line]:
-    head: Line = (Span("  "), Span(f"{cell(name, _NAME_WIDTH, glyphs.ellipsis)} ", "accent"))
-    yield from wrap_text(head, glyphs.fold(f"{parameter.title}: {parameter.help}"), width)
+    prefix: Line = (Span("  "), Span(f"{cell(name, _NAME_WIDTH, glyphs.ellipsis)} ", "accent"))
+    yield from wrap_text(prefix, glyphs.fold(f"{parameter.title}: {parameter.help}"), width)
     indent: Line = (Span(" " * (_NAME_WIDTH + 3)),)
     yield from wrap_text(indent, glyphs.fold(f"{describe_allowed(parameter)}{_default_text(parameter)}"), width, "dim")
 

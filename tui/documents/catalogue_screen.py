@@ -16,6 +16,7 @@ from core.model.catalogue.entry import Entry
 from core.model.document import parse
 from tui.dialogs.choose import Choice, ChooseScreen
 from tui.dialogs.page import Page
+from tui.documents.addition_screen import AdditionScreen, NextStep
 from tui.documents.catalogue_lines import (
     KEYS,
     CatalogueFilter,
@@ -27,8 +28,7 @@ from tui.documents.catalogue_lines import (
     row_line,
     tags,
 )
-from tui.documents.order_screen import NextStep, OrderScreen
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import start_worker
 from tui.widgets.line_list import LineList
 from tui.widgets.line_view import LineView
@@ -71,9 +71,9 @@ class CatalogueScreen(Page[tuple[str, NextStep] | None], inherit_bindings=False)
         Binding("shift+tab", "app.focus_previous", "List or details", id="catalogue.before", show=False),
     ]
 
-    def __init__(self, context: Context, environment: str, text: str = "") -> None:
+    def __init__(self, shared: SharedState, environment: str, text: str = "") -> None:
         """`environment` is where entries are added, "" if none is selected; `text` is the initial filter."""
-        super().__init__(context)
+        super().__init__(shared)
         self.rows: list[CatalogueRow] = []
         self._environment = environment
         self._filter = CatalogueFilter(text=text)
@@ -106,7 +106,7 @@ class CatalogueScreen(Page[tuple[str, NextStep] | None], inherit_bindings=False)
     async def _load(self) -> None:
         """Load the catalogue, and report entries that cannot be read."""
         try:
-            api = self.shared.ask()
+            api = self.shared.backend()
             self._all = await asyncio.to_thread(api.catalogue.entries)
             problems = api.catalogue.troubles()
         except Exception as error:
@@ -120,8 +120,8 @@ class CatalogueScreen(Page[tuple[str, NextStep] | None], inherit_bindings=False)
     def _apply(self, filter: CatalogueFilter) -> None:
         """Show the matching entries; the cursor stays on its entry or moves to the first."""
         entry = self.row.entry if self.row is not None else None
-        found = self.shared.ask().catalogue.entries(filter.category, filter.tag, filter.text or None)
-        self._filter, self.rows = filter, catalogue_rows(found)
+        entries = self.shared.backend().catalogue.entries(filter.category, filter.tag, filter.text or None)
+        self._filter, self.rows = filter, catalogue_rows(entries)
         self._show()
         numbers = {row.entry.id: number for number, row in enumerate(self.rows) if row.entry is not None}
         self.view.cursor = numbers.get(entry.id if entry is not None else "", 1)
@@ -148,10 +148,10 @@ class CatalogueScreen(Page[tuple[str, NextStep] | None], inherit_bindings=False)
     # Filters
 
     async def action_filter(self) -> None:
-        asked = Prompt("filter", self._filter.text, "words in name, description or tags", on_change=self._set_text,
+        prompt = Prompt("filter", self._filter.text, "words in name, description or tags", on_change=self._set_text,
                       on_submit=self._end_filter, on_cancel=lambda: self._end_filter(""))  # fmt: skip
         await self.query(PromptLine).remove()
-        await show_prompt(self, asked, before="#catalogue-keys")
+        await show_prompt(self, prompt, before="#catalogue-keys")
 
     def _set_text(self, text: str) -> None:
         self._apply(replace(self._filter, text=text.strip()))
@@ -196,11 +196,11 @@ class CatalogueScreen(Page[tuple[str, NextStep] | None], inherit_bindings=False)
 
     async def _order(self, entry: Entry) -> None:
         try:
-            state = await self.shared.ask().documents.state(self._environment)
+            state = await self.shared.backend().documents.state(self._environment)
             declared = parse(state.text)
         except Exception as error:
             self.show_notice(describe_error(error))
             return
-        result = await self.app.push_screen_wait(OrderScreen(self.shared, entry, self._environment, declared))
+        result = await self.app.push_screen_wait(AdditionScreen(self.shared, entry, self._environment, declared))
         if result is not None:
             self.dismiss(result)

@@ -7,34 +7,34 @@ from functools import partial
 
 from textual.dom import DOMNode
 
-from tui.documents.cloud_fields import Answer, Login
-from tui.state.context import Context, describe_error
+from tui.documents.cloud_fields import CloudProject, CloudResponse
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import start_worker
 
 
-class Clouds:
+class CloudChoicesCache:
     """Queries each project once; calls `changed` after each answer."""
 
-    def __init__(self, node: DOMNode, context: Context, changed: Callable[[], None]) -> None:
+    def __init__(self, node: DOMNode, shared: SharedState, changed: Callable[[], None]) -> None:
         self._node = node
-        self._shared = context
+        self._shared = shared
         self._changed = changed
-        self._answers: dict[Login, Answer] = {}
+        self._answers: dict[CloudProject, CloudResponse] = {}
 
-    def answer(self, login: Login) -> Answer:
+    def answer(self, cloud_project: CloudProject) -> CloudResponse:
         """The choices of the project; the first call starts the query and returns None."""
-        if login not in self._answers:
-            self._answers[login] = None
-            start_worker(self._node, partial(self._ask, login), f"cloud {login}")
-        return self._answers[login]
+        if cloud_project not in self._answers:
+            self._answers[cloud_project] = None
+            start_worker(self._node, partial(self._ask, cloud_project), f"cloud {cloud_project}")
+        return self._answers[cloud_project]
 
     def forget(self) -> None:
         """Discard the answers, so that the next call queries the cloud again."""
-        self._answers = {login: answer for login, answer in self._answers.items() if answer is None}
+        self._answers = {cloud_project: answer for cloud_project, answer in self._answers.items() if answer is None}
 
-    async def _ask(self, login: Login) -> None:
+    async def _ask(self, cloud_project: CloudProject) -> None:
         try:
-            self._answers[login] = await self._shared.ask().documents.choices(*login)
+            self._answers[cloud_project] = await self._shared.backend().documents.choices(*cloud_project)
         except Exception as error:
-            self._answers[login] = describe_error(error)
+            self._answers[cloud_project] = describe_error(error)
         self._changed()

@@ -9,8 +9,8 @@ from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
 from tui.dialogs.page import Page
-from tui.state.context import Context
-from tui.state.key_line import hint_line
+from tui.state.key_hints import hint_line
+from tui.state.shared import SharedState
 from tui.widgets.conflict import Conflict, conflict_lines
 from tui.widgets.line_view import LineView
 from tui.widgets.text import Line, Span
@@ -43,8 +43,8 @@ class ConflictScreen(Page[Resolution | None], inherit_bindings=False):
         Binding("t", "end('theirs')", "Use theirs instead of mine", id="conflict.theirs"),
     ]
 
-    def __init__(self, context: Context, sides: Conflict, resolutions: Sequence[Resolution]) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, sides: Conflict, resolutions: Sequence[Resolution]) -> None:
+        super().__init__(shared)
         self._sides = sides
         self._resolutions = resolutions
 

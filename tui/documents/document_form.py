@@ -30,65 +30,65 @@ _ONE_OF = "one of "
 _OFFERED = frozenset({"flavor", "image", "key_pair", "availability_zone", "network", "external_network"})
 """The fields of a provider or server for which the cloud offers choices."""
 
-Sort = Literal["group", "list", "text", "number", "flag", "choice", "data"]
+EntryType = Literal["group", "list", "text", "number", "flag", "choice", "data"]
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class FormEntry:
     """A line of the form: a value to type or choose, or the heading of a group or list.
 
     The `choices` of a list are the possible kinds of items, empty if there is only one kind. `item` is True for the
-    heading of a list item, which can be removed. `offered` is the field name to query a cloud for, "" if the cloud has
-    no choices.
+    heading of a list item, which can be removed. `cloud_field` is the field name to query a cloud for, "" if the
+    cloud has no choices.
     """
 
     path: Path
     title: str
-    sort: Sort
+    type: EntryType
     depth: int
     help: str = ""
     choices: tuple[str, ...] = ()
     default: str = ""
     item: bool = False
-    offered: str = ""
+    cloud_field: str = ""
 
     @property
-    def typed(self) -> bool:
+    def is_typed(self) -> bool:
         """Whether the value is typed rather than chosen."""
-        return self.sort in ("text", "number", "data")
+        return self.type in ("text", "number", "data")
 
 
 class DocumentForm:
     """The document's data, changed field by field; empty fields are omitted from the text."""
 
     def __init__(self, text: str) -> None:
-        found, self.whole = _read(text)
-        self._data: dict[str, Any] = found if isinstance(found, dict) else {}
+        document, self.is_complete = _read(text)
+        self._data: dict[str, Any] = document if isinstance(document, dict) else {}
         self._text = text
 
     @property
     def text(self) -> str:
-        """The document; if the form could not read all of it (`whole` is False), the original text."""
-        return to_yaml(_in_order(Declaration, self._data)) if self.whole else self._text
+        """The document; if the form could not read all of it (`is_complete` is False), the original text."""
+        return to_yaml(_in_order(Declaration, self._data)) if self.is_complete else self._text
 
     @property
-    def entries(self) -> list[Entry]:
+    def entries(self) -> list[FormEntry]:
         """All lines of the form."""
         return list(_model_entries(Declaration, self._data, (), 0))
 
-    def visible_entries(self, show_all: bool) -> list[Entry]:
+    def visible_entries(self, show_all: bool) -> list[FormEntry]:
         """The filled and required fields with their headings, or all lines."""
         if show_all:
             return self.entries
         entries = self.entries
-        relevant = {entry.path for entry in entries if entry.sort != "group" and self._is_relevant(entry)}
+        relevant = {entry.path for entry in entries if entry.type != "group" and self._is_relevant(entry)}
         relevant |= {entry.path for entry in entries if entry.item}
         visible = {path[:length] for path in relevant for length in range(1, len(path) + 1)}
         return [entry for entry in entries if entry.path in visible]
 
-    def _is_relevant(self, entry: Entry) -> bool:
+    def _is_relevant(self, entry: FormEntry) -> bool:
         """Whether a field is filled, or required by an existing part of the document."""
-        if self.value(entry) or entry.sort == "list" or (entry.offered and entry.path[0] == "provider"):
+        if self.value(entry) or entry.type == "list" or (entry.cloud_field and entry.path[0] == "provider"):
             return True
         return entry.default == REQUIRED and (len(entry.path) < 2 or _get(self._data, entry.path[:-1]) is not None)
 
@@ -96,64 +96,64 @@ class DocumentForm:
         """The document's data at this path, None if there is none."""
         return _get(self._data, path)
 
-    def value(self, entry: Entry) -> str:
+    def value(self, entry: FormEntry) -> str:
         """The text of a field, "" if it is empty."""
-        found = _get(self._data, entry.path)
-        if found is None:
+        field_value = _get(self._data, entry.path)
+        if field_value is None:
             return ""
-        if entry.sort == "flag":
-            return "yes" if found is True else "no" if found is False else str(found)
-        if isinstance(found, Mapping | list):
-            return to_inline_yaml(found)
-        return str(found)
+        if entry.type == "flag":
+            return "yes" if field_value is True else "no" if field_value is False else str(field_value)
+        if isinstance(field_value, Mapping | list):
+            return to_inline_yaml(field_value)
+        return str(field_value)
 
-    def set(self, entry: Entry, text: str) -> None:
+    def set(self, entry: FormEntry, text: str) -> None:
         """Set the value of a field; an empty text removes the field."""
         value = _parse_value(entry, text)
-        self._data = _with(self._data, entry.path, value)
+        self._data = _with_value(self._data, entry.path, value)
         if entry.path[-1] == "kind":
             self._remove_other_fields(entry.path[:-1])
 
-    def turn(self, entry: Entry, step: int) -> None:
+    def cycle(self, entry: FormEntry, step: int) -> None:
         """Select the next choice of a field; the default is one of them."""
-        choices = ("", "yes", "no") if entry.sort == "flag" else ("", *entry.choices)
+        choices = ("", "yes", "no") if entry.type == "flag" else ("", *entry.choices)
         if entry.path[-1] == "kind":
             choices = entry.choices
         value = self.value(entry)
         current = choices.index(value) if value in choices else 0
         self.set(entry, choices[(current + step) % len(choices)])
 
-    def add(self, entry: Entry, kind: str = "") -> Path:
+    def add(self, entry: FormEntry, kind: str = "") -> Path:
         """Add an item to a list; returns its path."""
         items = list(_get(self._data, entry.path) or [])
         items.append({"kind": kind} if kind else {})
-        self._data = _with(self._data, entry.path, items)
+        self._data = _with_value(self._data, entry.path, items)
         return (*entry.path, len(items) - 1)
 
     def remove(self, path: Path) -> None:
         """Remove an item from its list."""
         items = list(_get(self._data, path[:-1]) or [])
         del items[int(path[-1])]
-        self._data = _with(self._data, path[:-1], items or None)
+        self._data = _with_value(self._data, path[:-1], items or None)
 
     def _remove_other_fields(self, path: Path) -> None:
         """Remove the fields that do not exist for the new kind."""
         names = {entry.path[len(path)] for entry in self.entries if entry.path[: len(path)] == path != entry.path}
-        found = _get(self._data, path)
-        if isinstance(found, dict):
-            self._data = _with(self._data, path, {name: value for name, value in found.items() if name in names})
+        fields = _get(self._data, path)
+        if isinstance(fields, dict):
+            self._data = _with_value(self._data, path, {name: value for name, value in fields.items() if name in names})
 
 
 def problems_by_path(problems: Sequence[Problem]) -> dict[str, str]:
-    """The message for each invalid field by its dotted_path path; "" is the key for the whole document."""
-    found: dict[str, str] = {}
+    """The message for each invalid field by its dotted path; "" is the key for the whole document."""
+    messages: dict[str, str] = {}
     for problem in problems:
         field = "" if problem.field == "document" else problem.field
-        found.setdefault(field, f"found {problem.found}; allowed: {problem.allowed}")
-    return found
+        messages.setdefault(field, f"found {problem.found}; allowed: {problem.allowed}")
+    return messages
 
 
-def problem_of(entry: Entry, problems: Mapping[str, str]) -> str:
+def problem_of(entry: FormEntry, problems: Mapping[str, str]) -> str:
     """The problem of a field itself, "" if there is none."""
     return problems.get(dotted_path(entry.path), "")
 
@@ -161,56 +161,58 @@ def problem_of(entry: Entry, problems: Mapping[str, str]) -> str:
 # From models to lines
 
 
-def _model_entries(model: type[BaseModel], data: Any, path: Path, depth: int) -> Iterator[Entry]:
-    known: dict[str, Any] = {}
+def _model_entries(model: type[BaseModel], data: Any, path: Path, depth: int) -> Iterator[FormEntry]:
+    earlier_fields: dict[str, Any] = {}
     for name, info in model.model_fields.items():
         inner = data.get(name) if isinstance(data, Mapping) else None
-        default = None if info.is_required() else _default(info, known)
-        known[name] = default if inner is None else inner
+        default = None if info.is_required() else _default(info, earlier_fields)
+        earlier_fields[name] = default if inner is None else inner
         placeholder = REQUIRED if info.is_required() else _default_text(default)
         fields = _field_entries(name, info, inner, (*path, name), depth, default=placeholder)
         if model in (OpenStack, Instance) and name in _OFFERED:
-            fields = (replace(entry, offered=name) for entry in fields)
+            fields = (replace(entry, cloud_field=name) for entry in fields)
         yield from fields
 
 
-def _field_entries(name: str, info: FieldInfo, data: Any, path: Path, depth: int, *, default: str) -> Iterator[Entry]:
-    annotation = _bare(info.annotation)
-    allowed = info.description or _described(info.annotation)
+def _field_entries(
+    name: str, info: FieldInfo, data: Any, path: Path, depth: int, *, default: str
+) -> Iterator[FormEntry]:
+    annotation = _unwrap(info.annotation)
+    allowed = info.description or _type_description(info.annotation)
     if item := _item_of(annotation):
         yield from _list_entries(name, item, data, path, depth)
     elif models := _models_of(annotation):
-        yield Entry(path, name, "group", depth, allowed)
+        yield FormEntry(path, name, "group", depth, allowed)
         if len(models) > 1:
-            yield Entry((*path, "kind"), "kind", "choice", depth + 1, allowed, tuple(models))
+            yield FormEntry((*path, "kind"), "kind", "choice", depth + 1, allowed, tuple(models))
         yield from _chosen_entries(models, data, path, depth + 1)
     else:
-        sort, choices = _sort_of(annotation)
-        if sort == "text" and allowed.startswith(_ONE_OF):
-            sort, choices = "choice", _listed(allowed)
+        entry_type, choices = _type_of(annotation)
+        if entry_type == "text" and allowed.startswith(_ONE_OF):
+            entry_type, choices = "choice", _listed_choices(allowed)
         if name == "kind" and len(choices) < 2:
             return
-        yield Entry(path, name, sort, depth, allowed, choices, default)
+        yield FormEntry(path, name, entry_type, depth, allowed, choices, default)
 
 
-def _described(annotation: Any) -> str:
+def _type_description(annotation: Any) -> str:
     """The description in the type of an optional field."""
     metadata = (item for part in get_args(annotation) for item in getattr(part, "__metadata__", ()))
     return next((item.description for item in metadata if getattr(item, "description", None)), "")
 
 
-def _list_entries(name: str, item: Any, data: Any, path: Path, depth: int) -> Iterator[Entry]:
+def _list_entries(name: str, item: Any, data: Any, path: Path, depth: int) -> Iterator[FormEntry]:
     models = _models_of(item)
     items = data if isinstance(data, list) else []
     kinds = tuple(models) if len(models) > 1 else ()
-    yield Entry(path, name, "list", depth, "+ adds an item", kinds)
+    yield FormEntry(path, name, "list", depth, "+ adds an item", kinds)
     for number, inner in enumerate(items):
         item_path = (*path, number)
-        yield Entry(item_path, _item_title(name, inner), "group", depth + 1, "del removes it", item=True)
+        yield FormEntry(item_path, _item_title(name, inner), "group", depth + 1, "del removes it", item=True)
         yield from _chosen_entries(models, inner, item_path, depth + 2)
 
 
-def _chosen_entries(models: Mapping[str, type[BaseModel]], data: Any, path: Path, depth: int) -> Iterator[Entry]:
+def _chosen_entries(models: Mapping[str, type[BaseModel]], data: Any, path: Path, depth: int) -> Iterator[FormEntry]:
     kind = data.get("kind", "") if isinstance(data, Mapping) else ""
     model = models.get(kind) or (next(iter(models.values())) if len(models) == 1 else None)
     if model is not None:
@@ -219,11 +221,11 @@ def _chosen_entries(models: Mapping[str, type[BaseModel]], data: Any, path: Path
 
 
 def _item_title(name: str, data: Any) -> str:
-    words = [str(data[key]) for key in ("kind", "name", "address", "port") if isinstance(data, Mapping) and key in data]
-    return " ".join(words) or f"new item of {name}"
+    parts = [str(data[key]) for key in ("kind", "name", "address", "port") if isinstance(data, Mapping) and key in data]
+    return " ".join(parts) or f"new item of {name}"
 
 
-def _bare(annotation: Any) -> Any:
+def _unwrap(annotation: Any) -> Any:
     """An annotation without its metadata and without `| None`."""
     while True:
         if get_origin(annotation) is Annotated:
@@ -241,15 +243,15 @@ def _item_of(annotation: Any) -> Any:
     """The item type of a list of models; None for anything else."""
     if get_origin(annotation) is tuple:
         inner = get_args(annotation)[0]
-        return inner if _models_of(_bare(inner)) else None
+        return inner if _models_of(_unwrap(inner)) else None
     return None
 
 
 def _models_of(annotation: Any) -> dict[str, type[BaseModel]]:
     """The possible models of a value by kind ("" for a model without a kind)."""
-    annotation = _bare(annotation)
+    annotation = _unwrap(annotation)
     inner = get_args(annotation) if get_origin(annotation) in (Union, types.UnionType) else (annotation,)
-    models = [_bare(part) for part in inner]
+    models = [_unwrap(part) for part in inner]
     if not all(isinstance(model, type) and issubclass(model, BaseModel) for model in models):
         return {}
     return {_kind_of(model): model for model in models}
@@ -257,11 +259,11 @@ def _models_of(annotation: Any) -> dict[str, type[BaseModel]]:
 
 def _kind_of(model: type[BaseModel]) -> str:
     info = model.model_fields.get("kind")
-    found = get_args(_bare(info.annotation)) if info is not None else ()
-    return str(found[0]) if found else ""
+    kinds = get_args(_unwrap(info.annotation)) if info is not None else ()
+    return str(kinds[0]) if kinds else ""
 
 
-def _sort_of(annotation: Any) -> tuple[Sort, tuple[str, ...]]:
+def _type_of(annotation: Any) -> tuple[EntryType, tuple[str, ...]]:
     if get_origin(annotation) is Literal:
         choices = get_args(annotation)
         if all(isinstance(choice, bool) for choice in choices):
@@ -276,26 +278,26 @@ def _sort_of(annotation: Any) -> tuple[Sort, tuple[str, ...]]:
     return "text", ()
 
 
-def _listed(allowed: str) -> tuple[str, ...]:
+def _listed_choices(allowed: str) -> tuple[str, ...]:
     """The values in a description such as "one of a, b"."""
-    return tuple(word.strip().strip('"') for word in allowed.removeprefix(_ONE_OF).split(","))
+    return tuple(choice.strip().strip('"') for choice in allowed.removeprefix(_ONE_OF).split(","))
 
 
-def _default(info: FieldInfo, known: dict[str, Any]) -> Any:
+def _default(info: FieldInfo, earlier_fields: dict[str, Any]) -> Any:
     """A field's default, which may depend on the fields before it; None if they are not complete yet."""
     try:
-        return info.get_default(call_default_factory=True, validated_data=known)
+        return info.get_default(call_default_factory=True, validated_data=earlier_fields)
     except (KeyError, TypeError):
         # A field that the default depends on is missing or incomplete.
         return None
 
 
-def _default_text(found: Any) -> str:
-    if isinstance(found, bool):
-        return "yes" if found else "no"
-    if isinstance(found, tuple):
-        return f"[{', '.join(map(str, found))}]" if found else ""
-    return "" if found is None or isinstance(found, BaseModel | Mapping) else str(found)
+def _default_text(default: Any) -> str:
+    if isinstance(default, bool):
+        return "yes" if default else "no"
+    if isinstance(default, tuple):
+        return f"[{', '.join(map(str, default))}]" if default else ""
+    return "" if default is None or isinstance(default, BaseModel | Mapping) else str(default)
 
 
 # From texts to data and back
@@ -313,16 +315,16 @@ def _read(text: str) -> tuple[Any, bool]:
     return tree.data, not tree.mistakes
 
 
-def _parse_value(entry: Entry, text: str) -> Any:
+def _parse_value(entry: FormEntry, text: str) -> Any:
     text = text.strip()
     if not text:
         return None
-    if entry.sort == "flag":
+    if entry.type == "flag":
         return text == "yes"
-    return _typed(text, entry.path) if entry.sort in ("number", "data") else text
+    return _parse_yaml(text, entry.path) if entry.type in ("number", "data") else text
 
 
-def _typed(text: str, path: Path) -> Any:
+def _parse_yaml(text: str, path: Path) -> Any:
     """The value that this text has at this path of a document."""
     from core.model.parsing.yaml_reader import UnreadableYaml, read
     from core.model.parsing.yaml_scalars import document_scalar
@@ -346,38 +348,38 @@ def _get(data: Any, path: Path) -> Any:
     return data
 
 
-def _with(data: Any, path: Path, value: Any) -> Any:
+def _with_value(data: Any, path: Path, value: Any) -> Any:
     """A copy of the data with this value at the path; None removes the value, and mappings that become empty."""
     if not path:
         return value
     part, rest = path[0], path[1:]
     if isinstance(part, int):
         items = list(data)
-        items[part] = _with(items[part], rest, value)
+        items[part] = _with_value(items[part], rest, value)
         return items
-    found = dict(data) if isinstance(data, Mapping) else {}
-    inner = _with(found.get(part), rest, value)
+    mapping = dict(data) if isinstance(data, Mapping) else {}
+    inner = _with_value(mapping.get(part), rest, value)
     if inner is None or (inner == {} and rest):
-        found.pop(part, None)
+        mapping.pop(part, None)
     else:
-        found[part] = inner
-    return found
+        mapping[part] = inner
+    return mapping
 
 
 def _in_order(model: type[BaseModel], data: Any) -> Any:
     """The data with its fields in the order of the model."""
     if not isinstance(data, Mapping):
         return data
-    known = [name for name in model.model_fields if name in data]
-    others = [name for name in data if name not in model.model_fields]
-    return {name: _ordered_field(model, name, data[name]) for name in (*known, *others)}
+    model_names = [name for name in model.model_fields if name in data]
+    unknown_names = [name for name in data if name not in model.model_fields]
+    return {name: _ordered_field(model, name, data[name]) for name in (*model_names, *unknown_names)}
 
 
 def _ordered_field(model: type[BaseModel], name: str, data: Any) -> Any:
     info = model.model_fields.get(name)
     if info is None:
         return copy.copy(data)
-    annotation = _bare(info.annotation)
+    annotation = _unwrap(info.annotation)
     item = _item_of(annotation)
     if item is not None and isinstance(data, list):
         return [_ordered_model(_models_of(item), inner) for inner in data]

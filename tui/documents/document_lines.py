@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tui.documents.document_form import REQUIRED, Entry
+from tui.documents.document_form import REQUIRED, FormEntry
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.text import EMPTY, Line, Span, cell, fit, format_count, plain, wrap_text
 
@@ -18,38 +18,38 @@ KEYS = (
     ("a", "All fields"),
     ("esc", "Back"),
 )
-"""The keys of the form, the most important first: if there is not enough room, the last ones are omitted."""
+"""The keys of the form, the most important first: if there is not enough space, the last ones are omitted."""
 
 _TITLE_WIDTH = 30
 
 
 def form_heading(title: str, errors: int, changed: bool, glyphs: Glyphs) -> Line:
     """The title of the form, whether it was changed, and its number of errors."""
-    head: Line = (Span(f" {title}", "title"), Span("   changed" if changed else "", "accent"))
+    prefix: Line = (Span(f" {title}", "title"), Span("   changed" if changed else "", "accent"))
     if not errors:
-        return (*head, Span("   "), glyphs.mark("ready"), Span(" no errors", "good"))
-    return (*head, Span("   "), glyphs.mark("failed"), Span(f" {format_count(errors, 'error')}", "bad"))
+        return (*prefix, Span("   "), glyphs.mark("ready"), Span(" no errors", "good"))
+    return (*prefix, Span("   "), glyphs.mark("failed"), Span(f" {format_count(errors, 'error')}", "bad"))
 
 
-def entry_line(entry: Entry, value: str, problem: str, width: int, glyphs: Glyphs) -> Line:
+def entry_line(entry: FormEntry, value: str, problem: str, width: int, glyphs: Glyphs) -> Line:
     """The text of a heading, or of a field with its value or default, and a mark if it is invalid."""
     mark = glyphs.mark("failed") if problem else Span(" ")
     indent = "  " * entry.depth
-    if entry.sort in ("group", "list"):
-        count = f"  {glyphs.dash} {entry.help}" if entry.sort == "list" or entry.item else ""
+    if entry.type in ("group", "list"):
+        count = f"  {glyphs.dash} {entry.help}" if entry.type == "list" or entry.item else ""
         return fit(
             (mark, Span(f" {indent}{glyphs.fold(entry.title)}", "strong"), Span(count, "dim")), width, glyphs.ellipsis
         )
     title = cell(f"{indent}{entry.title}", _TITLE_WIDTH, glyphs.ellipsis)
-    shown = Span(glyphs.fold(value), "bad" if problem else "accent")
+    value_span = Span(glyphs.fold(value), "bad" if problem else "accent")
     if not value:
-        shown = Span(entry.default or "none", "bad" if entry.default == REQUIRED else "dim")
+        value_span = Span(entry.default or "none", "bad" if entry.default == REQUIRED else "dim")
     choices = f"   {glyphs.fold(', '.join(entry.choices))}" if entry.choices else ""
-    line = (mark, Span(f" {title} "), shown, Span(choices, "dim"))
+    line = (mark, Span(f" {title} "), value_span, Span(choices, "dim"))
     return fit(line, width, glyphs.ellipsis)
 
 
-def about_lines(entry: Entry | None, problem: str, width: int, glyphs: Glyphs, note: Line = EMPTY) -> list[Line]:
+def about_lines(entry: FormEntry | None, problem: str, width: int, glyphs: Glyphs, note: Line = EMPTY) -> list[Line]:
     """The help of a field, and below it its problem or a note.
 
     A long problem uses both lines, because it also says which values are allowed.

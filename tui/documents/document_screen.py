@@ -12,13 +12,13 @@ from core.model.base import dotted_path
 from tui.dialogs.choose import Choice, ChooseScreen
 from tui.dialogs.confirm import ConfirmScreen
 from tui.dialogs.question import Question
-from tui.documents.cloud_choices import Clouds
-from tui.documents.cloud_fields import field_note, login_of, offers
-from tui.documents.document_form import DocumentForm, Entry, problem_of, problems_by_path
+from tui.documents.cloud_choices import CloudChoicesCache
+from tui.documents.cloud_fields import field_note, field_options, project_of
+from tui.documents.document_form import DocumentForm, FormEntry, problem_of, problems_by_path
 from tui.documents.document_lines import KEYS, form_heading
 from tui.documents.form_page import FormPage
 from tui.documents.pick_screen import PickScreen
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.terminal.editor import edit_text
 from tui.widgets.background_work import start_worker
 from tui.widgets.notice_line import NoticeLine
@@ -40,21 +40,21 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,q", "close", "Back", id="document.close"),
         Binding("enter", "edit", "Edit the field", id="document.edit"),
-        Binding("space,right", "turn(1)", "Next choice", id="document.turn"),
-        Binding("left", "turn(-1)", "Previous choice", id="document.turn-back"),
+        Binding("space,right", "cycle(1)", "Next choice", id="document.turn"),
+        Binding("left", "cycle(-1)", "Previous choice", id="document.turn-back"),
         Binding("plus", "add", "Add to the list", id="document.add"),
         Binding("delete", "remove", "Remove the item, or clear the field", id="document.remove"),
-        Binding("a", "every", "All fields, or only filled ones", id="document.every"),
+        Binding("a", "show_all", "All fields, or only filled ones", id="document.every"),
         Binding("n", "problem", "Next error", id="document.problem"),
         Binding("e", "editor", "Edit the document in your editor", id="document.editor"),
-        Binding("f5", "ask", "Reload the choices from the cloud", id="document.ask"),
+        Binding("f5", "reload_choices", "Reload the choices from the cloud", id="document.ask"),
         Binding("S,ctrl+s", "save", "Save as draft", id="document.save"),
         Binding("P", "save('plan')", "Save and show the plan", id="document.plan"),
     ]
 
     def __init__(
         self,
-        context: Context,
+        shared: SharedState,
         title: str,
         text: str,
         base: int | None,
@@ -62,7 +62,7 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
         notes: Sequence[str] = (),
         original: str | None = None,
     ) -> None:
-        super().__init__(context)
+        super().__init__(shared)
         self._title = title
         self._text = text
         self._original = text if original is None else original
@@ -71,7 +71,7 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
         self.form = DocumentForm(text)
         self.problems: Mapping[str, str] = {}
         self._show_all = False
-        self._clouds = Clouds(self, context, self.show_about)
+        self._clouds = CloudChoicesCache(self, shared, self.show_about)
 
     def on_mount(self) -> None:
         self.view.focus()
@@ -95,7 +95,7 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
 
     async def _validate(self) -> None:
         try:
-            problems = await self.shared.ask().documents.problems(self._text)
+            problems = await self.shared.backend().documents.problems(self._text)
         except Exception as error:
             self.show_notice(describe_error(error))
             return
@@ -105,20 +105,20 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
     def heading(self) -> Line:
         return form_heading(self._title, len(self.problems), self._text != self._original, self.shared.glyphs)
 
-    def value(self, entry: Entry) -> str:
+    def value(self, entry: FormEntry) -> str:
         return self.form.value(entry)
 
-    def problem(self, entry: Entry) -> str:
+    def problem(self, entry: FormEntry) -> str:
         return problem_of(entry, self.problems)
 
     def form_problem(self) -> str:
         return self.problems.get("", "")
 
-    def note(self, entry: Entry) -> Line:
-        login = login_of(self.form)
-        if not entry.offered or login is None:
+    def note(self, entry: FormEntry) -> Line:
+        cloud_project = project_of(self.form)
+        if not entry.cloud_field or cloud_project is None:
             return EMPTY
-        answer = self._clouds.answer(login)
+        answer = self._clouds.answer(cloud_project)
         return field_note(entry, self.form.value(entry), answer, self.shared.glyphs, self._volume)
 
     @property
@@ -127,45 +127,45 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
         return size if isinstance(size, int) else None
 
     def _query_cloud(self) -> None:
-        login = login_of(self.form)
-        if login is not None:
-            self._clouds.answer(login)
+        cloud_project = project_of(self.form)
+        if cloud_project is not None:
+            self._clouds.answer(cloud_project)
 
-    def action_ask(self) -> None:
+    def action_reload_choices(self) -> None:
         self._clouds.forget()
         self._query_cloud()
         self.show_about()
 
     # Changes
 
-    async def fill_in(self, entry: Entry) -> None:
+    async def fill_in(self, entry: FormEntry) -> None:
         if not self._pick(entry):
             await super().fill_in(entry)
 
-    def _pick(self, entry: Entry) -> bool:
+    def _pick(self, entry: FormEntry) -> bool:
         """Open the list of the cloud's choices; returns False if there are none or they are not loaded."""
-        login = login_of(self.form)
-        answer = self._clouds.answer(login) if entry.offered and login is not None else None
+        cloud_project = project_of(self.form)
+        answer = self._clouds.answer(cloud_project) if entry.cloud_field and cloud_project is not None else None
         if answer is None or isinstance(answer, str):
             return False
-        offered = offers(entry.offered, answer, self._volume)
+        offered = field_options(entry.cloud_field, answer, self._volume)
         if not offered:
             return False
-        screen = PickScreen(self.shared, entry.offered, offered, answer, self.form.value(entry))
+        screen = PickScreen(self.shared, entry.cloud_field, offered, answer, self.form.value(entry))
         self.app.push_screen(screen, lambda chosen: self.put(entry, chosen) if chosen else None)
         return True
 
-    def put(self, entry: Entry, text: str) -> None:
+    def put(self, entry: FormEntry, text: str) -> None:
         if self.form.value(entry) != text.strip():
             self.form.set(entry, text)
             self._edited()
 
-    def turn(self, entry: Entry, step: int) -> None:
-        self.form.turn(entry, step)
+    def cycle(self, entry: FormEntry, step: int) -> None:
+        self.form.cycle(entry, step)
         self._edited()
 
     def _edited(self) -> None:
-        if not self.form.whole:
+        if not self.form.is_complete:
             self.form = DocumentForm(self._text)
             self.show_notice("the form cannot show the whole text: press e to correct it in your editor")
         self._text = self.form.text
@@ -176,7 +176,7 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
         if entry is not None:
             start_worker(self, partial(self._add, entry), "add")
 
-    async def _add(self, entry: Entry) -> None:
+    async def _add(self, entry: FormEntry) -> None:
         kind = ""
         if entry.choices:
             choices = [Choice(name, name) for name in entry.choices]
@@ -188,11 +188,11 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
         self._edited()
         self._go_to(dotted_path(path))
 
-    def _list_above(self) -> Entry | None:
+    def _list_above(self) -> FormEntry | None:
         """The list that contains the cursor."""
         for entry in reversed(self.entries[: self.view.cursor + 1]):
             inside = self.entry is not None and self.entry.path[: len(entry.path)] == entry.path
-            if entry.sort == "list" and inside:
+            if entry.type == "list" and inside:
                 return entry
         return None
 
@@ -202,11 +202,11 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
             return
         if entry.item:
             self.form.remove(entry.path)
-        elif entry.typed or entry.sort in ("flag", "choice"):
+        elif entry.is_typed or entry.type in ("flag", "choice"):
             self.form.set(entry, "")
         self._edited()
 
-    def action_every(self) -> None:
+    def action_show_all(self) -> None:
         path = dotted_path(self.entry.path) if self.entry is not None else ""
         self._show_all = not self._show_all
         self.entries = self.form.visible_entries(self._show_all)
@@ -215,7 +215,7 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
 
     def action_problem(self) -> None:
         if self.problems and not self._show_all and not any(map(self.problem, self.entries)):
-            self.action_every()
+            self.action_show_all()
         super().action_problem()
 
     def _go_to(self, path: str) -> None:
@@ -234,7 +234,7 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
         try:
             while (edited := await edit_text(self.app, self._text, "environment.yaml", notes)) != self._text:
                 self._text, self.form = edited, DocumentForm(edited)
-                problems = await self.shared.ask().documents.problems(edited)
+                problems = await self.shared.backend().documents.problems(edited)
                 if not problems:
                     break
                 notes = [*map(str, problems), "correct the errors, or close the file unchanged to return to the form"]
@@ -249,7 +249,7 @@ class DocumentScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=Fal
 
     async def _save(self, next_step: NextStep) -> None:
         try:
-            name = await self.shared.ask().documents.save(self._text, base=self._base)
+            name = await self.shared.backend().documents.save(self._text, base=self._base)
         except Exception as error:
             self.show_notice(describe_error(error))
             self.action_problem()

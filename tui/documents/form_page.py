@@ -10,9 +10,9 @@ from textual.widget import Widget
 
 from core.model.base import dotted_path
 from tui.dialogs.page import Page
-from tui.documents.document_form import Entry
+from tui.documents.document_form import FormEntry
 from tui.documents.document_lines import about_lines, entry_line
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.widgets.line_list import LineList
 from tui.widgets.prompt_line import Prompt, PromptLine, show_prompt
 from tui.widgets.strip_line import StripLine
@@ -26,25 +26,25 @@ class FormPage(Page[ScreenResultType], inherit_bindings=False):
 
     DEFAULT_CSS = "FormPage .form-about { height: 2; padding: 0 2; }"
 
-    def __init__(self, context: Context) -> None:
-        super().__init__(context)
-        self.entries: list[Entry] = []
+    def __init__(self, shared: SharedState) -> None:
+        super().__init__(shared)
+        self.entries: list[FormEntry] = []
 
     # Implemented by subclasses
 
-    def value(self, entry: Entry) -> str:
+    def value(self, entry: FormEntry) -> str:
         """The value of a field, "" if it is empty."""
         raise NotImplementedError
 
-    def problem(self, entry: Entry) -> str:
+    def problem(self, entry: FormEntry) -> str:
         """The problem of a field, "" if it is valid."""
         raise NotImplementedError
 
-    def put(self, entry: Entry, text: str) -> None:
+    def put(self, entry: FormEntry, text: str) -> None:
         """Set the value of a field and update the form."""
         raise NotImplementedError
 
-    def turn(self, entry: Entry, step: int) -> None:
+    def cycle(self, entry: FormEntry, step: int) -> None:
         """Select the next choice of a field and update the form."""
         raise NotImplementedError
 
@@ -56,7 +56,7 @@ class FormPage(Page[ScreenResultType], inherit_bindings=False):
         """A problem of the whole form, shown if the selected field has none."""
         return ""
 
-    def note(self, entry: Entry) -> Line:
+    def note(self, entry: FormEntry) -> Line:
         """Further information on a valid field."""
         return EMPTY
 
@@ -72,7 +72,7 @@ class FormPage(Page[ScreenResultType], inherit_bindings=False):
         return self.query_one(f"#{self.NAME}", LineList)
 
     @property
-    def entry(self) -> Entry | None:
+    def entry(self) -> FormEntry | None:
         """The line under the cursor."""
         return self.entries[self.view.cursor] if self.view.cursor < len(self.entries) else None
 
@@ -106,15 +106,15 @@ class FormPage(Page[ScreenResultType], inherit_bindings=False):
         entry = self.entry
         if entry is None:
             return
-        if entry.typed:
+        if entry.is_typed:
             await self.fill_in(entry)
         else:
-            self.action_turn(1)
+            self.action_cycle(1)
 
-    async def fill_in(self, entry: Entry) -> None:
+    async def fill_in(self, entry: FormEntry) -> None:
         """Open a prompt for a field; each key press changes the value, escape restores the former one."""
         before = self.value(entry)
-        asked = Prompt(
+        prompt = Prompt(
             dotted_path(entry.path),
             before,
             entry.help,
@@ -123,17 +123,17 @@ class FormPage(Page[ScreenResultType], inherit_bindings=False):
             on_cancel=lambda: self._end(entry, before),
         )
         await self.query(PromptLine).remove()
-        await show_prompt(self, asked, before=f"#{self.NAME}-about")
+        await show_prompt(self, prompt, before=f"#{self.NAME}-about")
 
-    def _end(self, entry: Entry | None = None, before: str = "") -> None:
+    def _end(self, entry: FormEntry | None = None, before: str = "") -> None:
         if entry is not None:
             self.put(entry, before)
         self.view.focus()
 
-    def action_turn(self, step: int) -> None:
+    def action_cycle(self, step: int) -> None:
         entry = self.entry
-        if entry is not None and entry.sort in ("flag", "choice"):
-            self.turn(entry, step)
+        if entry is not None and entry.type in ("flag", "choice"):
+            self.cycle(entry, step)
 
     def action_problem(self) -> None:
         current = self.view.cursor

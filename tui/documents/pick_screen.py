@@ -10,8 +10,8 @@ from textual.binding import Binding, BindingType
 from textual.widgets import Input
 
 from core.api.home.choices import CloudChoices
-from tui.documents.cloud_fields import Offered, fitting, offered_line, quota_lines
-from tui.state.context import Context
+from tui.documents.cloud_fields import CloudOption, filter_options, option_line, quota_lines
+from tui.state.shared import SharedState
 from tui.widgets.containers import Stack
 from tui.widgets.dialog import Dialog
 from tui.widgets.line_list import LineList
@@ -37,7 +37,7 @@ class PickScreen(Dialog[str | None], inherit_bindings=False):
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("escape", "drop", "Cancel", id="pick.drop"),
+        Binding("escape", "cancel", "Cancel", id="pick.drop"),
         Binding("up", "move(-1)", "One line up", id="pick.up"),
         Binding("down", "move(1)", "One line down", id="pick.down"),
         Binding("pageup", "move(-10)", "Ten lines up", id="pick.page-up"),
@@ -45,10 +45,10 @@ class PickScreen(Dialog[str | None], inherit_bindings=False):
     ]
 
     def __init__(
-        self, context: Context, field: str, offered: Sequence[Offered], choices: CloudChoices, at: str = ""
+        self, shared: SharedState, field: str, offered: Sequence[CloudOption], choices: CloudChoices, at: str = ""
     ) -> None:
         super().__init__()
-        self._shared = context
+        self._shared = shared
         self._field = field
         self._all = self.rows = offered
         self._choices = choices
@@ -69,7 +69,7 @@ class PickScreen(Dialog[str | None], inherit_bindings=False):
         self.query_one(StripLine).show_lines(quota_lines(self._field, self._choices, self._shared.glyphs))
         self.view.styles.height = min(len(self.rows), 14)
         self.view.show(self._build_lines)
-        suitable = next((number for number, row in enumerate(self.rows) if not row.lacking), 0)
+        suitable = next((number for number, row in enumerate(self.rows) if not row.shortfall), 0)
         self.view.cursor = next((number for number, row in enumerate(self.rows) if row.value == self._at), suitable)
         self.query_one(Input).focus()
 
@@ -81,7 +81,7 @@ class PickScreen(Dialog[str | None], inherit_bindings=False):
     def on_input_changed(self, event: Input.Changed) -> None:
         event.stop()
         before = self.rows[self.view.cursor] if self.view.cursor < len(self.rows) else None
-        self.rows = fitting(self._all, event.value)
+        self.rows = filter_options(self._all, event.value)
         self.view.show(self._build_lines)
         self.view.cursor = self.rows.index(before) if before in self.rows else 0
 
@@ -96,11 +96,11 @@ class PickScreen(Dialog[str | None], inherit_bindings=False):
     def action_move(self, by: int) -> None:
         self.view.cursor += by
 
-    def action_drop(self) -> None:
+    def action_cancel(self) -> None:
         self.dismiss(None)
 
     def _build_lines(self, width: int) -> list[Line]:
         glyphs = self._shared.glyphs
         if not self.rows:
             return [(Span("no matching name in the cloud; press enter to use the text as an id", "dim"),)]
-        return [offered_line(row, width, glyphs) for row in self.rows]
+        return [option_line(row, width, glyphs) for row in self.rows]

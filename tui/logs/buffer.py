@@ -18,7 +18,7 @@ _SLACK = 0.02
 """The share by which a log may exceed the limit before old lines are dropped, so that not every batch drops some."""
 
 
-class Entry(NamedTuple):
+class LogEntry(NamedTuple):
     """A log line: its source, its time (seconds since the epoch, 0 if unknown) and its text.
 
     The text is as a terminal shows it. `summary` is the readable form of JSON, "" for other lines; `colours` are the
@@ -79,18 +79,18 @@ class LogBuffer:
         """The lines with the fields that a summary omits, starting from `first`; callers must not change them."""
         return self._texts
 
-    def __getitem__(self, number: int) -> Entry:
+    def __getitem__(self, number: int) -> LogEntry:
         at = number - self.first
         if at < 0:
             raise IndexError(number)
         rule = self._rules.get(number)
         source = self.sources[self._origins[at]] if rule is None else rule
         text, summary = self._texts[at], self._summaries[at]
-        return Entry(
+        return LogEntry(
             source, self._times[at], text, rule is not None, "" if summary is text else summary, self._colours[at]
         )
 
-    def extend(self, entries: Iterable[Entry]) -> int:
+    def extend(self, entries: Iterable[LogEntry]) -> int:
         """Append lines; returns the number of old ones that were dropped."""
         for source, time, text, rule, summary, colours in entries:
             if rule:

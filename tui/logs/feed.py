@@ -23,12 +23,12 @@ TAIL = 500
 class Since:
     """The start of a log: `seconds` ago, or its last `tail` lines; its beginning if both are None.
 
-    `key` chooses it, `words` describe it in the heading.
+    `key` chooses it, `label` describes it in the heading.
     """
 
     key: str
     title: str
-    words: str = ""
+    label: str = ""
     seconds: float | None = None
     tail: int | None = None
 
@@ -148,12 +148,12 @@ class LogFeed:
         return replace(self, query=replace(self.query, previous=not self.query.previous))
 
     @property
-    def words(self) -> str:
+    def scope_text(self) -> str:
         """The selected part, run and start, for the heading."""
         noun = "service" if self.unit else "application" if self.host else "container"
         parts = [f"{noun} {self.part}" if self.part else f"all {noun}s"]
         parts += ["before the restart"] if self.query.previous else []
-        parts += [self.since.words] if self.since.words else []
+        parts += [self.since.label] if self.since.label else []
         return "   ".join(parts)
 
 
@@ -161,13 +161,13 @@ def feed_of(line: TreeLine | None) -> LogFeed | None:
     """The logs for a line of the tree: of a replica, all replicas of a pod, a machine's services or a Docker host."""
     if line is not None and line.component is not None and line.kind in ("host", "container"):
         title = line.instance or line.component.name
-        known = tuple(application.name for application in line.component.instances)
+        applications = tuple(application.name for application in line.component.instances)
         return LogFeed(
             title,
             environment=line.environment.environment,
             host=line.component.name,
             application=line.instance,
-            applications=known,
+            applications=applications,
         )
     cluster = cluster_of(line)
     if line is not None and line.cluster is not None and line.kind == "namespace":

@@ -48,8 +48,8 @@ def no_heading(width: int) -> list[Line]:
 def log_heading(feed: LogFeed, status: LogStatus, style: LineStyle, width: int, glyphs: Glyphs) -> list[Line]:
     """The source and the state of the log, followed by its error and by a line about the search, if there are any."""
     pods = f" ({status.pods} pods)" if status.pods > 1 and not feed.host and width >= _WIDE else ""
-    words = Span(f"{pods}   {feed.words}   ", "dim")
-    left = (Span(f"Logs of {feed.title}", "strong"), words, *_state(feed, status, glyphs))
+    scope = Span(f"{pods}   {feed.scope_text}   ", "dim")
+    left = (Span(f"Logs of {feed.title}", "strong"), scope, *_state(feed, status, glyphs))
     first = spread(left, (Span(_counts(status), "dim"),), width, glyphs.ellipsis)
     # An error is a sentence, which may be longer than the rest of a line.
     trouble = status.trouble and wrap_text(
@@ -103,5 +103,5 @@ def _search(status: LogStatus, style: LineStyle) -> Line:
         "" if style.colours else "no colours",
         f"{status.marks} marked" if status.marks else "",
     ]
-    words = "   ".join(mode for mode in modes if mode)
-    return (*spans, Span(words, "dim")) if spans or words else EMPTY
+    mode_text = "   ".join(mode for mode in modes if mode)
+    return (*spans, Span(mode_text, "dim")) if spans or mode_text else EMPTY

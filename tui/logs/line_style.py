@@ -16,7 +16,7 @@ from zlib import crc32
 from rich.style import Style
 
 from core.api.live.log_fields import Severity, severity
-from tui.logs.buffer import Entry
+from tui.logs.buffer import LogEntry
 from tui.state.log_settings import LogSettings, Names, Times
 from tui.widgets.cells import cells, piece_end, row_breaks
 from tui.widgets.glyphs import ASCII, Glyphs
@@ -78,22 +78,24 @@ class LineStyle:
         self.name_width = max((len(name) for name in self.shown_names.values()), default=0)
 
     @property
-    def head_width(self) -> int:
+    def prefix_width(self) -> int:
         """The width of everything before a line's text: its mark, time and source, with a space after each."""
         times = _TIME_WIDTH[self.times]
         return 2 + (times + 1 if times else 0) + (self.name_width + 1 if self.name_width else 0)
 
     def text_width(self, width: int) -> int:
         """The width for a line's text on a screen of this width."""
-        return max(width - self.head_width, _MIN_TEXT)
+        return max(width - self.prefix_width, _MIN_TEXT)
 
 
-def shown_text(entry: Entry, style: LineStyle) -> str:
+def shown_text(entry: LogEntry, style: LineStyle) -> str:
     """A line's text as it is shown and searched: JSON is summarized if enabled."""
     return (style.json and entry.summary) or entry.text
 
 
-def log_row(entry: Entry, style: LineStyle, glyphs: Glyphs, *, part: int, marked: bool, width: int, now: float) -> Line:
+def log_row(
+    entry: LogEntry, style: LineStyle, glyphs: Glyphs, *, part: int, marked: bool, width: int, now: float
+) -> Line:
     """Format row `part` of a line, counted from 0; only the first row shows the source and the time."""
     if entry.rule:
         event = _event(entry, style, glyphs, now)
@@ -101,14 +103,14 @@ def log_row(entry: Entry, style: LineStyle, glyphs: Glyphs, *, part: int, marked
         return _rule(event[start:end], width, glyphs) if end > start else EMPTY
     # Kept texts are printable: only ASCII terminals need other characters.
     text = glyphs.fold(shown_text(entry, style)) if glyphs.ascii else shown_text(entry, style)
-    head = _head(entry, marked, style, now, glyphs) if part == 0 else (Span(" " * style.head_width),)
-    room = style.text_width(width)
+    prefix = _prefix(entry, marked, style, now, glyphs) if part == 0 else (Span(" " * style.prefix_width),)
+    text_width = style.text_width(width)
     if style.wrap:
-        return (*head, *_text_spans(entry, text, style, *_row_ends(text, room, part)))
+        return (*prefix, *_text_spans(entry, text, style, *_row_ends(text, text_width, part)))
     start = style.left + len(glyphs.ellipsis) if style.left else 0
     left = (Span(glyphs.ellipsis, "dim"),) if style.left else EMPTY
     # One character more than fits, so that the row ends in an ellipsis.
-    return (*head, *left, *_text_spans(entry, text, style, start, piece_end(text, start, room) + 1))
+    return (*prefix, *left, *_text_spans(entry, text, style, start, piece_end(text, start, text_width) + 1))
 
 
 def time_text(time: float, times: Times, now: float) -> str:
@@ -129,7 +131,7 @@ def name_tone(source: str) -> Tone:
     return _NAME_TONES[crc32(source.encode()) % len(_NAME_TONES)]
 
 
-def _head(entry: Entry, marked: bool, style: LineStyle, now: float, glyphs: Glyphs) -> Line:
+def _prefix(entry: LogEntry, marked: bool, style: LineStyle, now: float, glyphs: Glyphs) -> Line:
     spans = [Span(f"{glyphs.marked} " if marked else "  ", "accent")]
     if style.times != "none":
         spans.append(Span(time_text(entry.time, style.times, now) + " ", "dim"))
@@ -139,7 +141,7 @@ def _head(entry: Entry, marked: bool, style: LineStyle, now: float, glyphs: Glyp
     return tuple(spans)
 
 
-def _event(entry: Entry, style: LineStyle, glyphs: Glyphs, now: float) -> str:
+def _event(entry: LogEntry, style: LineStyle, glyphs: Glyphs, now: float) -> str:
     """Describe what happened to a source, and when."""
     name = style.shown_names.get(entry.source, entry.source)
     # Kubernetes reports these times in whole seconds.
@@ -153,7 +155,7 @@ def _rule(text: str, width: int, glyphs: Glyphs) -> Line:
     return (Span(glyphs.rule * 3, "dim"), Span(f" {text} ", "warn"), Span(glyphs.rule * rest, "dim"))
 
 
-def _text_spans(entry: Entry, text: str, style: LineStyle, start: int, end: int) -> Line:
+def _text_spans(entry: LogEntry, text: str, style: LineStyle, start: int, end: int) -> Line:
     """The text from `start` to `end`: in the tone of its severity, below the program's colours, below the matches."""
     end = min(end, len(text))
     tone, source = _severity_tone(entry.text), shown_text(entry, style)
@@ -161,15 +163,15 @@ def _text_spans(entry: Entry, text: str, style: LineStyle, start: int, end: int)
     colours = entry.colours if style.colours and text == source and (style.json or not entry.summary) else ""
     if not colours and not style.highlights:
         return (Span(text[start:end], tone),)
-    looks: list[tuple[Tone, Style | None]] = [(tone, None)] * (end - start)
-    for first, last, own in _coloured(colours, start, end):
-        looks[first:last] = [("text", own)] * (last - first)
+    cell_styles: list[tuple[Tone, Style | None]] = [(tone, None)] * (end - start)
+    for first, last, program_style in _coloured(colours, start, end):
+        cell_styles[first:last] = [("text", program_style)] * (last - first)
     for places, mark in reversed(style.highlights):
         for first, last in _between(_all_places(places, source, text != source), start, end):
-            looks[first:last] = [(mark, None)] * (last - first)
+            cell_styles[first:last] = [(mark, None)] * (last - first)
     spans: list[Span] = []
     at = start
-    for (tone, own_style), run in groupby(looks):
+    for (tone, own_style), run in groupby(cell_styles):
         piece = text[at : at + len(list(run))]
         spans.append(Span(piece, tone) if own_style is None else Coloured(piece, tone, own_style))
         at += len(piece)
@@ -191,26 +193,26 @@ def _all_places(places: Places, text: str, folded: bool) -> Sequence[tuple[int, 
     return [(shown_at[start], shown_at[end]) for start, end in places(text)]
 
 
-def _between(found: Sequence[tuple[int, int]], start: int, end: int) -> list[tuple[int, int]]:
+def _between(places: Sequence[tuple[int, int]], start: int, end: int) -> list[tuple[int, int]]:
     """The parts of these places that are between `start` and `end`, counted from `start`."""
-    first = bisect_right(found, start, key=itemgetter(1))
-    last = bisect_right(found, end, key=itemgetter(0))
-    return [(max(begin - start, 0), min(stop, end) - start) for begin, stop in found[first:last]]
+    first = bisect_right(places, start, key=itemgetter(1))
+    last = bisect_right(places, end, key=itemgetter(0))
+    return [(max(begin - start, 0), min(stop, end) - start) for begin, stop in places[first:last]]
 
 
 def _coloured(colours: Colours, start: int, end: int) -> list[tuple[int, int, Style]]:
     """The parts between `start` and `end` that have colours of their own, counted from `start`."""
     runs = colour_runs(colours)
     first = max(bisect_right(runs, start, key=itemgetter(0)) - 1, 0)
-    found: list[tuple[int, int, Style]] = []
+    parts: list[tuple[int, int, Style]] = []
     for number in range(first, len(runs)):
-        begin, own = runs[number]
+        begin, program_style = runs[number]
         if begin >= end:
             break
         stop = runs[number + 1][0] if number + 1 < len(runs) else end
-        if own:
-            found.append((max(begin - start, 0), min(stop, end) - start, own))
-    return found
+        if program_style:
+            parts.append((max(begin - start, 0), min(stop, end) - start, program_style))
+    return parts
 
 
 @lru_cache(maxsize=16)

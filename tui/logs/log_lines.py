@@ -11,7 +11,7 @@ from textual.binding import Binding, BindingType
 from textual.events import Click, Resize
 from textual.message import Message
 
-from tui.logs.buffer import LIMIT, Entry, LogBuffer
+from tui.logs.buffer import LIMIT, LogBuffer, LogEntry
 from tui.logs.line_style import TERM_TONES, LineStyle, log_row, shown_text
 from tui.logs.rows import LogRows, RowCounter
 from tui.logs.search import LogSearch
@@ -57,7 +57,7 @@ class LogLines(TailView):
     class LineZoomed(Message):
         """The user opened a line."""
 
-        def __init__(self, entry: Entry) -> None:
+        def __init__(self, entry: LogEntry) -> None:
             super().__init__()
             self.entry = entry
 
@@ -98,7 +98,7 @@ class LogLines(TailView):
         return self._rows.line_count
 
     @property
-    def current(self) -> Entry | None:
+    def current(self) -> LogEntry | None:
         """The line under the cursor, or the last one while there is no cursor."""
         if not self._rows.line_count:
             return None
@@ -107,14 +107,14 @@ class LogLines(TailView):
         ]
 
     @property
-    def selected_entries(self) -> list[Entry]:
+    def selected_entries(self) -> list[LogEntry]:
         """The marked lines, or else the current one."""
         if self.marks:
             return [self.buffer[number] for number in sorted(self.marks)]
         return [self.current] if self.current is not None else []
 
-    def entries(self) -> Iterable[Entry]:
-        """All displayed lines, the oldest first; those that are dropped before their turn are left out."""
+    def entries(self) -> Iterable[LogEntry]:
+        """All displayed lines, the oldest first; those that are dropped during the iteration are left out."""
         return (self.buffer[number] for number in self._rows.numbers if number >= self.buffer.first)
 
     @property
@@ -132,13 +132,13 @@ class LogLines(TailView):
         self.line_style.log_settings = settings
         self.buffer.summarized = settings.json
 
-    def text_of(self, entry: Entry) -> str:
+    def text_of(self, entry: LogEntry) -> str:
         """A line's text as it is shown."""
         return shown_text(entry, self.line_style)
 
     # New lines
 
-    def add(self, entries: Sequence[Entry]) -> None:
+    def add(self, entries: Sequence[LogEntry]) -> None:
         """Append lines."""
         self._now = self._clock()
         sources = len(self.buffer.sources)
@@ -319,10 +319,10 @@ class LogLines(TailView):
             return
         text = self.text_of(self.buffer[number])
         start, end = next(iter(query.places(text)), (0, 0))
-        room = line_style.text_width(self._width)
+        text_width = line_style.text_width(self._width)
         # In a scrolled line, the first cell is an ellipsis.
-        if start <= line_style.left > 0 or cells(text[line_style.left : end]) >= room:
-            line_style.left = 0 if cells(text[:end]) < room else max(start - room // 2, 0)
+        if start <= line_style.left > 0 or cells(text[line_style.left : end]) >= text_width:
+            line_style.left = 0 if cells(text[:end]) < text_width else max(start - text_width // 2, 0)
             self.lines_changed()
 
     def _leave_cursor(self) -> None:
@@ -370,8 +370,12 @@ class LogLines(TailView):
         """Counts the rows of a line in the present width, which is read once for all lines."""
         if not self.line_style.wrap:
             return None
-        room, fold = self.line_style.text_width(self._width), self.glyphs.fold
-        return (lambda text: count_rows(fold(text), room)) if self.glyphs.ascii else partial(count_rows, width=room)
+        text_width, fold = self.line_style.text_width(self._width), self.glyphs.fold
+        return (
+            (lambda text: count_rows(fold(text), text_width))
+            if self.glyphs.ascii
+            else partial(count_rows, width=text_width)
+        )
 
     def _highlight(self) -> None:
         query = self.search.query

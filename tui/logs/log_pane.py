@@ -11,13 +11,13 @@ from textual.actions import SkipAction
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
-from tui.logs.buffer import Entry
+from tui.logs.buffer import LogEntry
 from tui.logs.feed import SINCE, LogFeed
 from tui.logs.heading import LogStatus, log_heading, no_heading
 from tui.logs.line_style import time_text
 from tui.logs.log_lines import LogLines
-from tui.logs.records import RecordFormatter, portions
-from tui.state.context import Context, describe_error
+from tui.logs.records import RecordFormatter, split_batch
+from tui.state.shared import SharedState, describe_error
 from tui.terminal.saving import save
 from tui.widgets.background_work import start_worker
 from tui.widgets.batches import merge_batches
@@ -33,7 +33,7 @@ from tui.widgets.text import Line, format_count
 _HINT = "text   /pattern/   .field=value   !without"
 
 _SAVED_AT_ONCE = 500
-"""Lines that are formatted for a file before keys are answered again."""
+"""Lines that are formatted for a file before the event loop may handle keys again."""
 
 
 class LogPane(Stack):
@@ -52,20 +52,20 @@ class LogPane(Stack):
         Binding("escape", "back", "Back: search, filter, log", id="log.back"),
     ]
 
-    def __init__(self, context: Context, *, id: str | None = None) -> None:
+    def __init__(self, shared: SharedState, *, id: str | None = None) -> None:
         super().__init__(id=id)
-        self.shared = context
+        self.shared = shared
         self.feed: LogFeed | None = None
         self._formatter = RecordFormatter()
         self._ended = False
-        self._trouble = ""
+        self._error = ""
         self._steps = 0
         self._history: list[str] = []
         # Stored, because records may still arrive after the pane has lost its children.
-        self._heading = StripLine(context.glyphs)
-        self.lines = LogLines(context.glyphs, context.clock)
-        if context.log_settings is not None:
-            self.lines.use_settings(context.log_settings)
+        self._heading = StripLine(shared.glyphs)
+        self.lines = LogLines(shared.glyphs, shared.clock)
+        if shared.log_settings is not None:
+            self.lines.use_settings(shared.log_settings)
 
     def compose(self) -> ComposeResult:
         yield self._heading
@@ -92,7 +92,7 @@ class LogPane(Stack):
 
     def _restart(self, feed: LogFeed) -> None:
         """Read the same sources again, with another part or start."""
-        self.feed, self._ended, self._trouble = feed, False, ""
+        self.feed, self._ended, self._error = feed, False, ""
         self._formatter.reset_outages()
         self.lines.clear()
         start_worker(self, partial(self._read, feed), "log")
@@ -108,15 +108,15 @@ class LogPane(Stack):
 
     async def _read(self, feed: LogFeed) -> None:
         try:
-            async for records in merge_batches(feed.open(self.shared.ask())):
-                for portion in portions(records):
+            async for records in merge_batches(feed.open(self.shared.backend())):
+                for portion in split_batch(records):
                     self.lines.add(self._formatter.entries(portion))
                     self.show_heading()
                     await asyncio.sleep(0)
         except asyncio.CancelledError:
             raise
         except Exception as error:
-            self._trouble = describe_error(error)
+            self._error = describe_error(error)
         self._ended = True
         self.show_heading()
 
@@ -147,7 +147,7 @@ class LogPane(Stack):
             lines.buffer.dropped,
             lines.unseen,
             self._ended,
-            self._trouble,
+            self._error,
             search.query,
             search.place(lines.cursor_line),
             search.filters,
@@ -255,11 +255,11 @@ class LogPane(Stack):
         start_worker(self, self._next_part, "part")
 
     async def _next_part(self) -> None:
-        """Go on by as many parts as the key was pressed while the parts were read."""
+        """Advance by as many parts as the key was pressed while the parts were read."""
         feed = self.feed
         assert feed is not None
         try:
-            parts = await feed.parts(self.shared.ask(), self._formatter)
+            parts = await feed.parts(self.shared.backend(), self._formatter)
         except Exception as error:
             self._steps = 0
             self.post_message(Notice(describe_error(error)))
@@ -298,6 +298,6 @@ class LogPane(Stack):
         self.post_message(Notice(f"saved: {path}", "ready"))
 
 
-def _format_entry(entry: Entry, text: str) -> str:
+def _format_entry(entry: LogEntry, text: str) -> str:
     """Format a line with its time and source; separators start with three dashes."""
     return " ".join((*(("---",) if entry.rule else ()), time_text(entry.time, "utc", 0), entry.source, text))

@@ -11,7 +11,7 @@ from textual.widget import Widget
 from tui.dialogs.page import Page
 from tui.logs.feed import KEYS, LogFeed
 from tui.logs.log_pane import LogPane
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.widgets.background_work import repeat
 
 
@@ -26,8 +26,8 @@ class LogScreen(Page[None], inherit_bindings=False):
         Binding("escape,q", "close", "Back", id="logs.close"),
     ]
 
-    def __init__(self, context: Context, feed: LogFeed, filter: str = "") -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, feed: LogFeed, filter: str = "") -> None:
+        super().__init__(shared)
         self._feed = feed
         self._filter = filter
 

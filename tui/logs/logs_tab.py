@@ -8,8 +8,8 @@ from textual.widget import Widget
 from tui.dialogs.pane_tab import PaneTab
 from tui.logs.feed import KEYS, feed_of
 from tui.logs.log_pane import LogPane
-from tui.state.context import Context
-from tui.state.tree import Key, TreeLine
+from tui.state.shared import SharedState
+from tui.state.tree import LineKey, TreeLine
 
 
 class LogsTab(PaneTab):
@@ -17,9 +17,9 @@ class LogsTab(PaneTab):
 
     KEYS = KEYS
 
-    def __init__(self, context: Context) -> None:
-        super().__init__(context, id="logs")
-        self._shown: Key | None = ()
+    def __init__(self, shared: SharedState) -> None:
+        super().__init__(shared, id="logs")
+        self._shown: LineKey | None = ()
 
     def compose(self) -> ComposeResult:
         yield LogPane(self.shared)
@@ -36,9 +36,9 @@ class LogsTab(PaneTab):
     def forget(self) -> None:
         self._shown = None
 
-    def show_line(self, line: TreeLine | None, again: bool = False) -> None:
+    def show_line(self, line: TreeLine | None, restart: bool = False) -> None:
         key = line.key if line is not None else ()
-        if key == self._shown and not (again and self.log_pane.ended):
+        if key == self._shown and not (restart and self.log_pane.ended):
             return
         self._shown = key
         self.log_pane.open(feed_of(line))

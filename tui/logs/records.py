@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 
 from core.api.logs import LogRecord, LogSource, RecordKind
-from tui.logs.buffer import Entry
+from tui.logs.buffer import LogEntry
 from tui.widgets.json_lines import summarize
 from tui.widgets.terminal_text import clean
 
@@ -17,16 +17,16 @@ _EVENTS: Mapping[RecordKind, Callable[[str], str]] = {
 }
 """Formats events, to follow the name of their source."""
 
-_PORTION = 50_000
+_MAX_CHARACTERS = 50_000
 """Characters that are formatted at once, which takes a few milliseconds."""
 
 
-def portions(records: Sequence[LogRecord]) -> Iterator[Sequence[LogRecord]]:
+def split_batch(records: Sequence[LogRecord]) -> Iterator[Sequence[LogRecord]]:
     """Split a batch whose lines are long, so that it does not hold up the keys."""
     start = size = 0
     for at, record in enumerate(records):
         size += len(record.text)
-        if size > _PORTION:
+        if size > _MAX_CHARACTERS:
             yield records[start : at + 1]
             start, size = at + 1, 0
     if start < len(records):
@@ -56,7 +56,7 @@ class RecordFormatter:
         """Forget lost sources before reading them again; new records will report them."""
         self._lost.clear()
 
-    def entries(self, records: Iterable[LogRecord]) -> list[Entry]:
+    def entries(self, records: Iterable[LogRecord]) -> list[LogEntry]:
         """Format records as lines; events become separators."""
         return [
             _line(self._name(record.source), record.time / 1e9, record.text)
@@ -66,25 +66,25 @@ class RecordFormatter:
         ]
 
     def _name(self, source: LogSource) -> str:
-        known = self._names.get(id(source))
-        if known is None:
+        cached = self._names.get(id(source))
+        if cached is None:
             parts = (str(source.cluster) if self._several or not source.pod else "", source.pod, source.container)
-            known = self._names[id(source)] = (source, "/".join(part for part in parts if part))
-        return known[1]
+            cached = self._names[id(source)] = (source, "/".join(part for part in parts if part))
+        return cached[1]
 
-    def _rule(self, record: LogRecord) -> Entry:
+    def _rule(self, record: LogRecord) -> LogEntry:
         name = self._name(record.source)
         if not record.source.namespace:
             # The loss of a single container does not mean that the whole log is lost.
             self._lost.pop(record.source, None)
             if record.kind == "lost":
                 self._lost[record.source] = name
-        return Entry(name, record.time / 1e9, clean(_EVENTS[record.kind](record.text))[0], rule=True)
+        return LogEntry(name, record.time / 1e9, clean(_EVENTS[record.kind](record.text))[0], rule=True)
 
 
-def _line(source: str, time: float, raw: str) -> Entry:
+def _line(source: str, time: float, raw: str) -> LogEntry:
     """A line, cleaned once: this text is shown, searched, copied and saved."""
     text, colours = clean(raw)
     if text.startswith("{") and (summary := summarize(text)):
-        return Entry(source, time, text, False, *clean(summary))
-    return Entry(source, time, text, False, "", colours)
+        return LogEntry(source, time, text, False, *clean(summary))
+    return LogEntry(source, time, text, False, "", colours)

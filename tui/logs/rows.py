@@ -84,8 +84,8 @@ class LogRows:
 
     def appended(self, added: int, dropped: int) -> tuple[int, int]:
         """Adapt to lines added to and dropped from the buffer; returns the numbers of added and removed rows."""
-        gone = self._drop(dropped)
-        return self._append(added), gone
+        removed_rows = self._drop(dropped)
+        return self._append(added), removed_rows
 
     def _drop(self, lines: int) -> int:
         if self._numbers is not None:

@@ -26,9 +26,9 @@ class LogSearch:
     @property
     def matches(self) -> list[int]:
         """The matches that are still in the buffer."""
-        gone = bisect_left(self._matches, self._buffer.first)
-        if gone:
-            del self._matches[:gone]
+        dropped = bisect_left(self._matches, self._buffer.first)
+        if dropped:
+            del self._matches[:dropped]
         return self._matches
 
     @property
@@ -57,25 +57,25 @@ class LogSearch:
             return
         self._matches += self._find(max(self._buffer.end - count, self._buffer.first))
 
-    def nearest(self, here: int) -> int:
+    def nearest(self, line: int) -> int:
         """The last match at or before this line, or the first one after it; at least one match is required."""
-        at = bisect_right(self.matches, here)
+        at = bisect_right(self.matches, line)
         return self.matches[at - 1 if at else 0]
 
-    def step(self, here: int, step: int) -> int | None:
+    def step(self, line: int, step: int) -> int | None:
         """The next match after this line, or the previous one for step -1, wrapping around; None without matches."""
         matches = self.matches
         if not matches:
             return None
-        at = bisect_right(matches, here) if step > 0 else bisect_left(matches, here) - 1
+        at = bisect_right(matches, line) if step > 0 else bisect_left(matches, line) - 1
         return matches[at % len(matches)]
 
-    def place(self, here: int | None) -> tuple[int, int]:
+    def place(self, line: int | None) -> tuple[int, int]:
         """The number of the match on this line (0 if it is not one), and the number of matches."""
         matches = self.matches
-        at = bisect_left(matches, here) if here is not None else len(matches)
-        found = here is not None and at < len(matches) and matches[at] == here
-        return (at + 1 if found else 0, len(matches))
+        at = bisect_left(matches, line) if line is not None else len(matches)
+        is_match = line is not None and at < len(matches) and matches[at] == line
+        return (at + 1 if is_match else 0, len(matches))
 
     def _filter_lines(self, first: int) -> list[int]:
         return self._find_matching(self.filters, first)

@@ -14,8 +14,8 @@ from tui.main.environment_tree import EnvironmentTree
 from tui.main.pane.pane import Pane
 from tui.main.pane_layout import PaneLayout
 from tui.state.board import Board
-from tui.state.context import Context
 from tui.state.pane_tabs import Tab
+from tui.state.shared import SharedState
 from tui.state.tree import TreeLine
 from tui.widgets.containers import UniformContainer
 from tui.widgets.messages import Notice
@@ -23,16 +23,16 @@ from tui.widgets.notice_line import NoticeLine
 
 if TYPE_CHECKING:
     from tui.objects.object_view import ObjectView
-    from tui.state.knowledge import Knowledge
+    from tui.state.discovery import Discovery
     from tui.state.operations import Operation, Operations
 
 
 class BaseScreen(Screen[None], UniformContainer, inherit_bindings=False):
     """Holds the board and the selection, and implements `tui.actions.main_view.MainView`."""
 
-    def __init__(self, context: Context) -> None:
+    def __init__(self, shared: SharedState) -> None:
         super().__init__()
-        self.shared = context
+        self.shared = shared
         self.board = Board()
         self.panes = PaneLayout(self)
 
@@ -100,7 +100,7 @@ class BaseScreen(Screen[None], UniformContainer, inherit_bindings=False):
 
     async def show_tab(self, tab: Tab) -> None:
         """Open a tab, restart its stream and give it the focus."""
-        await self.pane.open_tab(tab, again=True)
+        await self.pane.open_tab(tab, restart=True)
         self.panes.open_pane()
 
     async def open_objects(self, view: ObjectView) -> None:
@@ -118,11 +118,11 @@ class BaseScreen(Screen[None], UniformContainer, inherit_bindings=False):
     # Permissions and operations; their modules are imported on first use
 
     @cached_property
-    def knowledge(self) -> Knowledge:
+    def discovery(self) -> Discovery:
         """The known clusters, kinds and permissions."""
-        from tui.state.knowledge import Knowledge
+        from tui.state.discovery import Discovery
 
-        return Knowledge(self.shared)
+        return Discovery(self.shared)
 
     @cached_property
     def operations(self) -> Operations:

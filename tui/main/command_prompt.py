@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from textual.widget import Widget
 
 from tui.main.base_screen import BaseScreen
-from tui.state.context import describe_error
+from tui.state.shared import describe_error
 from tui.widgets.background_work import start_opening, start_worker
 from tui.widgets.messages import Notice
 from tui.widgets.notice_line import NoticeLine
@@ -36,7 +36,7 @@ class CommandPrompt:
         from tui.widgets.prompt_line import Prompt, PromptLine, show_prompt
 
         start_worker(self._screen, self.commands.prepare, "prepare")
-        asked = Prompt(
+        prompt = Prompt(
             "command",
             text,
             ":pods kube-system /coredns   :ctx   :env   :pulse   :journal",
@@ -47,7 +47,7 @@ class CommandPrompt:
         )
         self._previous_focus = self._screen.focused
         await self._screen.query(PromptLine).remove()
-        await show_prompt(self._screen, asked, before="#keys")
+        await show_prompt(self._screen, prompt, before="#keys")
 
     def run(self, text: str) -> None:
         """Run a command line."""

@@ -16,7 +16,7 @@ from tui.main.base_screen import BaseScreen
 from tui.main.theme_picker import pick_theme, set_theme
 from tui.main.workspaces import Workspaces
 from tui.objects.object_view import view_of_command, view_of_object
-from tui.state.command_line import (
+from tui.state.command_parser import (
     Command,
     CommandError,
     CompletionWords,
@@ -25,10 +25,10 @@ from tui.state.command_line import (
     name_of,
     parse_command,
 )
-from tui.state.context import describe_error
 from tui.state.live_targets import clusters_of
 from tui.state.saved_forwards import SavedForwards
 from tui.state.saved_lines import SavedLines
+from tui.state.shared import describe_error
 from tui.widgets.messages import Notice
 
 Run = Callable[[Command], Awaitable[None]]
@@ -76,21 +76,21 @@ class Commands:
         shared = self._screen.shared
         kinds = [kind for cluster_kinds in shared.kinds.values() for kind in cluster_kinds]
         names = {name for kind in kinds for name in _completions(kind)} | set(shared.aliases)
-        known = CompletionWords(
+        candidates = CompletionWords(
             sorted(names) or ["pods", "nodes", "deployments", "services", "events"],
             sorted({name for namespaces in self._namespaces.values() for name in namespaces}),
             [*map(name_of, shared.all_clusters), *shared.groups],
             [branch.status.environment for branch in self._screen.board],
             list(self._screen.app.available_themes),
         )
-        return completion(text, known)
+        return completion(text, candidates)
 
     async def prepare(self) -> None:
         """Load the kinds and namespaces of the shown clusters for completion."""
         for cluster in self._shown_clusters():
             try:
-                await self._screen.knowledge.kinds(cluster)
-                self._namespaces[cluster] = await self._screen.shared.ask().tables.namespaces(cluster)
+                await self._screen.discovery.kinds(cluster)
+                self._namespaces[cluster] = await self._screen.shared.backend().tables.namespaces(cluster)
             except Exception:
                 # Completion is optional: the command itself reports the error.
                 continue
@@ -145,7 +145,7 @@ class Commands:
             await screen.open_objects(view_of_object(target))
 
     async def _compare(self, command: Command) -> None:
-        from tui.actions.comparing import compare_namespaces
+        from tui.actions.compare import compare_namespaces
 
         await compare_namespaces(self._screen, *self._places(command))
 
@@ -174,23 +174,25 @@ class Commands:
         """A message if the query names a namespace that does not exist, "" if they all exist or are not loaded yet."""
         if not all(cluster in self._namespaces for cluster in query.clusters):
             return ""
-        known = sorted({name for cluster in query.clusters for name in self._namespaces[cluster]})
-        unknown = next((name for name in query.namespaces if name not in known), None)
-        return f"namespace {unknown} does not exist; available: {', '.join(known)}" if unknown else ""
+        existing_names = sorted({name for cluster in query.clusters for name in self._namespaces[cluster]})
+        unknown = next((name for name in query.namespaces if name not in existing_names), None)
+        return f"namespace {unknown} does not exist; available: {', '.join(existing_names)}" if unknown else ""
 
     def _shown_clusters(self) -> Sequence[ClusterRef]:
         """The clusters of the table, else those of the selected line, else the only existing one."""
-        shown = self._screen.pane.clusters or clusters_of(self._screen.line)
-        known = self._screen.shared.all_clusters
-        return shown or (known if len(known) == 1 else ())
+        visible_clusters = self._screen.pane.clusters or clusters_of(self._screen.line)
+        all_clusters = self._screen.shared.all_clusters
+        return visible_clusters or (all_clusters if len(all_clusters) == 1 else ())
 
     async def _ctx(self, command: Command) -> None:
-        known = self._screen.shared.all_clusters
+        clusters = self._screen.shared.all_clusters
         name = (
-            command.words[0] if command.words else await self._choose("clusters", [str(cluster) for cluster in known])
+            command.words[0]
+            if command.words
+            else await self._choose("clusters", [str(cluster) for cluster in clusters])
         )
         if name:
-            cluster = find_clusters(name, known)[0]
+            cluster = find_clusters(name, clusters)[0]
             self._screen.environments.select(self._screen.shared.contexts.key_of(cluster))
 
     async def _env(self, command: Command) -> None:
@@ -251,10 +253,10 @@ class Commands:
         await open_changes(self._screen, replace(query, seconds=seconds or query.seconds), command.filter)
 
     async def _can_i(self, command: Command) -> None:
-        from tui.main.access_view import can_i
+        from tui.main.can_i import can_i
 
-        shown = [target.namespace for target in self._screen.chosen or () if target.namespace]
-        await can_i(self._screen, self._target_clusters(command)[0], (*shown, "default")[0], command.words)
+        namespaces = [target.namespace for target in self._screen.chosen or () if target.namespace]
+        await can_i(self._screen, self._target_clusters(command)[0], (*namespaces, "default")[0], command.words)
 
     async def _runs(self, command: Command) -> None:
         from tui.runs.live_runs_screen import LiveRunsScreen
@@ -281,7 +283,7 @@ class Commands:
             self._screen.app.push_screen(ForwardsScreen(shared, self.saved_forwards))
             return
         name = " ".join(command.words)
-        forward = await self.saved_forwards.start(shared.ask().live, name)
+        forward = await self.saved_forwards.start(shared.backend().live, name)
         self._screen.show_notice(Notice(f"{name}: forwarding {forward.url}", "ready"))
 
     async def _operations(self, command: Command) -> None:

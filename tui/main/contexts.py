@@ -1,4 +1,4 @@
-"""Reads the contexts of kubeconfigs with what guards them, and connects the selected one."""
+"""Reads the contexts of kubeconfigs with their guardrails, and connects the selected one."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from core.api.objects import ClusterRef
 from tui.main.base_screen import BaseScreen
 from tui.main.command_prompt import CommandPrompt
 from tui.main.usages import ClusterUsages
-from tui.state.context import describe_error
-from tui.state.opening import Opening
-from tui.state.pane_tabs import INSTEAD
+from tui.state.pane_tabs import TAB_REPLACEMENTS
+from tui.state.shared import describe_error
+from tui.state.start_options import StartOptions
 from tui.widgets.background_work import start_worker
 from tui.widgets.messages import Notice
 from tui.widgets.notice_line import NoticeLine
@@ -21,9 +21,9 @@ from tui.widgets.notice_line import NoticeLine
 if TYPE_CHECKING:
     from core.api.backend import ConsoleApi
     from core.api.live.contexts import ContextStatus
-    from tui.state.command_line import Command
+    from tui.state.command_parser import Command
 
-_SETTLED = 0.3
+_CONNECT_DELAY = 0.3
 """Seconds for which a line must be selected before its context is connected, so that moving past it costs nothing."""
 
 _MESSAGE_SECONDS = 0.5
@@ -36,13 +36,13 @@ class KubeContexts:
     """Keeps the contexts of the main screen current."""
 
     def __init__(
-        self, screen: BaseScreen, prompt: CommandPrompt, usages: ClusterUsages, opening: Opening | None
+        self, screen: BaseScreen, prompt: CommandPrompt, usages: ClusterUsages, start_options: StartOptions | None
     ) -> None:
-        """`opening` is the first view, None if the console was started for a line of the tree."""
+        """`start_options` is the first view, None if the console was started for a line of the tree."""
         self._screen = screen
         self._prompt = prompt
         self._usages = usages
-        self._opening = opening
+        self._start_options = start_options
         self._errors = ""
         self._opened = False
         """Whether the first view is open, or waits for the list of environments."""
@@ -52,14 +52,14 @@ class KubeContexts:
 
     @property
     def settled(self) -> bool:
-        """Whether the first view is there, and all modules are imported."""
+        """Whether the first view is displayed, and all modules are imported."""
         return self._settled.is_set()
 
     async def read(self) -> None:
         """Read the kubeconfigs, which other programs may have changed."""
         shared = self._screen.shared
         try:
-            statuses, errors = await shared.ask().contexts.list(), shared.ask().contexts.errors()
+            statuses, errors = await shared.backend().contexts.list(), shared.backend().contexts.errors()
         except Exception as error:
             statuses, errors = (), (describe_error(error),)
         await self._read_guards()
@@ -79,40 +79,40 @@ class KubeContexts:
             if not first and was_empty and shared.contexts.current is not None:
                 self._screen.environments.select(shared.contexts.key_of(shared.contexts.current))
             if not first and self._screen.line is not None:
-                # The context of the selected line may have come back, or lead elsewhere.
+                # The context of the selected line may have come back, or point to another server.
                 self.select(self._screen.line.cluster)
         if moved:
-            await self._leave_former(moved)
+            await self._close_stale_views(moved)
         if first:
             start_worker(self._screen, self._open, "opening")
             await self._settle()
 
     async def _read_guards(self) -> None:
-        """Read what is read-only or guarded, before the contexts and environments that it holds for are shown."""
+        """Read what is read-only or guarded, before the contexts and environments that it applies to are shown."""
         try:
-            if await self._screen.knowledge.read_guards():
+            if await self._screen.discovery.read_guards():
                 self._screen.offers_changed()
         except Exception as error:
             self._screen.show_notice(Notice(f"cannot tell what is read-only or guarded: {describe_error(error)}"))
 
-    async def _leave_former(self, moved: Sequence[ContextStatus]) -> None:
-        """Close the pages and questions that may be about a context's former cluster; tables start anew themselves."""
+    async def _close_stale_views(self, moved: Sequence[ContextStatus]) -> None:
+        """Close the pages and questions that may be about a context's former cluster; tables reload by themselves."""
         screen, app = self._screen, self._screen.app
         for status in moved:
-            screen.knowledge.forget_cluster(ClusterRef.of_context(status.name))
+            screen.discovery.forget_cluster(ClusterRef.of_context(status.name))
         while app.screen is not screen and not any(getattr(open_, "HOLDS_EDITS", False) for open_ in app.screen_stack):
             await app.screen.dismiss()
         self._usages.follow(())
         self._usages.follow(screen.pane.clusters)
         screen.pane.forget()
         screen.action_retry()
-        what = ", ".join(f"@{status.name} ({status.server})" for status in moved)
+        names = ", ".join(f"@{status.name} ({status.server})" for status in moved)
         screen.show_notice(
-            Notice(f"{what} is another server or authority now: its views were restarted or closed", "degraded")
+            Notice(f"{names} is another server or authority now: its views were restarted or closed", "degraded")
         )
 
     async def _settle(self) -> None:
-        """Import the other modules after the first view is there, because they would delay it."""
+        """Import the other modules after the first view is displayed, because they would delay it."""
         clock, current = asyncio.get_running_loop().time, self._screen.shared.contexts.current
         end = clock() + (_LONGEST_WAIT if current is not None and current.context else 0)
         pane = self._screen.pane
@@ -120,7 +120,7 @@ class KubeContexts:
             await asyncio.sleep(_LIST_SECONDS)
         try:
             if self.after_first_view is not None:
-                await self.after_first_view(self._screen.shared.ask())
+                await self.after_first_view(self._screen.shared.backend())
         finally:
             self._settled.set()
 
@@ -133,18 +133,18 @@ class KubeContexts:
     async def _open_first(self) -> None:
         """Begin with the view that was asked for, by default the pods of kubectl's current context."""
         from tui.objects.object_view import view_of_command
-        from tui.state.command_line import CommandError
+        from tui.state.command_parser import CommandError
 
-        opening, screen = self._opening, self._screen
-        if opening is None:
+        start_options, screen = self._start_options, self._screen
+        if start_options is None:
             return
         current = screen.shared.contexts.current
-        named = screen.shared.contexts.merged.get(opening.place, opening.place)
-        place = f"@{named}" if opening.place else f"@{current}" if current is not None else ""
-        if not (place or opening.words):
+        named = screen.shared.contexts.merged.get(start_options.place, start_options.place)
+        place = f"@{named}" if start_options.place else f"@{current}" if current is not None else ""
+        if not (place or start_options.words):
             self.select(screen.line.cluster if screen.line is not None else None)
             return
-        text = " ".join([*(opening.words or ("pods",)), opening.namespace, place])
+        text = " ".join([*(start_options.words or ("pods",)), start_options.namespace, place])
         try:
             command = await self._parse(text)
         except CommandError as error:
@@ -164,27 +164,27 @@ class KubeContexts:
             await self._prompt.commands.run(text)
             return
         view = view_of_command(command, command.clusters or ())
-        if opening != Opening() and (screen.pane.view is None or view.command != screen.pane.view.command):
+        if start_options != StartOptions() and (screen.pane.view is None or view.command != screen.pane.view.command):
             await screen.open_objects(view)
 
     async def _parse(self, text: str) -> Command:
         """Parse a command; the clusters of environments are read only if it names one."""
-        from tui.state.command_line import CommandError, parse_command
+        from tui.state.command_parser import CommandError, parse_command
 
         shared = self._screen.shared
         try:
             return parse_command(text, shared.all_clusters, shared.groups)
         except CommandError:
-            await self._screen.knowledge.read_clusters()
+            await self._screen.discovery.read_clusters()
             return parse_command(text, shared.all_clusters, shared.groups)
 
     def select(self, cluster: ClusterRef | None, *, now: bool = False) -> None:
         """Connect the context of the selected line, unless it is connected; a group has none."""
-        if self._screen.pane.tab in INSTEAD:
+        if self._screen.pane.tab in TAB_REPLACEMENTS:
             start_worker(self._screen, partial(self._screen.pane.open_tab, "objects"), "tab")
-        known = self._screen.shared.contexts.get(cluster) if cluster is not None else None
-        if cluster is not None and known is not None and (now or known.state == "unknown"):
-            start_worker(self._screen, partial(self._connect, cluster, 0 if now else _SETTLED), "context")
+        context = self._screen.shared.contexts.get(cluster) if cluster is not None else None
+        if cluster is not None and context is not None and (now or context.state == "unknown"):
+            start_worker(self._screen, partial(self._connect, cluster, 0 if now else _CONNECT_DELAY), "context")
 
     async def _connect(self, cluster: ClusterRef, pause: float) -> None:
         await asyncio.sleep(pause)
@@ -193,7 +193,7 @@ class KubeContexts:
         self._screen.board_changed()
         messages = asyncio.create_task(self._follow_login(cluster))
         try:
-            details = await self._screen.shared.ask().contexts.details(cluster)
+            details = await self._screen.shared.backend().contexts.details(cluster)
             board.connected(cluster, details)
         except asyncio.CancelledError:
             board.failed(cluster, "the connection was cancelled")
@@ -206,11 +206,11 @@ class KubeContexts:
 
     async def _follow_login(self, cluster: ClusterRef) -> None:
         """Show what the login wants the user to do, such as to open an address."""
-        said = ""
+        last_message = ""
         while True:
             await asyncio.sleep(_MESSAGE_SECONDS)
-            statuses = await self._screen.shared.ask().contexts.list()
+            statuses = await self._screen.shared.backend().contexts.list()
             message = next((status.message for status in statuses if status.cluster == cluster), "")
-            if message and message != said:
+            if message and message != last_message:
                 self._screen.show_notice(Notice(f"{cluster}: {message}", "working"))
-            said = message
+            last_message = message

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from tui.main.base_screen import BaseScreen
-from tui.state.context import describe_error
+from tui.state.shared import describe_error
 from tui.widgets.background_work import start_worker
 from tui.widgets.messages import Notice
 
@@ -38,7 +38,7 @@ class EnvironmentChanges:
     async def _read_clusters(self) -> None:
         screen = self._screen
         try:
-            await screen.knowledge.read_clusters()
+            await screen.discovery.read_clusters()
         except Exception as error:
             screen.show_notice(Notice(f"cannot list the clusters: {describe_error(error)}"))
         screen.offers_changed()

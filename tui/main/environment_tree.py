@@ -10,7 +10,7 @@ from textual.binding import Binding, BindingType
 from textual.events import Click
 from textual.message import Message
 
-from tui.state.tree import Key, TreeLine, tree_row
+from tui.state.tree import LineKey, TreeLine, tree_row
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.line_list import LineList
 from tui.widgets.text import Line, Span
@@ -36,17 +36,17 @@ class EnvironmentTree(LineList):
     class LineToggled(Message):
         """A line was expanded or collapsed."""
 
-        key: Key
+        key: LineKey
         opened: bool
 
     class LineOpened(Message):
         """The user wants to see the line under the cursor in the pane."""
 
-    def __init__(self, glyphs: Glyphs, *, first: Key = (), id: str | None = None) -> None:
+    def __init__(self, glyphs: Glyphs, *, first: LineKey = (), id: str | None = None) -> None:
         """`first` is the line that the cursor starts on, if it exists; by default the top one."""
         super().__init__(glyphs, id=id)
         self._first = first
-        self._sought: Key = ()
+        self._sought: LineKey = ()
         self._tree: Sequence[TreeLine] = ()
         self._placeholder = ""
 
@@ -65,7 +65,7 @@ class EnvironmentTree(LineList):
         """The line under the cursor."""
         return self._tree[self.cursor] if self.cursor < len(self._tree) else None
 
-    def seek(self, key: Key) -> None:
+    def seek(self, key: LineKey) -> None:
         """Move the cursor to this line as soon as the line exists."""
         if any(line.key == key for line in self._tree):
             self.select(key)
@@ -87,7 +87,7 @@ class EnvironmentTree(LineList):
         else:
             self.select(before.key if before else self._first)
 
-    def select(self, key: Key) -> None:
+    def select(self, key: LineKey) -> None:
         """Move the cursor to this line, its nearest existing ancestor, or the environment at the cursor."""
         numbers = {line.key: number for number, line in enumerate(self._tree)}
         while key and key not in numbers:

@@ -1,4 +1,4 @@
-"""Offers three ways to a first cluster when there is none."""
+"""Offers three ways to create a first cluster when there is none."""
 
 from __future__ import annotations
 
@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 
 from tui.main.base_screen import BaseScreen
 from tui.main.command_prompt import CommandPrompt
-from tui.state.context import describe_error
+from tui.state.shared import describe_error
 from tui.widgets.background_work import start_worker
 from tui.widgets.messages import Notice
 
 if TYPE_CHECKING:
-    from tui.main.start_screen import Way
+    from tui.main.start_screen import FirstStep
 
 
 class FirstUse:
@@ -47,14 +47,14 @@ class FirstUse:
         if isinstance(self._screen.app.screen, StartScreen):
             self._screen.app.screen.dismiss()
 
-    def _start(self, way: Way) -> None:
-        start_worker(self._screen, partial(self._go, way), "start", exclusive=False)
+    def _start(self, step: FirstStep) -> None:
+        start_worker(self._screen, partial(self._run_step, step), "start", exclusive=False)
 
-    async def _go(self, way: Way) -> None:
-        from tui.actions.start import WAYS
+    async def _run_step(self, step: FirstStep) -> None:
+        from tui.actions.first_steps import FIRST_STEPS
 
         try:
-            await WAYS[way](self._screen)
+            await FIRST_STEPS[step](self._screen)
         except Exception as error:
             self._screen.show_notice(Notice(describe_error(error)))
 

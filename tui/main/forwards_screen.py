@@ -12,8 +12,8 @@ from textual.binding import Binding, BindingType
 from core.api.objects import Target
 from core.api.operations import Forward
 from tui.dialogs.table_page import TablePage
-from tui.state.context import Context, describe_error
 from tui.state.saved_forwards import SavedForward, SavedForwards
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import repeat, start_worker
 from tui.widgets.glyphs import State
 from tui.widgets.prompt_line import Prompt, show_prompt
@@ -33,7 +33,7 @@ _KEYS = (
 
 @dataclass(frozen=True, slots=True)
 class ForwardRow:
-    """A port-forward that runs, is kept under a name, or both."""
+    """A port-forward that is running, saved under a name, or both."""
 
     forward: Forward | None
     saved: SavedForward | None = None
@@ -44,12 +44,12 @@ class ForwardRow:
 
     @property
     def name(self) -> str:
-        """The name under which it is kept, or ""."""
+        """The name under which it is saved, or ""."""
         return self.saved.name if self.saved is not None else ""
 
     @property
     def target(self) -> Target:
-        """The object that it leads to."""
+        """The object that the port is forwarded to."""
         if self.forward is not None:
             return self.forward.target
         assert self.saved is not None, "a row has one of the two"
@@ -73,7 +73,7 @@ class ForwardRow:
 
 
 class ForwardsScreen(TablePage[None], inherit_bindings=False):
-    """Port-forwards end with the console; those that are kept can be started again."""
+    """Port-forwards end with the console; saved ones can be started again."""
 
     NAME = "forwards"
     KEYS = _KEYS
@@ -86,8 +86,8 @@ class ForwardsScreen(TablePage[None], inherit_bindings=False):
         Binding("delete", "forget", "Forget: keep no longer", id="forwards.forget"),
     ]
 
-    def __init__(self, context: Context, saved: SavedForwards) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, saved: SavedForwards) -> None:
+        super().__init__(shared)
         self._saved = saved
 
     def on_mount(self) -> None:
@@ -108,12 +108,12 @@ class ForwardsScreen(TablePage[None], inherit_bindings=False):
         self.lines.update_rows({**removed, **rows})
 
     def _rows(self) -> Iterator[ForwardRow]:
-        """The port-forwards that run, and those that are only kept."""
-        saved = {one.name: one for one in self._saved.all()}
-        for forward in self.shared.ask().live.forwards():
+        """The port-forwards that are running, then the stopped saved ones."""
+        saved = {saved_forward.name: saved_forward for saved_forward in self._saved.all()}
+        for forward in self.shared.backend().live.forwards():
             yield ForwardRow(forward, saved.pop(self._saved.running.get(forward.id, ""), None))
-        for one in saved.values():
-            yield ForwardRow(None, one)
+        for saved_forward in saved.values():
+            yield ForwardRow(None, saved_forward)
 
     def on_table_lines_row_chosen(self, event: TableLines.RowChosen) -> None:
         event.stop()
@@ -123,7 +123,7 @@ class ForwardsScreen(TablePage[None], inherit_bindings=False):
             self.app.open_url(event.row.address)
 
     async def _start(self, name: str) -> None:
-        forward = await self._saved.start(self.shared.ask().live, name)
+        forward = await self._saved.start(self.shared.backend().live, name)
         self.show_notice(f"{name}: forwarding {forward.url}", "ready")
 
     async def action_keep(self) -> None:
@@ -131,14 +131,14 @@ class ForwardsScreen(TablePage[None], inherit_bindings=False):
         if row is None or row.forward is None:
             self.show_notice("only a running port-forward can be kept: start it first", "unknown")
             return
-        asked = Prompt("name", row.name or row.target.name, on_submit=partial(self._keep, row.forward),
+        prompt = Prompt("name", row.name or row.target.name, on_submit=partial(self._keep, row.forward),
                        on_cancel=partial(self._keep, row.forward, ""))  # fmt: skip
-        await show_prompt(self, asked, before=f"#{self.NAME}-keys")
+        await show_prompt(self, prompt, before=f"#{self.NAME}-keys")
 
     def _keep(self, forward: Forward, name: str) -> None:
         self.lines.focus()
         if name.strip():
-            self._run(partial(self._saved.keep, self.shared.ask().live, forward, name.strip()))
+            self._run(partial(self._saved.keep, self.shared.backend().live, forward, name.strip()))
 
     def action_forget(self) -> None:
         row = self.lines.selected
@@ -157,7 +157,7 @@ class ForwardsScreen(TablePage[None], inherit_bindings=False):
     def action_stop(self) -> None:
         row = self.lines.selected
         if row is not None and row.forward is not None:
-            self._run(partial(self.shared.ask().live.stop_forward, row.forward.id))
+            self._run(partial(self.shared.backend().live.stop_forward, row.forward.id))
 
     def _run(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
         """Do something that may fail, and show the result."""

@@ -42,8 +42,8 @@ def _counts(board: Board, glyphs: Glyphs, contexts: int, short: bool) -> Line:
     if not board.loaded:
         return (Span("loading environments", "dim"),)
     clusters = sum(component.kind == "KubernetesCluster" for branch in board for component in branch.status.components)
-    words = f"{format_count(len(board), 'environment')}  {format_count(clusters, 'cluster')}"
-    spans = [Span("" if short else words, "dim")]
+    totals = f"{format_count(len(board), 'environment')}  {format_count(clusters, 'cluster')}"
+    spans = [Span("" if short else totals, "dim")]
     problems = _count_problems(board)
     if problems:
         spans.append(Span(f"  {glyphs.states['degraded']} {problems}" + ("" if short else " degraded"), "warn"))
@@ -67,6 +67,6 @@ def _badges(selected: TreeLine | None, read_only: frozenset[str]) -> Line:
     if selected is None:
         return EMPTY
     environment = selected.environment
-    words = ["SIMULATED"] if environment.simulated else []
-    words += ["READ-ONLY"] if environment.environment in read_only else []
-    return tuple(span for word in words for span in (Span("   "), Span(f" {word} ", "badge")))
+    labels = ["SIMULATED"] if environment.simulated else []
+    labels += ["READ-ONLY"] if environment.environment in read_only else []
+    return tuple(span for label in labels for span in (Span("   "), Span(f" {label} ", "badge")))

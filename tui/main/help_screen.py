@@ -12,7 +12,7 @@ from textual.screen import Screen
 from tui.dialogs.overlay import Overlay
 from tui.main.help import Rows, help_lines
 from tui.state.console_actions import Offer
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.textual_internals import bindings_of
 from tui.widgets.text import Line
 
@@ -29,9 +29,9 @@ class HelpScreen(Overlay, inherit_bindings=False):
     ]
 
     def __init__(
-        self, context: Context, offered: Sequence[Offer], selected: str, sections: Sequence[tuple[str, Rows]]
+        self, shared: SharedState, offered: Sequence[Offer], selected: str, sections: Sequence[tuple[str, Rows]]
     ) -> None:
-        super().__init__(context)
+        super().__init__(shared)
         self._offers = offered
         self._selected = selected
         self._sections = sections
@@ -44,13 +44,13 @@ class HelpScreen(Overlay, inherit_bindings=False):
 
 def sections_of(screen: Screen[Any]) -> list[tuple[str, Rows]]:
     """The keys of the focused widget and its parents, then those of the screen and of the whole console."""
-    here: dict[str, tuple[str, str, str]] = {}
+    focused_rows: dict[str, tuple[str, str, str]] = {}
     node: DOMNode | None = screen.focused
     while node is not None and node is not screen:
-        here = {**{row[2]: row for row in key_rows(node)}, **here}
+        focused_rows = {**{row[2]: row for row in key_rows(node)}, **focused_rows}
         node = node.parent
     everywhere = [*key_rows(screen), *key_rows(screen.app)]
-    return [("Here", list(here.values())), ("Everywhere", everywhere)]
+    return [("Here", list(focused_rows.values())), ("Everywhere", everywhere)]
 
 
 def key_rows(node: DOMNode) -> Rows:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from textual.events import Click, MouseMove
 
-from tui.state.key_line import KeyHint, key_line
+from tui.state.key_hints import KeyHint, key_line
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.strip_line import StripLine
 from tui.widgets.text import Line, width_of

@@ -22,19 +22,19 @@ from tui.main.first_use import FirstUse
 from tui.main.header import header_line
 from tui.main.header_line import HeaderLine
 from tui.main.key_line import KeyLine
-from tui.main.leaving import leave
 from tui.main.pane.pane import Pane
+from tui.main.quitting import quit_console
 from tui.main.read_only import toggle_read_only
 from tui.main.selection_actions import SelectionActions
 from tui.main.theme_picker import pick_theme
 from tui.main.tree_contents import TreeContents
 from tui.main.usages import ClusterUsages
-from tui.state.context import Context
 from tui.state.feeds import Connect, Feeds
-from tui.state.key_line import key_hints
-from tui.state.opening import Opening
-from tui.state.pane_tabs import INSTEAD, TABS, Tab
-from tui.state.tree import Key
+from tui.state.key_hints import key_hints
+from tui.state.pane_tabs import TAB_REPLACEMENTS, TABS, Tab
+from tui.state.shared import SharedState
+from tui.state.start_options import StartOptions
+from tui.state.tree import LineKey
 from tui.widgets.background_work import repeat, run_later, start_worker
 from tui.widgets.containers import SideBySide, Stack
 from tui.widgets.messages import BookmarkRequested, Notice, ObjectOpened, SelectionChanged
@@ -86,18 +86,20 @@ class MainScreen(BaseScreen, inherit_bindings=False):
 
     BINDINGS: ClassVar[list[BindingType]] = MAIN_BINDINGS
 
-    def __init__(self, context: Context, connect: Connect, first: Key = (), opening: Opening | None = None) -> None:
-        """`first` is the line of the tree that is selected at the start, `opening` the view."""
-        super().__init__(context)
+    def __init__(
+        self, shared: SharedState, connect: Connect, first: LineKey = (), start_options: StartOptions | None = None
+    ) -> None:
+        """`first` is the line of the tree that is selected at the start, `start_options` the view."""
+        super().__init__(shared)
         self._first = first
         self.prompt = CommandPrompt(self)
         self.actions = SelectionActions(self, self.prompt)
         self.usages = ClusterUsages(self)
         self.tree_contents = TreeContents(self)
-        self.contexts = KubeContexts(self, self.prompt, self.usages, None if first else opening or Opening())
+        self.contexts = KubeContexts(self, self.prompt, self.usages, None if first else start_options or StartOptions())
         self.first_use = FirstUse(self, self.prompt)
         self.feeds = Feeds(
-            connect, context, self.board, self.board_changed, self._report_error, first=self.contexts.read
+            connect, shared, self.board, self.board_changed, self._report_error, first=self.contexts.read
         )
         self.changes = EnvironmentChanges(self)
         self.refreshing = False
@@ -148,9 +150,9 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         self._show_selection()
         self.first_use.offer()
 
-    def _show_selection(self, again: bool = False) -> None:
+    def _show_selection(self, restart: bool = False) -> None:
         line = self.line
-        self.pane.show_line(line, self.board.loaded, again)
+        self.pane.show_line(line, self.board.loaded, restart)
         self.offers_changed()
 
     def offers_changed(self) -> None:
@@ -227,7 +229,7 @@ class MainScreen(BaseScreen, inherit_bindings=False):
     # Keys
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        return self.actions.answers(str(parameters[0])) if action == "act" and self.is_mounted else True
+        return self.actions.handles_key(str(parameters[0])) if action == "act" and self.is_mounted else True
 
     def action_act(self, name: str) -> None:
         self.actions.act(name)
@@ -273,8 +275,8 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         self.panes.resize(by)
 
     async def action_tab(self, tab: Tab) -> None:
-        if self.line is not None and not self.line.has_document and tab in INSTEAD:
-            self.prompt.run(INSTEAD[tab])
+        if self.line is not None and not self.line.has_document and tab in TAB_REPLACEMENTS:
+            self.prompt.run(TAB_REPLACEMENTS[tab])
             return
         await self.pane.open_tab(tab)
         if not self.environments.has_focus or self.has_class("-narrow"):
@@ -303,10 +305,10 @@ class MainScreen(BaseScreen, inherit_bindings=False):
     def action_retry(self) -> None:
         self.feeds.retry()
         if self.shared.api is not None:
-            self.knowledge.forget()
+            self.discovery.forget()
             if self.line is not None and not self.line.has_document:
                 self.contexts.select(self.line.cluster, now=True)
-        self._show_selection(again=True)
+        self._show_selection(restart=True)
 
     @property
     def selection_title(self) -> str:
@@ -317,4 +319,4 @@ class MainScreen(BaseScreen, inherit_bindings=False):
         return f"{self.line.key[-1]}, {self.line.kind}" if self.line is not None else "nothing yet"
 
     def action_leave(self) -> None:
-        start_worker(self, partial(leave, self), "leave")
+        start_worker(self, partial(quit_console, self), "leave")

@@ -8,8 +8,8 @@ from textual.binding import Binding, BindingType
 
 from tui.dialogs.overlay import Overlay
 from tui.main.operations import operation_lines
-from tui.state.context import Context
 from tui.state.operations import Operations
+from tui.state.shared import SharedState
 from tui.widgets.background_work import repeat
 from tui.widgets.text import Line
 
@@ -25,8 +25,8 @@ class OperationsScreen(Overlay, inherit_bindings=False):
         Binding("escape,q", "dismiss", "Back; operations continue", id="operations.close"),
     ]
 
-    def __init__(self, context: Context, operations: Operations) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, operations: Operations) -> None:
+        super().__init__(shared)
         self._operations = operations
 
     def on_mount(self) -> None:

@@ -13,10 +13,10 @@ from textual.command import DiscoveryHit, Hit, Hits, Provider
 from textual.screen import Screen
 
 from tui.main.main_screen import MainScreen
-from tui.state.command_line import COMMANDS
+from tui.state.command_parser import COMMANDS
 from tui.state.console_actions import Offer
 from tui.widgets.background_work import start_opening, start_worker
-from tui.widgets.foreign_text import plain_markup
+from tui.widgets.untrusted_text import plain_markup
 
 _ID_MATCH_SCORE = 0.01
 """The score of a match by id or command: it is listed below matches by title."""
@@ -66,9 +66,9 @@ class ActionsProvider(Provider):
 
 def _entries_of_keys(screen: Screen[object]) -> Iterator[_Entry]:
     """An entry for each action that has a key on this page."""
-    found = {active.binding.action: active for active in screen.active_bindings.values() if active.enabled}
+    by_action = {active.binding.action: active for active in screen.active_bindings.values() if active.enabled}
     # What the page is for comes before the keys that move in it.
-    for action, active in sorted(found.items(), key=lambda pair: pair[1].node is not screen):
+    for action, active in sorted(by_action.items(), key=lambda pair: pair[1].node is not screen):
         binding = active.binding
         if binding.description and action != "command_palette":
             run = partial(screen.app.run_action, action, active.node)

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from tui.main.base_screen import BaseScreen
-from tui.state.context import describe_error
+from tui.state.shared import describe_error
 from tui.widgets.messages import Notice
 
 
 async def toggle_read_only(screen: BaseScreen, environment: str) -> None:
     """Switch the mode, and say which one it is now."""
     try:
-        read_only = await screen.knowledge.toggle_read_only(environment)
+        read_only = await screen.discovery.toggle_read_only(environment)
     except Exception as error:
         screen.show_notice(Notice(describe_error(error)))
         return

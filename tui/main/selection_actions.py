@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from tui.main.base_screen import BaseScreen
 from tui.main.command_prompt import CommandPrompt
 from tui.state.console_actions import KEYED_ACTIONS, Offer, describe_subjects, find_offer, key_text, offers, offers_on
-from tui.state.context import describe_error
+from tui.state.shared import describe_error
 from tui.textual_internals import bindings_of
 from tui.widgets.background_work import start_opening, start_worker
 from tui.widgets.messages import Notice
@@ -38,7 +38,7 @@ class SelectionActions:
         status = self._screen.status_of(objects[0].cluster.environment) if objects else None
         return offers_on(objects, status, self._screen.shared.permissions) if status is not None else []
 
-    def answers(self, name: str) -> bool:
+    def handles_key(self, name: str) -> bool:
         """Whether this action handles its key: of several with the same key, the offered one, else the first.
 
         The first one then reports where the key is available.
@@ -83,12 +83,12 @@ class SelectionActions:
             self._screen.show_notice(Notice(f"{offer.action.title}: {describe_error(error)}"))
 
     def bind_command(self, command: UserCommand) -> None:
-        """Run a program of the user's own with its key."""
+        """Bind a user-defined command to its key."""
         self._commands[command.title] = command
         bindings_of(self._screen).bind(command.key, f"user_command({command.title!r})", command.title)
 
     def run_command(self, title: str) -> None:
-        """Run a program of the user's own on the selected object."""
+        """Run a user-defined command on the selected object."""
         command = self._commands[title]
         if command.view:
             self._prompt.run(command.view)
@@ -107,7 +107,7 @@ class SelectionActions:
 
     def review(self) -> None:
         """Read the permissions that the offered actions need, unless they are already known."""
-        if self._screen.shared.api is not None and self._screen.knowledge.unknown_rights(self.offers):
+        if self._screen.shared.api is not None and self._screen.discovery.unknown_rights(self.offers):
             start_worker(self._screen, self._review, "rights")
 
     async def _review(self) -> None:
@@ -119,7 +119,7 @@ class SelectionActions:
         if not any(offer.selection.objects for offer in offered):
             return False
         try:
-            return await self._screen.knowledge.review(offered)
+            return await self._screen.discovery.review(offered)
         except Exception:
             # Unknown permissions do not block an action: the server refuses it if necessary, with a reason.
             return False

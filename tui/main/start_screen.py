@@ -1,4 +1,4 @@
-"""The first screen of a user without clusters: three ways to one."""
+"""The first screen of a user without clusters: three ways to create one."""
 
 from __future__ import annotations
 
@@ -8,42 +8,42 @@ from typing import ClassVar, Literal
 from textual.binding import Binding, BindingType
 
 from tui.dialogs.overlay import Overlay
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.widgets.text import EMPTY, Line, Span, wrap_text
 
-Way = Literal["demo", "local", "form"]
+FirstStep = Literal["demo", "local", "form"]
 
-_WAYS: tuple[tuple[str, Way, str, str], ...] = (
+_FIRST_STEPS: tuple[tuple[str, FirstStep, str, str], ...] = (
     ("d", "demo", "Demo", "a cluster on simulated machines, ready within seconds"),
     ("c", "local", "Cluster here", "real Kubernetes in containers on this computer; needs root on Debian"),
     ("n", "form", "New document", "a form for OpenStack, machines that you have, or clusters that exist"),
 )
-"""The key, the id, the title and a description of each way."""
+"""The key, the id, the title and a description of each option."""
 
 _HINT = "Clusters in $KUBECONFIG or ~/.kube/config appear by themselves."
 
 
 class StartScreen(Overlay):
-    """Closes with one key, and then starts the chosen way."""
+    """Closes with one key, and then runs the chosen step."""
 
     TITLE_AND_HINT = ("Where should your first cluster be?", "esc: later")
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        *(Binding(key, f"choose('{way}')", title, id=f"start.{way}") for key, way, title, _ in _WAYS),
+        *(Binding(key, f"choose('{step}')", title, id=f"start.{step}") for key, step, title, _ in _FIRST_STEPS),
         Binding("colon", "command", "Command", id="start.command"),
         Binding("escape,q", "dismiss", "Later", id="start.close"),
     ]
 
     DEFAULT_CSS = "StartScreen LineView { width: 76; height: auto; }"
 
-    def __init__(self, context: Context, start: Callable[[Way], None], command: Callable[[], None]) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, start: Callable[[FirstStep], None], command: Callable[[], None]) -> None:
+        super().__init__(shared)
         self._start = start
         self._command = command
 
-    def action_choose(self, way: Way) -> None:
+    def action_choose(self, step: FirstStep) -> None:
         self.dismiss()
-        self._start(way)
+        self._start(step)
 
     def action_command(self) -> None:
         self.dismiss()
@@ -51,7 +51,7 @@ class StartScreen(Overlay):
 
     def build_lines(self, width: int) -> list[Line]:
         lines: list[Line] = []
-        for key, _, title, text in _WAYS:
+        for key, _, title, text in _FIRST_STEPS:
             lines += wrap_text((Span(f" {key} ", "key"), Span(f" {title:<14}", "strong")), text, width)
             lines.append(EMPTY)
         return [*lines, *wrap_text(EMPTY, _HINT, width, "dim")]

@@ -8,7 +8,7 @@ from textual.widget import Widget
 
 from tui.main.base_screen import BaseScreen
 from tui.state.context_lines import context_lines
-from tui.state.tree import Key, TreeLine, tree_lines
+from tui.state.tree import LineKey, TreeLine, tree_lines
 
 _MAX_EXPANDED = 3
 """Up to this number of environments, all of them start expanded."""
@@ -21,8 +21,8 @@ class TreeContents:
 
     def __init__(self, screen: BaseScreen) -> None:
         self._screen = screen
-        self._toggled: frozenset[Key] = frozenset()
-        self._pages: dict[Key, int] = {}
+        self._toggled: frozenset[LineKey] = frozenset()
+        self._pages: dict[LineKey, int] = {}
         self._known: set[str] = set()
         self._filter = ""
 
@@ -51,12 +51,12 @@ class TreeContents:
         if len(names) > _MAX_EXPANDED:
             self._toggled |= {(name,) for name in new if name != names[0]}
 
-    def toggle(self, key: Key) -> None:
+    def toggle(self, key: LineKey) -> None:
         """Expand or collapse a line."""
         self._toggled ^= {key}
         self._screen.refresh_board()
 
-    def show_more(self, parent: Key) -> None:
+    def show_more(self, parent: LineKey) -> None:
         """List another page of the lines below `parent`."""
         self._pages[parent] = self._pages.get(parent, 1) + 1
         self._screen.refresh_board()
@@ -71,7 +71,7 @@ class TreeContents:
         if self._screen.query(PromptLine):
             self._screen.query_one(PromptLine).focus()
             return
-        asked = Prompt(
+        prompt = Prompt(
             "filter",
             self._filter,
             "filter by name",
@@ -79,7 +79,7 @@ class TreeContents:
             on_submit=lambda text: self._focus_tree(),
             on_cancel=self._cancel_filter,
         )
-        await show_prompt(side, asked)
+        await show_prompt(side, prompt)
 
     def clear_filter(self) -> bool:
         """Remove the filter; False if there is none."""

@@ -7,7 +7,7 @@ from functools import partial
 
 from core.api.objects import ClusterRef
 from tui.main.base_screen import BaseScreen
-from tui.state.context import describe_error
+from tui.state.shared import describe_error
 from tui.widgets.background_work import start_worker
 
 
@@ -29,7 +29,7 @@ class ClusterUsages:
 
     async def _measure(self, cluster: ClusterRef) -> None:
         try:
-            async for usage in self._screen.shared.ask().tables.usage(cluster):
+            async for usage in self._screen.shared.backend().tables.usage(cluster):
                 self._screen.shared.usages[cluster] = usage
                 self._screen.pane.usage_changed()
         except Exception as error:

@@ -1,11 +1,11 @@
-"""Workspaces: several views under one name, through which one key leads."""
+"""Workspaces: named lists of views that one key cycles through."""
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 
 from tui.main.base_screen import BaseScreen
-from tui.state.command_line import CommandError
+from tui.state.command_parser import CommandError
 from tui.state.saved_lines import SavedLines
 from tui.widgets.messages import Notice
 
@@ -32,8 +32,8 @@ class Workspaces:
             CommandError: there is none with this name.
         """
         if name not in self.all:
-            known = ", ".join(self.all) or "none; define them under [workspaces] in the settings"
-            raise CommandError(f"workspace {name} does not exist; available: {known}")
+            available = ", ".join(self.all) or "none; define them under [workspaces] in the settings"
+            raise CommandError(f"workspace {name} does not exist; available: {available}")
         self._name, self._at = name, -1
         await self.show_next()
 

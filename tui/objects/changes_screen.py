@@ -27,11 +27,11 @@ from tui.objects.changes_table import (
     change_text,
     changes_table,
     emphasised,
+    errors_text,
     heading,
     search_text,
-    troubles_text,
 )
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import repeat, start_worker
 from tui.widgets.prompt_line import Prompt, show_prompt
 from tui.widgets.search_query import QueryError, parse_query
@@ -40,7 +40,7 @@ from tui.widgets.table_lines import TableLines
 from tui.widgets.table_view import TableView
 from tui.widgets.text import Line
 
-_LOGGED = ("Pod", "Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job")
+_KINDS_WITH_LOGS = ("Pod", "Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job")
 
 
 class ChangeLines(TableLines, inherit_bindings=True):
@@ -66,8 +66,8 @@ class ChangesScreen(TablePage[Target | None], inherit_bindings=False):
         Binding("o", "show_object", "Show the object in its table", id="changes.object"),
     ]
 
-    def __init__(self, context: Context, query: ChangesQuery, filter: str = "") -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, query: ChangesQuery, filter: str = "") -> None:
+        super().__init__(shared)
         self._query = query
         self._filter = filter
         self._timeline = Timeline()
@@ -92,7 +92,7 @@ class ChangesScreen(TablePage[Target | None], inherit_bindings=False):
     async def _follow(self) -> None:
         try:
             # Its first use imports modules, for which no key should wait.
-            changes = await asyncio.to_thread(lambda: self.shared.ask().changes)
+            changes = await asyncio.to_thread(lambda: self.shared.backend().changes)
             async with aclosing(cast("Any", changes.timeline(self._query))) as timelines:
                 async for timeline in timelines:
                     self._show(timeline)
@@ -100,26 +100,26 @@ class ChangesScreen(TablePage[Target | None], inherit_bindings=False):
             self.show_notice(describe_error(error))
 
     def _show(self, timeline: Timeline) -> None:
-        table, before = self.lines.table, troubles_text(self._timeline)
+        table, before = self.lines.table, errors_text(self._timeline)
         rows = {change.key: ChangeRow(change) for change in timeline.changes}
-        gone = {row.key: None for row in table.rows if row.key not in rows}
+        removed = {row.key: None for row in table.rows if row.key not in rows}
         new = {key: row for key, row in rows.items() if table.get(key) != row}
         self._timeline = timeline
         at_top = self.lines.cursor == 0
         if timeline.complete:
             self.lines.placeholder = "nothing changed" if not self._filter else "no matches"
-        self.lines.update_rows({**gone, **new})
+        self.lines.update_rows({**removed, **new})
         if at_top:
-            # Like the end of a log: whoever has not moved sees what is new.
+            # Like the end of a log: new rows stay visible until the user moves the cursor.
             self.lines.cursor = 0
         self._show_head()
-        if (trouble := troubles_text(timeline)) and trouble != before:
+        if (trouble := errors_text(timeline)) and trouble != before:
             self.show_notice(trouble, "degraded")
 
     def _show_head(self) -> None:
         shared = self.shared
-        head = self.query_one(f"#{self.NAME}-heading", StripLine)
-        head.show(
+        heading_line = self.query_one(f"#{self.NAME}-heading", StripLine)
+        heading_line.show(
             lambda width: [
                 heading(
                     self._query, self._timeline, self._filter, now=shared.clock(), width=width, glyphs=shared.glyphs
@@ -135,9 +135,9 @@ class ChangesScreen(TablePage[Target | None], inherit_bindings=False):
         self._begin()
 
     async def action_filter(self) -> None:
-        asked = Prompt("filter", self._filter, "text, /pattern/ or !without", on_change=self._set_filter,
+        prompt = Prompt("filter", self._filter, "text, /pattern/ or !without", on_change=self._set_filter,
                       on_submit=self._end_filter, on_cancel=lambda: self._end_filter(""))  # fmt: skip
-        await show_prompt(self, asked, before=f"#{self.NAME}-keys")
+        await show_prompt(self, prompt, before=f"#{self.NAME}-keys")
 
     def _set_filter(self, text: str) -> None:
         self._filter = text.strip()
@@ -174,12 +174,12 @@ class ChangesScreen(TablePage[Target | None], inherit_bindings=False):
 
     def action_describe(self) -> None:
         if target := self._target():
-            live = self.shared.ask().live
+            live = self.shared.backend().live
             self.app.push_screen(TextScreen(self.shared, f"{target}", lambda: live.describe(target), "describe"))
 
     def action_logs(self) -> None:
         target = self._target()
-        if target and target.kind.built_in not in _LOGGED:
+        if target and target.kind.built_in not in _KINDS_WITH_LOGS:
             self.show_notice(f"a {target.kind.title} has no logs", "unknown")
         elif target:
             self.app.push_screen(LogScreen(self.shared, LogFeed(target.name, LogQuery(targets=(target,), tail=TAIL))))
@@ -194,12 +194,12 @@ class ChangesScreen(TablePage[Target | None], inherit_bindings=False):
 
     async def _compare(self, target: Target) -> None:
         """Let the user choose an earlier version, and show how it differs from the present one."""
-        changes = self.shared.ask().changes
-        found = await changes.versions(target)
-        if not found:
+        changes = self.shared.backend().changes
+        versions = await changes.versions(target)
+        if not versions:
             self.show_notice(f"no earlier version of {target} is known", "unknown")
             return
-        choices = [Choice(one.id, one.title) for one in found]
+        choices = [Choice(version.id, version.title) for version in versions]
         title = f"Compare {target.name} now with"
         chosen = await self.app.push_screen_wait(ChooseScreen(self.shared, title, choices))
         if chosen:
@@ -228,7 +228,7 @@ class ChangesScreen(TablePage[Target | None], inherit_bindings=False):
             return None
         if target.kind.resource:
             return cast("Target", target)
-        # Events do not say how the API calls a custom kind.
+        # Events do not include the resource name of a custom kind.
         served = self.shared.kinds.get(target.cluster, ())
         kind = next((kind for kind in served if _is_same(kind, target.kind)), None)
         if kind is None:
@@ -238,5 +238,5 @@ class ChangesScreen(TablePage[Target | None], inherit_bindings=False):
 
 
 def _is_same(served: Kind, named: Kind) -> bool:
-    """Whether an event means this kind; not every event says the version."""
+    """Whether an event means this kind; not every event includes the version."""
     return served.kind == named.kind and (not named.version or served.group == named.group)

@@ -16,7 +16,7 @@ from tui.widgets.table import Column, Table, natural_key
 from tui.widgets.text import Line, Span, format_count, spread
 
 PERIODS = (600.0, 3600.0, 86400.0)
-"""The periods that one key goes through, in seconds."""
+"""The periods that one key cycles through, in seconds."""
 
 KEYS = (
     ("enter", "Open"),
@@ -29,7 +29,7 @@ KEYS = (
     ("esc", "Back"),
 )
 
-_WORDS: Mapping[ChangeType, str] = {
+_LABELS: Mapping[ChangeType, str] = {
     "rollout": "rollout",
     "scale": "scaled",
     "edit": "edited",
@@ -69,8 +69,8 @@ _COUNTED: tuple[tuple[tuple[ChangeType, ...], str], ...] = (
 )
 """What the heading counts."""
 
-_MAIN = ("rollout", "release", "run")
-"""What one looks for first when something broke."""
+_EMPHASISED = ("rollout", "release", "run")
+"""The changes that matter most when something broke."""
 
 _CHANGED = re.compile(r"(?P<times>^×[\d,]+)|(?P<old>\S+ (?:→|->) )(?P<new>[^\s,]+)")
 """The number of times, and a value before and after."""
@@ -111,7 +111,7 @@ def changes_table(query: ChangesQuery) -> Table[ChangeRow]:
     long = query.seconds > 6 * 3600
     columns: list[Column[ChangeRow]] = [
         Column("TIME", lambda row, now: _clock(row.change.time, long), lambda row: (-row.change.time,)),
-        Column("WHAT", lambda row, now: _WORDS[row.change.what], lambda row: (row.change.what,), shows_state=True),
+        Column("WHAT", lambda row, now: _LABELS[row.change.what], lambda row: (row.change.what,), shows_state=True),
         Column("OBJECT", lambda row, now: row.object, lambda row: (natural_key(row.object),), names=True),
         Column("CHANGE", lambda row, now: row.text, lambda row: (row.text,), prose=True),
         Column("WHO", lambda row, now: row.change.who, lambda row: (row.change.who,)),
@@ -133,8 +133,8 @@ def change_state(row: ChangeRow) -> State:
 def search_text(row: ChangeRow) -> str:
     """The text that the filter searches."""
     change = row.change
-    words = [_WORDS[change.what], row.object, change.subject, row.text, change.who, change.namespace]
-    return " ".join([*words, str(change.cluster)])
+    parts = [_LABELS[change.what], row.object, change.subject, row.text, change.who, change.namespace]
+    return " ".join([*parts, str(change.cluster)])
 
 
 def emphasised(line: Line) -> Line:
@@ -143,17 +143,17 @@ def emphasised(line: Line) -> Line:
 
 
 def _parts(span: Span) -> Iterator[Span]:
-    if span.text.strip() in _MAIN and span.tone == "text":
+    if span.text.strip() in _EMPHASISED and span.tone == "text":
         yield Span(span.text, "title")
         return
     at = 0
-    for found in _CHANGED.finditer(span.text):
-        yield Span(span.text[at : found.start()], span.tone)
-        if found["times"]:
-            yield Span(found["times"], "strong")
+    for match in _CHANGED.finditer(span.text):
+        yield Span(span.text[at : match.start()], span.tone)
+        if match["times"]:
+            yield Span(match["times"], "strong")
         else:
-            yield from (Span(found["old"], "dim"), Span(found["new"], "strong"))
-        at = found.end()
+            yield from (Span(match["old"], "dim"), Span(match["new"], "strong"))
+        at = match.end()
     yield Span(span.text[at:], span.tone)
 
 
@@ -177,12 +177,12 @@ def heading(query: ChangesQuery, timeline: Timeline, filter: str, *, now: float,
     if not timeline.complete:
         left.append(Span("   reading", "working"))
     counts = Counter(change.what for change in timeline.changes)
-    words = [(sum(counts[what] for what in group), noun) for group, noun in _COUNTED]
-    told = "  ".join(format_count(number, noun) for number, noun in words if number)
-    right = [Span(told, "dim"), Span(f"  {activity(timeline.changes, query.seconds, now, glyphs)} ", "accent")]
+    totals = [(sum(counts[change_type] for change_type in group), noun) for group, noun in _COUNTED]
+    summary = "  ".join(format_count(number, noun) for number, noun in totals if number)
+    right = [Span(summary, "dim"), Span(f"  {activity(timeline.changes, query.seconds, now, glyphs)} ", "accent")]
     right = right if width >= 130 else right[1:]
-    has_room = sum(len(span.text) for span in (*left, *right)) < width
-    return spread(tuple(left), tuple(right) if has_room else (), width, glyphs.ellipsis)
+    fits = sum(len(span.text) for span in (*left, *right)) < width
+    return spread(tuple(left), tuple(right) if fits else (), width, glyphs.ellipsis)
 
 
 def period(seconds: float) -> str:
@@ -203,7 +203,7 @@ def activity(changes: Sequence[Change], seconds: float, now: float, glyphs: Glyp
     return sparkline(parts, glyphs, _STEPS)
 
 
-def troubles_text(timeline: Timeline) -> str:
+def errors_text(timeline: Timeline) -> str:
     """What could not be read, "" if nothing."""
     return "; ".join(
         f"{source.cluster}: cannot read {', '.join(source.missing)}: {source.trouble}"
@@ -217,7 +217,7 @@ def change_text(change: Change) -> str:
     moment = datetime.fromtimestamp(change.time).strftime("%Y-%m-%d %H:%M:%S")
     pairs = [
         ("Object", f"{change.subject}{f' in {change.namespace}' if change.namespace else ''}, {change.cluster}"),
-        ("What", f"{_WORDS[change.what]}{f', {change.count} times' if change.count > 1 else ''}"),
+        ("What", f"{_LABELS[change.what]}{f', {change.count} times' if change.count > 1 else ''}"),
         ("When", moment),
         ("Who", change.who or "unknown"),
         ("Belongs to", change.owner),

@@ -15,10 +15,10 @@ from core.actions import action
 from core.api.live.diagnosis import ActionLink, Diagnosis
 from core.api.objects import Target
 from tui.dialogs.page import Page
-from tui.objects.diagnosis_lines import Refusal, Row, diagnosis_rows, title_of
+from tui.objects.diagnosis_lines import DiagnosisRow, FindRefusal, diagnosis_rows, title_of
 from tui.state.console_actions import is_key_of, key_text
-from tui.state.context import Context, describe_error
-from tui.state.key_line import hint_line
+from tui.state.key_hints import hint_line
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import repeat, start_worker
 from tui.widgets.line_list import LineList
 from tui.widgets.strip_line import StripLine
@@ -30,32 +30,32 @@ _REFRESH = 5.0
 
 
 @dataclass(frozen=True, slots=True)
-class Ways:
+class PageActions:
     """How the page runs actions: `open` runs one, `refusal` says why one is not possible, `review` reads its rights."""
 
     open: Callable[[DiagnosisScreen, ActionLink], None]
-    refusal: Refusal
+    refusal: FindRefusal
     review: Callable[[Sequence[ActionLink]], object]
 
 
 class DiagnosisScreen(Page[None], inherit_bindings=False):
-    """Enter opens what the line under the cursor tells of; the keys of the remedies work as everywhere."""
+    """Enter opens the link of the line under the cursor; the keys of the remedies work as everywhere."""
 
     NAME = "why"
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,q", "close", "Back", id="why.close"),
-        Binding("enter", "open", "Open what the line tells of", id="why.open"),
+        Binding("enter", "open", "Open what the line refers to", id="why.open"),
         Binding("c", "copy", "Copy everything", id="why.copy"),
     ]
 
-    def __init__(self, context: Context, target: Target, links: Ways) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, target: Target, actions: PageActions) -> None:
+        super().__init__(shared)
         self.target = target
-        self._ways = links
-        self._found: Diagnosis | None = None
-        self._rows: Sequence[Row] = ()
-        self._trouble = ""
+        self._actions = actions
+        self._diagnosis: Diagnosis | None = None
+        self._rows: Sequence[DiagnosisRow] = ()
+        self._error = ""
 
     def body(self) -> Iterable[Widget]:
         yield LineList(self.shared.glyphs, id="findings").add_class("page-body")
@@ -72,33 +72,33 @@ class DiagnosisScreen(Page[None], inherit_bindings=False):
         return self.query_one("#findings", LineList)
 
     @property
-    def row(self) -> Row | None:
+    def row(self) -> DiagnosisRow | None:
         """The line under the cursor."""
         return self._rows[self.view.cursor] if self.view.cursor < len(self._rows) else None
 
     @property
     def remedies(self) -> Sequence[ActionLink]:
         """The actions that may help: those of the finding under the cursor, then those of the others."""
-        findings = self._found.findings if self._found else ()
-        here = self.row.finding if self.row else None
-        ordered = sorted(findings, key=lambda finding: finding is not here)
+        findings = self._diagnosis.findings if self._diagnosis else ()
+        current_finding = self.row.finding if self.row else None
+        ordered = sorted(findings, key=lambda finding: finding is not current_finding)
         return [link for finding in ordered for link in finding.remedies]
 
     async def _follow(self) -> None:
         """Show each new diagnosis; after an error, the last one stays and a new one is tried."""
         while True:
             try:
-                async for found in self.shared.ask().diagnosis.follow(self.target):
-                    self._found, self._trouble = found, ""
+                async for diagnosis in self.shared.backend().diagnosis.follow(self.target):
+                    self._diagnosis, self._error = diagnosis, ""
                     await self._review()
                     self._show()
             except Exception as error:
-                self._trouble = describe_error(error)
+                self._error = describe_error(error)
                 self._show()
             await asyncio.sleep(_RETRY)
 
     async def _review(self) -> None:
-        answer = self._ways.review(self.remedies)
+        answer = self._actions.review(self.remedies)
         if asyncio.iscoroutine(answer):
             await answer
 
@@ -112,19 +112,21 @@ class DiagnosisScreen(Page[None], inherit_bindings=False):
         self._show_keys()
 
     def _heading(self) -> Line:
-        state = Span("   live", "good") if self._found and not self._trouble else Span("")
+        state = Span("   live", "good") if self._diagnosis and not self._error else Span("")
         return Span(f" Why: {self.target}", "title"), Span(f"   {self.target.cluster}", "dim"), state
 
     def _build_lines(self, width: int) -> list[Line]:
         glyphs, now = self.shared.glyphs, self.shared.clock()
-        rows = [] if self._found is None else self._diagnosed(self._found, width, now)
-        if self._trouble:
-            rows.insert(0, Row((glyphs.mark("stale"), Span(f" {glyphs.fold(self._trouble)}", "stale")), "trouble"))
-        self._rows = rows or [Row((Span("looking for the reason", "dim"),), "loading")]
+        rows = [] if self._diagnosis is None else self._diagnosed(self._diagnosis, width, now)
+        if self._error:
+            rows.insert(
+                0, DiagnosisRow((glyphs.mark("stale"), Span(f" {glyphs.fold(self._error)}", "stale")), "trouble")
+            )
+        self._rows = rows or [DiagnosisRow((Span("looking for the reason", "dim"),), "loading")]
         return [row.line for row in self._rows]
 
-    def _diagnosed(self, found: Diagnosis, width: int, now: float) -> list[Row]:
-        return diagnosis_rows(found, self._ways.refusal, width, now, self.shared.glyphs, keys=self.shared.keys)
+    def _diagnosed(self, diagnosis: Diagnosis, width: int, now: float) -> list[DiagnosisRow]:
+        return diagnosis_rows(diagnosis, self._actions.refusal, width, now, self.shared.glyphs, keys=self.shared.keys)
 
     # Keys
 
@@ -134,8 +136,10 @@ class DiagnosisScreen(Page[None], inherit_bindings=False):
     def keys(self, width: int) -> Line:
         link = self.row.link if self._rows and self.row else None
         hints = [("enter", title_of(link))] if link else []
-        shown = {self._key(remedy): title_of(remedy) for remedy in reversed(self.remedies)} if self._found else {}
-        return hint_line([*hints, *reversed(shown.items()), ("c", "Copy"), ("esc", "Back")], width)
+        remedy_titles = (
+            {self._key(remedy): title_of(remedy) for remedy in reversed(self.remedies)} if self._diagnosis else {}
+        )
+        return hint_line([*hints, *reversed(remedy_titles.items()), ("c", "Copy"), ("esc", "Back")], width)
 
     def _show_keys(self) -> None:
         self.query_one("#why-keys", StripLine).show(lambda width: [self.keys(width)])
@@ -158,9 +162,9 @@ class DiagnosisScreen(Page[None], inherit_bindings=False):
             self._run(self.row.link)
 
     def _run(self, link: ActionLink) -> None:
-        refused = self._ways.refusal(link)
+        refused = self._actions.refusal(link)
         if refused is None:
-            self._ways.open(self, link)
+            self._actions.open(self, link)
         else:
             self.show_notice(f"{title_of(link)}: {refused}", "degraded")
 

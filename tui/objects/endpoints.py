@@ -20,8 +20,8 @@ _TONES: dict[str, Tone] = {"public": "accent", "cloud": "strong"}
 def endpoints_of(line: TreeLine, endpoints: Sequence[EndpointStatus]) -> list[EndpointStatus]:
     """The endpoints of the selected line, those of an application with the widest scope first."""
     names = _components(line)
-    found = [endpoint for endpoint in endpoints if endpoint.component in names]
-    return sorted(found, key=_order)
+    selected_endpoints = [endpoint for endpoint in endpoints if endpoint.component in names]
+    return sorted(selected_endpoints, key=_order)
 
 
 def no_endpoints(line: TreeLine) -> str:
@@ -39,12 +39,12 @@ def endpoint_lines(
     """The endpoints as a table, or a message if there are none; `None` means that they are still loading."""
     if endpoints is None:
         return [(Span("loading endpoints", "dim"),)]
-    found = endpoints_of(line, endpoints)
-    if not found:
+    selected_endpoints = endpoints_of(line, endpoints)
+    if not selected_endpoints:
         return [(Span(no_endpoints(line), "dim"),)]
-    several = len({endpoint.component for endpoint in found}) > 1
+    several = len({endpoint.component for endpoint in selected_endpoints}) > 1
     header = ["component", *_HEADER] if several else list(_HEADER)
-    rows = [_row(endpoint, several) for endpoint in found]
+    rows = [_row(endpoint, several) for endpoint in selected_endpoints]
     for column in _OPTIONAL:
         if table_width(header, rows) > width:
             number = header.index(column)

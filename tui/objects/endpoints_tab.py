@@ -16,8 +16,8 @@ from core.api.views import Reachability
 from tui.dialogs.pane_tab import PaneTab
 from tui.objects.endpoint_table import KEYS, EndpointRow, endpoint_table
 from tui.objects.endpoints import endpoints_of, no_endpoints
-from tui.state.context import Context, describe_error
 from tui.state.live_targets import workload_of
+from tui.state.shared import SharedState, describe_error
 from tui.state.tree import TreeLine
 from tui.widgets.background_work import start_worker
 from tui.widgets.messages import Notice
@@ -37,8 +37,8 @@ class EndpointsTab(PaneTab):
 
     KEYS = KEYS
 
-    def __init__(self, context: Context) -> None:
-        super().__init__(context, id="endpoints")
+    def __init__(self, shared: SharedState) -> None:
+        super().__init__(shared, id="endpoints")
         self._line: TreeLine | None = None
         self._results: dict[str, Reachability | None] = {}
 
@@ -57,10 +57,10 @@ class EndpointsTab(PaneTab):
     def target(self) -> Widget:
         return self.lines
 
-    def show_line(self, line: TreeLine | None, again: bool = False) -> None:
+    def show_line(self, line: TreeLine | None, restart: bool = False) -> None:
         before, self._line = self._line, line
         same = before is not None and line is not None and before.key == line.key
-        if same and before is not None and line is not None and before.environment is line.environment and not again:
+        if same and before is not None and line is not None and before.environment is line.environment and not restart:
             return
         if not same:
             self.lines.table.clear()
@@ -71,16 +71,16 @@ class EndpointsTab(PaneTab):
 
     async def _read(self, line: TreeLine) -> None:
         try:
-            found = await self.shared.ask().environments.endpoints(line.environment.environment)
+            endpoints = await self.shared.backend().environments.endpoints(line.environment.environment)
         except Exception as error:
             self.post_message(Notice(f"the endpoints of {line.environment.environment}: {describe_error(error)}"))
             return
-        rows = {row.key: row for row in map(EndpointRow, endpoints_of(line, found))}
-        gone = {row.key: None for row in self.lines.table.rows if row.key not in rows}
+        rows = {row.key: row for row in map(EndpointRow, endpoints_of(line, endpoints))}
+        removed = {row.key: None for row in self.lines.table.rows if row.key not in rows}
         several = len({row.endpoint.component for row in rows.values()}) > 1
         self.lines.table.hidden = frozenset() if several else frozenset({"COMPONENT"})
         self.lines.placeholder = no_endpoints(line)
-        self.lines.update_rows({**gone, **rows})
+        self.lines.update_rows({**removed, **rows})
         self.lines.rearrange()
 
     # Reachability
@@ -104,7 +104,7 @@ class EndpointsTab(PaneTab):
 
     async def _check_one(self, row: EndpointRow) -> None:
         try:
-            self._results[row.key] = await self.shared.ask().live.reachability(row.endpoint)
+            self._results[row.key] = await self.shared.backend().live.reachability(row.endpoint)
         except Exception as error:
             self._results[row.key] = Reachability(None, None, describe_error(error))
         self.lines.refit()
@@ -120,8 +120,8 @@ class EndpointsTab(PaneTab):
         rows = self.lines.chosen
         if rows:
             self.app.copy_to_clipboard("\n".join(row.url for row in rows))
-            what = rows[0].url if len(rows) == 1 else f"{len(rows)} addresses"
-            self.post_message(Notice(f"copied: {what}", "ready"))
+            summary = rows[0].url if len(rows) == 1 else f"{len(rows)} addresses"
+            self.post_message(Notice(f"copied: {summary}", "ready"))
 
     def action_forward(self) -> None:
         row = self.lines.selected
@@ -135,7 +135,7 @@ class EndpointsTab(PaneTab):
             self.post_message(Notice(f"{row.endpoint.component} does not run in a cluster: port-forwards need one"))
             return
         try:
-            forward = await self.shared.ask().live.forward(target, row.endpoint.container_port)
+            forward = await self.shared.backend().live.forward(target, row.endpoint.container_port)
         except Exception as error:
             self.post_message(Notice(f"Port-forward: {describe_error(error)}"))
             return

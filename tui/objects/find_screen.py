@@ -9,8 +9,8 @@ from textual.binding import Binding, BindingType
 from core.api.live.search import SearchQuery, Unread
 from core.api.objects import Target
 from tui.dialogs.table_page import TablePage
-from tui.objects.found_table import FoundRow, found_table
-from tui.state.context import Context, describe_error
+from tui.objects.hits_table import HitRow, hits_table
+from tui.state.shared import SharedState, describe_error
 from tui.state.unread import unread_text
 from tui.widgets.background_work import repeat, start_worker
 from tui.widgets.table_lines import TableLines
@@ -28,8 +28,8 @@ class FindScreen(TablePage[Target | None], inherit_bindings=False):
         Binding("r", "read", "Search again", id="find.read"),
     ]
 
-    def __init__(self, context: Context, query: SearchQuery) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, query: SearchQuery) -> None:
+        super().__init__(shared)
         self._query = query
 
     def on_mount(self) -> None:
@@ -41,12 +41,12 @@ class FindScreen(TablePage[Target | None], inherit_bindings=False):
 
     async def _load(self) -> None:
         unread: list[Unread] = []
-        self.lines.show_table(found_table(several_clusters=len(self._query.clusters) > 1))
+        self.lines.show_table(hits_table(several_clusters=len(self._query.clusters) > 1))
         self._show("connecting")
         try:
-            async for progress in self.shared.ask().search.find(self._query):
+            async for progress in self.shared.backend().search.find(self._query):
                 unread += progress.unread
-                self.add_rows(map(FoundRow, progress.hits))
+                self.add_rows(map(HitRow, progress.hits))
                 self._show(f"{progress.answered} of {progress.asked} lists")
         except Exception as error:
             self.show_notice(describe_error(error))
@@ -70,4 +70,4 @@ class FindScreen(TablePage[Target | None], inherit_bindings=False):
 
     def on_table_lines_row_chosen(self, event: TableLines.RowChosen) -> None:
         event.stop()
-        self.dismiss(event.row.found.target)
+        self.dismiss(event.row.hit.target)

@@ -64,11 +64,11 @@ def live_table(shape: TableShape, query: TableQuery, usages: Usages, glyphs: Gly
 
 def search_text(row: LiveRow, table: Table[LiveRow]) -> str:
     """The text that filters search: name, namespace, cluster and state."""
-    words = [row.name, row.namespace, str(row.cluster)]
-    words += [column.text(row, 0) for column in table.columns if column.shows_state]
+    parts = [row.name, row.namespace, str(row.cluster)]
+    parts += [column.text(row, 0) for column in table.columns if column.shows_state]
     if row.kind.built_in == "Event":
-        words += [column.text(row, 0) for column in table.columns if column.title in ("OBJECT", "REASON", "MESSAGE")]
-    return " ".join(words)
+        parts += [column.text(row, 0) for column in table.columns if column.title in ("OBJECT", "REASON", "MESSAGE")]
+    return " ".join(parts)
 
 
 def staleness(sources: Sequence[SourceState], now: float) -> str:

@@ -10,7 +10,7 @@ from core.api.live.releases import RELEASE_OBJECTS
 from core.api.live.trees import TREE, TreeRow
 from core.api.objects import ClusterRef, Target
 from core.api.tables import LiveRow, TableQuery
-from tui.state.command_line import FIELDS, Command
+from tui.state.command_parser import FIELDS, Command
 from tui.state.live_targets import clusters_of, namespaces_of, pod_labels
 from tui.state.tree import TreeLine
 
@@ -101,7 +101,7 @@ _APPLYING = frozenset({"kustomizations.kustomize.toolkit.fluxcd.io", "applicatio
 
 
 def contents_view(row: LiveRow) -> ObjectView | None:
-    """What an object contains or leads to: pods of a workload, services of an ingress, objects of a custom kind."""
+    """What an object contains or refers to: pods of a workload, services of an ingress, objects of a custom kind."""
     kind = row.kind.built_in
     if isinstance(row, TreeRow):
         return None if row.container else view_of_object(row.target)
@@ -139,5 +139,5 @@ def selected_labels(row: Any) -> Mapping[str, str]:
     selector = getattr(getattr(row, "spec", None), "selector", None)
     if isinstance(selector, Mapping):
         return selector
-    found = getattr(selector, "match_labels", None)
-    return found if isinstance(found, Mapping) else {}
+    labels = getattr(selector, "match_labels", None)
+    return labels if isinstance(labels, Mapping) else {}

@@ -23,11 +23,11 @@ from tui.objects.objects_heading import TableStatus, objects_heading, placeholde
 from tui.objects.reason_line import ReasonLine
 from tui.objects.table_filter import CHUNK, TableFilter
 from tui.objects.usage_columns import USAGE_TITLES
-from tui.state.context import Context, describe_error
-from tui.state.tree import Key, TreeLine
+from tui.state.shared import SharedState, describe_error
+from tui.state.tree import LineKey, TreeLine
 from tui.terminal.saving import save
 from tui.widgets.background_work import start_opening, start_worker
-from tui.widgets.messages import BookmarkRequested, Notice, ObjectOpened, Opening, SelectionChanged
+from tui.widgets.messages import BookmarkRequested, Notice, ObjectOpened, SelectionChanged, ViewOpening
 from tui.widgets.prompt_line import Prompt, PromptLine, show_prompt
 from tui.widgets.strip_line import StripLine
 from tui.widgets.table import Column, Table
@@ -62,16 +62,16 @@ class ObjectsTab(PaneTab):
         Binding("N", "namespaces", "Choose the namespaces", id="objects.namespaces"),
     ]
 
-    def __init__(self, context: Context, first: DefaultView, *, id: str) -> None:
-        super().__init__(context, id=id)
+    def __init__(self, shared: SharedState, first: DefaultView, *, id: str) -> None:
+        super().__init__(shared, id=id)
         self._default_view = first
-        self._line: Key | None = None
+        self._line: LineKey | None = None
         self._first: ObjectView | None = None
         self._views: list[ObjectView] = []
         self._listing: Listing | None = None
-        self._trouble = ""
+        self._error = ""
         self._hidden: dict[str, frozenset[str]] = {}
-        self._filter = TableFilter(context.clock)
+        self._filter = TableFilter(shared.clock)
 
     def compose(self) -> ComposeResult:
         yield StripLine(self.shared.glyphs)
@@ -99,8 +99,8 @@ class ObjectsTab(PaneTab):
 
     @property
     def filled(self) -> bool:
-        if self._trouble or self._listing is None:
-            return bool(self._trouble)
+        if self._error or self._listing is None:
+            return bool(self._error)
         answered = any(source.synced or source.trouble for source in self._listing.sources)
         return answered and self.lines.table.total >= len(self._listing.rows)
 
@@ -114,12 +114,12 @@ class ObjectsTab(PaneTab):
             return None
         return [row.target for row in self.lines.chosen if isinstance(row, LiveRow)]
 
-    def show_line(self, line: TreeLine | None, again: bool = False) -> None:
+    def show_line(self, line: TreeLine | None, restart: bool = False) -> None:
         key, first = line.key if line is not None else None, self._default_view(line)
         same = key == self._line and (first == self._first or self._views != [self._first])
-        if same and again and self._listing is not None:
+        if same and restart and self._listing is not None:
             self._listing.retry()
-        if same and not (again and self._listing is None):
+        if same and not (restart and self._listing is None):
             return
         self._line, self._first = key, first
         self._views = [first] if first is not None else []
@@ -131,7 +131,7 @@ class ObjectsTab(PaneTab):
             below = self._views.index(view) if view in self._views else len(self._views)
             self._views[below:] = [view]
             self._read()
-            self.post_message(Opening(self._loads))
+            self.post_message(ViewOpening(self._is_loading))
 
     def tick(self) -> None:
         self.lines.tick()
@@ -150,7 +150,7 @@ class ObjectsTab(PaneTab):
     # Updates
 
     def _read(self) -> None:
-        self._listing, self._trouble = None, ""
+        self._listing, self._error = None, ""
         self._filter.clear()
         self.lines.table.clear()
         self.lines.rearrange()
@@ -162,7 +162,7 @@ class ObjectsTab(PaneTab):
 
     async def _follow(self, view: ObjectView) -> None:
         try:
-            async with self.shared.ask().tables.listing(view.query) as listing:
+            async with self.shared.backend().tables.listing(view.query) as listing:
                 self._listing = listing
                 self._reshape(view)
                 async for change in listing.changes():
@@ -170,21 +170,21 @@ class ObjectsTab(PaneTab):
         except asyncio.CancelledError:
             raise
         except Exception as error:
-            self._handle_failure(describe_error(error), lasting=isinstance(error, Refusal))
+            self._handle_failure(describe_error(error), is_permanent=isinstance(error, Refusal))
 
-    def _loads(self) -> bool:
+    def _is_loading(self) -> bool:
         """Whether the table has no rows yet, but a cluster may still return some."""
         waiting = any(not source.synced and source.since is None for source in self.sources)
-        return not self._trouble and not self.lines.table.total and (self._listing is None or waiting)
+        return not self._error and not self.lines.table.total and (self._listing is None or waiting)
 
-    def _handle_failure(self, trouble: str, lasting: bool) -> None:
+    def _handle_failure(self, trouble: str, is_permanent: bool) -> None:
         """Show an error; after a lasting one, such as an unknown kind, return to the previous table if there is one."""
-        if lasting and len(self._views) > 1:
+        if is_permanent and len(self._views) > 1:
             self._views.pop()
             self._read()
             self.post_message(Notice(trouble))
             return
-        self._trouble = trouble
+        self._error = trouble
         self.lines.show_table(Table([_NO_COLUMN], lambda row: "unknown"))
         self._show_heading()
 
@@ -302,8 +302,8 @@ class ObjectsTab(PaneTab):
 
         table = self.lines.table
         choices = [Choice(column.title, column.title) for column in table.columns[1:]]
-        shown = frozenset(column.title for column in table.columns) - table.hidden
-        screen = ChooseScreen(self.shared, "Columns", choices, chosen=shown)
+        visible_titles = frozenset(column.title for column in table.columns) - table.hidden
+        screen = ChooseScreen(self.shared, "Columns", choices, chosen=visible_titles)
         self.app.push_screen(screen, self._show_columns)
 
     def _show_columns(self, titles: Sequence[str] | None) -> None:
@@ -324,11 +324,13 @@ class ObjectsTab(PaneTab):
         from tui.dialogs.choose import Choice, ChooseScreen
 
         try:
-            found = [await self.shared.ask().tables.namespaces(cluster) for cluster in view.query.clusters]
+            names_by_cluster = [
+                await self.shared.backend().tables.namespaces(cluster) for cluster in view.query.clusters
+            ]
         except Exception as error:
             self.post_message(Notice(describe_error(error)))
             return
-        names = sorted({name for some in found for name in some})
+        names = sorted({name for cluster_names in names_by_cluster for name in cluster_names})
         chosen = frozenset(view.query.namespaces) or frozenset(names)
         screen = ChooseScreen(self.shared, "Namespaces", [Choice(name, name) for name in names], chosen=chosen)
         selected = await self.app.push_screen_wait(screen)
@@ -347,8 +349,8 @@ class ObjectsTab(PaneTab):
         rows = [row for row in self.lines.chosen if isinstance(row, LiveRow)]
         if rows:
             self.app.copy_to_clipboard("\n".join(row.name for row in rows))
-            what = rows[0].name if len(rows) == 1 else f"{len(rows)} names"
-            self.post_message(Notice(f"copied: {what}", "ready"))
+            summary = rows[0].name if len(rows) == 1 else f"{len(rows)} names"
+            self.post_message(Notice(f"copied: {summary}", "ready"))
 
     def action_save(self) -> None:
         if self.view is None:
@@ -404,7 +406,7 @@ class ObjectsTab(PaneTab):
             table.total,
             len(table.marked),
             table.only_faults,
-            self._trouble or self._filter.problem,
+            self._error or self._filter.problem,
             self.sources,
             len(self._views),
         )

@@ -33,21 +33,21 @@ class ClusterPulse:
 
 
 def newest_warnings(
-    events: Iterable[LiveRow], now: float, ellipsis: str, *, most: int = 3, within: float = 3600
+    events: Iterable[LiveRow], now: float, ellipsis: str, *, limit: int = 3, within: float = 3600
 ) -> list[str]:
     """Format the latest warnings of the last hour with their time of day; `ellipsis` marks shortened names."""
-    found: list[tuple[float, str]] = []
+    warnings: list[tuple[float, str]] = []
     for event in events:
         last = event.row.series.last_observed_time if event.row.series else None
-        seen = last or event.row.last_timestamp or event.row.event_time or event.row.metadata.creation_timestamp
-        if seen is not None and now - seen.timestamp() < within:
+        last_seen = last or event.row.last_timestamp or event.row.event_time or event.row.metadata.creation_timestamp
+        if last_seen is not None and now - last_seen.timestamp() < within:
             about = event.row.involved_object
             # Names are shortened because their ends distinguish them and the message matters most.
             name = shorten(about.name, _NAME, ellipsis)
-            clock = datetime.fromtimestamp(seen.timestamp()).strftime("%H:%M")
+            clock = datetime.fromtimestamp(last_seen.timestamp()).strftime("%H:%M")
             text = f"{clock} {about.kind} {name}: {event.row.reason}, {event.row.message}"
-            found.append((seen.timestamp(), text))
-    return [text for _, text in sorted(found, reverse=True)[:most]]
+            warnings.append((last_seen.timestamp(), text))
+    return [text for _, text in sorted(warnings, reverse=True)[:limit]]
 
 
 def pulse_lines(
@@ -75,21 +75,21 @@ def pulse_lines(
         lines += [*_failed_conditions(branch, glyphs), EMPTY]
     for context in contexts:
         ref = context.status.cluster
-        head: Line = (
+        prefix: Line = (
             glyphs.mark(context.state),
             Span(f" {cell(context.status.name, _NAME, glyphs.ellipsis)}", "strong"),
         )
-        lines += [*_cluster((*head, Span("  ")), pulses.get(ref, ClusterPulse()), usages.get(ref), glyphs), EMPTY]
+        lines += [*_cluster((*prefix, Span("  ")), pulses.get(ref, ClusterPulse()), usages.get(ref), glyphs), EMPTY]
     return [fit(line, width, glyphs.ellipsis) for line in lines] or [(Span("no clusters yet", "dim"),)]
 
 
 def _environment(branch: Branch, width: int, now: float, glyphs: Glyphs) -> Line:
     state: State = "stale" if branch.stale_since is not None else environment_state(branch.status)
-    word = branch.staleness(now) or environment_label(branch.status)
+    label = branch.staleness(now) or environment_label(branch.status)
     left: Line = (
         glyphs.mark(state),
         Span(f" {branch.status.environment}", "strong"),
-        Span(f"   {word}", TONE_OF[state]),
+        Span(f"   {label}", TONE_OF[state]),
     )
     badge = "simulated" if branch.status.simulated else branch.status.provider
     return spread(left, (Span(badge, "badge" if branch.status.simulated else "dim"),), width, glyphs.ellipsis)
@@ -109,16 +109,16 @@ def _cluster(nodes: Line, pulse: ClusterPulse, usage: Usage | None, glyphs: Glyp
 def _nodes(branch: Branch, cluster: ComponentStatus, now: float, glyphs: Glyphs) -> Line:
     """A cluster's state and name, its ready nodes, and the age of a stale status."""
     state: State = "stale" if cluster.seen else component_state(branch.status, cluster)
-    head: Line = (Span("  "), glyphs.mark(state), Span(f" {cell(cluster.name, 16, glyphs.ellipsis)}"))
+    prefix: Line = (Span("  "), glyphs.mark(state), Span(f" {cell(cluster.name, 16, glyphs.ellipsis)}"))
     if not cluster.nodes:
-        return (*head, Span("no nodes yet   ", "dim"))
+        return (*prefix, Span("no nodes yet   ", "dim"))
     if cluster.seen == 0:
-        return (*head, Span(f"{len(cluster.nodes)} nodes, not checked yet   ", "dim"))
+        return (*prefix, Span(f"{len(cluster.nodes)} nodes, not checked yet   ", "dim"))
     ready = sum(node.ready for node in cluster.nodes)
     cordoned = sum(node.ready and bool(node.note) for node in cluster.nodes)
-    closed = Span(f", {cordoned} cordoned" if cordoned else "", "warn")
+    cordoned_note = Span(f", {cordoned} cordoned" if cordoned else "", "warn")
     aged = Span(f", {branch.for_component(cluster).staleness(now)}" if cluster.seen else "", "stale")
-    return (*head, *_share(ready, len(cluster.nodes), glyphs), Span(" nodes"), closed, aged, Span("   "))
+    return (*prefix, *_share(ready, len(cluster.nodes), glyphs), Span(" nodes"), cordoned_note, aged, Span("   "))
 
 
 def _share(part: int, whole: int, glyphs: Glyphs) -> Line:

@@ -18,7 +18,7 @@ from core.api.tables import TableQuery
 from tui.objects.live_table import STATE_OF
 from tui.objects.pulse import ClusterPulse, newest_warnings, pulse_lines
 from tui.state.board import Board
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import repeat, run_later, start_worker
 from tui.widgets.line_view import LineView
 from tui.widgets.strip_line import StripLine
@@ -47,9 +47,9 @@ class PulseScreen(Screen[None], inherit_bindings=False):
         Binding("escape,q", "dismiss", "Back", id="pulse.close"),
     ]
 
-    def __init__(self, context: Context, board: Board) -> None:
+    def __init__(self, shared: SharedState, board: Board) -> None:
         super().__init__()
-        self.shared = context
+        self.shared = shared
         self._board = board
         self._pulses: dict[ClusterRef, ClusterPulse] = {}
         self._update_pending = False
@@ -90,8 +90,8 @@ class PulseScreen(Screen[None], inherit_bindings=False):
     def _build_lines(self, width: int) -> list[Line]:
         shared = self.shared
         connected = [context for context in shared.contexts if context.status.cluster in self._pulses]
-        look = partial(pulse_lines, width=width, now=shared.clock(), contexts=connected)
-        return look(self._board, self._pulses, shared.usages, shared.glyphs)
+        render = partial(pulse_lines, width=width, now=shared.clock(), contexts=connected)
+        return render(self._board, self._pulses, shared.usages, shared.glyphs)
 
     def _namespaces(self, cluster: ClusterRef) -> tuple[str, ...]:
         """The namespaces of a cluster that the user may see; () means all."""
@@ -111,7 +111,7 @@ class PulseScreen(Screen[None], inherit_bindings=False):
     async def _listing(self, query: TableQuery, pulse: ClusterPulse) -> AsyncIterator[Listing]:
         """Yield the table after each change; errors are shown with the cluster."""
         try:
-            async with self.shared.ask().tables.listing(query) as listing:
+            async with self.shared.backend().tables.listing(query) as listing:
                 async for _ in listing.changes():
                     yield listing
                     self._show_later()

@@ -1,4 +1,4 @@
-"""Says in one sentence why an object is broken, where people look first."""
+"""Says in one sentence why an object is broken, in the overview and below tables."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from core.api.objects import Target
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import start_worker
 from tui.widgets.strip_line import StripLine
 from tui.widgets.text import Line, Span, wrap_text
@@ -15,20 +15,20 @@ from tui.widgets.text import Line, Span, wrap_text
 if TYPE_CHECKING:
     from core.api.live.diagnosis import Diagnosis
 
-_REST = 0.4
-"""Seconds that the cursor has to stay on an object, so that nothing is asked about those that it passes."""
+_CURSOR_DELAY = 0.4
+"""Seconds that the cursor has to stay on an object, so that moving past objects sends no requests."""
 
 _REFRESH = 15.0
 
 
 class ReasonLine(StripLine):
-    """Takes no room until it has a reason; the page of `why` tells the rest."""
+    """Hidden until it has a reason; the page of `why` has the details."""
 
     DEFAULT_CSS = "ReasonLine { display: none; padding: 0 1; }"
 
-    def __init__(self, context: Context) -> None:
-        super().__init__(context.glyphs)
-        self._shared = context
+    def __init__(self, shared: SharedState) -> None:
+        super().__init__(shared.glyphs)
+        self._shared = shared
         self._target: Target | None = None
 
     def explain(self, target: Target | None) -> None:
@@ -43,22 +43,22 @@ class ReasonLine(StripLine):
             start_worker(self, partial(self._follow, target), "reason")
 
     async def _follow(self, target: Target) -> None:
-        await asyncio.sleep(_REST)
+        await asyncio.sleep(_CURSOR_DELAY)
         while True:
             try:
-                self._show_reason(await self._shared.ask().diagnosis.explain(target))
+                self._show_reason(await self._shared.backend().diagnosis.explain(target))
             except Exception as error:
                 self._show_text((Span("no reason known: ", "dim"),), describe_error(error))
             await asyncio.sleep(_REFRESH)
 
-    def _show_reason(self, found: Diagnosis) -> None:
-        if found.health == "good":
+    def _show_reason(self, diagnosis: Diagnosis) -> None:
+        if diagnosis.health == "good":
             self.display = False
         else:
             self._show_text(
-                (self.glyphs.mark("failed" if found.health == "bad" else "degraded"), Span(" ")), found.reason
+                (self.glyphs.mark("failed" if diagnosis.health == "bad" else "degraded"), Span(" ")), diagnosis.reason
             )
 
-    def _show_text(self, head: Line, text: str) -> None:
-        self.show(lambda width: wrap_text(head, self.glyphs.fold(text), width))
+    def _show_text(self, prefix: Line, text: str) -> None:
+        self.show(lambda width: wrap_text(prefix, self.glyphs.fold(text), width))
         self.display = True

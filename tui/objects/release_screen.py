@@ -14,7 +14,7 @@ from core.api.objects import Target
 from tui.dialogs.table_page import TablePage
 from tui.dialogs.text import TextScreen
 from tui.objects.release_table import KEYS, RevisionRow, revisions_table
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import start_worker
 from tui.widgets.conflict import difference
 from tui.widgets.highlighting import Syntax
@@ -72,8 +72,8 @@ class ReleaseScreen(TablePage[ReleaseAnswer | None], inherit_bindings=False):
         Binding("r", "read", "Reload", id="release.read"),
     ]
 
-    def __init__(self, context: Context, release: Target) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, release: Target) -> None:
+        super().__init__(shared)
         self._release = release
         self._reveal = False
 
@@ -128,8 +128,8 @@ class ReleaseScreen(TablePage[ReleaseAnswer | None], inherit_bindings=False):
             return
 
         async def read() -> str:
-            wanted, live = await self._api.compare_live(self._release, number, reveal=self._reveal)
-            return _difference(wanted, live) or f"the cluster has all objects as revision {number} declares them"
+            desired, live = await self._api.compare_live(self._release, number, reveal=self._reveal)
+            return _difference(desired, live) or f"the cluster has all objects as revision {number} declares them"
 
         self._open(f"from the manifest of revision {number} to the cluster", read, "diff")
 
@@ -143,16 +143,16 @@ class ReleaseScreen(TablePage[ReleaseAnswer | None], inherit_bindings=False):
 
     @property
     def _api(self) -> ReleasesApi:
-        return self.shared.ask().releases
+        return self.shared.backend().releases
 
     async def _read(self) -> None:
         try:
-            found = await self._api.history(self._release)
+            revisions = await self._api.history(self._release)
         except Exception as error:
             self.lines.placeholder = ""
             self.show_notice(describe_error(error))
             return
-        self.lines.update_rows({row.key: row for row in map(RevisionRow, found)})
+        self.lines.update_rows({row.key: row for row in map(RevisionRow, revisions)})
 
     def _open(self, title: str, read: Callable[[], Awaitable[str]], syntax: Syntax) -> None:
         self.app.push_screen(TextScreen(self.shared, f"{self._release.name}: {title}", read, syntax))

@@ -52,8 +52,8 @@ class TableFilter:
         from core.api.live.filters import parse_filter
 
         new, before = parse_filter(text, table.columns), self._filter
-        further = before is not None and new.narrows(before)
-        table.narrow(self._test(new, table), table.only_faults, further=further)
+        incremental = before is not None and new.narrows(before)
+        table.narrow(self._test(new, table), table.only_faults, incremental=incremental)
         self._filter = new
 
     async def prepare(self, table: Table[LiveRow]) -> None:
@@ -68,15 +68,15 @@ class TableFilter:
         """The test for the filter, None if it is empty."""
         if new.empty:
             return None
-        found, passes, clock, compare = self._text, new.passes, self._clock, new.compare
+        text_of, passes, clock, compare = self._text, new.passes, self._clock, new.compare
         if not new.labels and not new.terms:
-            return lambda row: passes(found(row, table))
+            return lambda row: passes(text_of(row, table))
         if new.only_compares:
             return lambda row: compare(row, clock())
-        return lambda row: compare(row, clock()) and new.matches(found(row, table), row.labels)
+        return lambda row: compare(row, clock()) and new.matches(text_of(row, table), row.labels)
 
     def _text(self, row: LiveRow, table: Table[LiveRow]) -> str:
-        known = self._texts.get(row.key)
-        if known is None or known[0] is not row.row:
-            known = self._texts[row.key] = (row.row, search_text(row, table))
-        return known[1]
+        cached = self._texts.get(row.key)
+        if cached is None or cached[0] is not row.row:
+            cached = self._texts[row.key] = (row.row, search_text(row, table))
+        return cached[1]

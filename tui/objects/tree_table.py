@@ -12,7 +12,7 @@ from tui.widgets.table import Column, Table, natural_key
 
 
 class TreeTable(Table[Any]):
-    """Each line stands below its parent, which can be collapsed, and which stays when a filter finds the line.
+    """Each line is below its parent, which can be collapsed and stays visible when a filter matches the line.
 
     Healthy pods are collapsed at first, unless the `whole` tree of one object is shown.
     """
@@ -20,19 +20,19 @@ class TreeTable(Table[Any]):
     def __init__(
         self, columns: Sequence[Column[LiveRow]], state: Callable[[Any], State], glyphs: Glyphs, *, whole: bool
     ) -> None:
-        name = replace(columns[0], text=self._name, sort=_place)
+        name = replace(columns[0], text=self._name, sort=_tree_order)
         super().__init__([name, *columns[1:]], state)
         self._glyphs = glyphs
         self._whole = whole
-        self._closed: set[str] = set()
+        self._collapsed: set[str] = set()
         self._parents: set[str] = set()
         self._sorted: list[str] = []
 
-    def fold(self, row: Any, opened: bool) -> str:
+    def set_expanded(self, row: Any, opened: bool) -> str:
         """Expand or collapse a line; if it is so already, go to its first child or to its parent."""
         branch = row.key in self._parents
-        if branch and opened == (row.key in self._closed) and not self._filters:
-            self._closed ^= {row.key}
+        if branch and opened == (row.key in self._collapsed) and not self._filters:
+            self._collapsed ^= {row.key}
             self.arrange()
             return str(row.key)
         if not opened:
@@ -41,52 +41,52 @@ class TreeTable(Table[Any]):
         return str(self[below].key if branch and below < len(self) else row.key)
 
     def narrow(
-        self, matches: Callable[[Any], bool] | None, only_faults: bool = False, *, further: bool = False
+        self, matches: Callable[[Any], bool] | None, only_faults: bool = False, *, incremental: bool = False
     ) -> None:
         super().narrow(matches, only_faults)
 
     def sort_by(self, number: int, descending: bool = False) -> None:
-        """The order of a tree is its own."""
+        """A tree keeps its own order."""
         super().sort_by(0)
 
     def arrange(self) -> None:
-        """Show the lines that no collapsed one hides, or with a filter those that it finds and what they are below."""
+        """Show the lines without a collapsed ancestor, or with a filter its matches and their ancestors."""
         rows = self._rows
-        known = [key for key in self._sorted if key in rows]
-        self._sorted = sorted([*known, *(rows.keys() - set(known))], key=self._ties.__getitem__)
+        sorted_keys = [key for key in self._sorted if key in rows]
+        self._sorted = sorted([*sorted_keys, *(rows.keys() - set(sorted_keys))], key=self._ties.__getitem__)
         self._parents = {row.parent for row in rows.values()}
-        self._show(self._found() if self._filters else list(self._unfolded()))
+        self._show(self._matching() if self._filters else list(self._expanded()))
 
     @property
     def _filters(self) -> bool:
         return self.matches is not None or self.only_faults
 
-    def _take(self, row: Any) -> bool:
+    def _upsert(self, row: Any) -> bool:
         if not self._whole and row.key not in self._rows and row.what == "Pod" and row.health in ("good", "done"):
-            self._closed.add(row.key)
-        return super()._take(row)
+            self._collapsed.add(row.key)
+        return super()._upsert(row)
 
-    def _unfolded(self) -> Iterator[str]:
+    def _expanded(self) -> Iterator[str]:
         hidden: float = float("inf")
         for key in self._sorted:
             depth = self._rows[key].depth
             if depth < hidden:
-                hidden = depth + 1 if key in self._closed else float("inf")
+                hidden = depth + 1 if key in self._collapsed else float("inf")
                 yield key
 
-    def _found(self) -> list[str]:
-        wanted: set[str] = set()
+    def _matching(self) -> list[str]:
+        matching_keys: set[str] = set()
         for key in reversed(self._sorted):
-            if key in wanted or self._passes(self._rows[key]):
-                wanted |= {key, self._rows[key].parent}
-        return [key for key in self._sorted if key in wanted]
+            if key in matching_keys or self._passes(self._rows[key]):
+                matching_keys |= {key, self._rows[key].parent}
+        return [key for key in self._sorted if key in matching_keys]
 
     def _name(self, row: Any, now: float) -> str:
         """The name behind its indentation and an arrow, if there is something below it."""
-        opened = self._filters or row.key not in self._closed
+        opened = self._filters or row.key not in self._collapsed
         arrow = (self._glyphs.opened if opened else self._glyphs.closed) if row.key in self._parents else " "
         return f"{'  ' * row.depth}{arrow} {row.name}"
 
 
-def _place(row: Any) -> tuple[tuple[str, ...]]:
+def _tree_order(row: Any) -> tuple[tuple[str, ...]]:
     return (tuple(natural_key(part) for part in row.place),)

@@ -73,15 +73,15 @@ def _points_of(shape: TableShape, usages: Usages) -> Points:
 def _used(
     title: str, points: Points, resource: Resource, text: Callable[[float], str], glyphs: Glyphs
 ) -> Column[LiveRow]:
-    def shown(row: LiveRow, now: float) -> str:
-        found = [getattr(point, resource) for point in points(row)]
-        return f"{sparkline(found, glyphs)} {text(found[-1]):>5}" if found else ""
+    def cell_text(row: LiveRow, now: float) -> str:
+        samples = [getattr(point, resource) for point in points(row)]
+        return f"{sparkline(samples, glyphs)} {text(samples[-1]):>5}" if samples else ""
 
     def newest(row: LiveRow, now: float) -> float | None:
-        found = points(row)
-        return getattr(found[-1], resource) if found else None
+        samples = points(row)
+        return getattr(samples[-1], resource) if samples else None
 
-    return Column(title, shown, _largest_first(newest), right=True, amount=newest)
+    return Column(title, cell_text, _largest_first(newest), right=True, amount=newest)
 
 
 def _share(title: str, shape: TableShape, points: Points, resource: Resource, bound: Bound) -> Column[LiveRow]:
@@ -89,30 +89,30 @@ def _share(title: str, shape: TableShape, points: Points, resource: Resource, bo
     assert reserved is not None, "only kinds with metrics have these columns"
 
     def percent(row: LiveRow, now: float) -> float | None:
-        found = points(row)
-        whole = reserved(row, resource, bound) if found else 0
-        return 100 * getattr(found[-1], resource) / whole if whole else None
+        samples = points(row)
+        whole = reserved(row, resource, bound) if samples else 0
+        return 100 * getattr(samples[-1], resource) / whole if whole else None
 
-    def shown(row: LiveRow, now: float) -> str:
-        found = percent(row, now)
-        return "-" if found is None else f"{found:.0f}%"
+    def cell_text(row: LiveRow, now: float) -> str:
+        percentage = percent(row, now)
+        return "-" if percentage is None else f"{percentage:.0f}%"
 
     def tone(row: LiveRow) -> Tone:
-        found = percent(row, 0)
-        if found is None:
+        percentage = percent(row, 0)
+        if percentage is None:
             return "dim"
         # More than was requested is allowed, but not guaranteed.
-        critical = found >= _CRITICAL and bound == "limits"
-        return "bad" if critical else "warn" if found >= _HIGH else "good"
+        critical = percentage >= _CRITICAL and bound == "limits"
+        return "bad" if critical else "warn" if percentage >= _HIGH else "good"
 
-    return Column(title, shown, _largest_first(percent), wide=True, right=True, amount=percent, tone=tone)
+    return Column(title, cell_text, _largest_first(percent), wide=True, right=True, amount=percent, tone=tone)
 
 
 def _largest_first(amount: Amount) -> Callable[[LiveRow], tuple[float]]:
     """A sort key that puts rows without a value last."""
 
     def sort(row: LiveRow) -> tuple[float]:
-        found = amount(row, 0)
-        return (1.0 if found is None else -found,)
+        usage = amount(row, 0)
+        return (1.0 if usage is None else -usage,)
 
     return sort

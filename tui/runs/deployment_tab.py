@@ -14,7 +14,7 @@ from tui.dialogs.pane_tab import PaneTab
 from tui.runs.report import newest
 from tui.runs.run_pane import RunPane
 from tui.runs.run_view import RunView
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.state.tree import TreeLine
 from tui.widgets.background_work import start_worker
 from tui.widgets.batches import batches
@@ -36,8 +36,8 @@ class DeploymentTab(PaneTab):
         ("o", "Open an address"),
     )
 
-    def __init__(self, context: Context) -> None:
-        super().__init__(context, id="deployment")
+    def __init__(self, shared: SharedState) -> None:
+        super().__init__(shared, id="deployment")
         self._environment = ""
         self._status: EnvironmentStatus | None = None
         self._following = False
@@ -55,13 +55,13 @@ class DeploymentTab(PaneTab):
     def target(self) -> Widget:
         return self.run_pane.report
 
-    def show_line(self, line: TreeLine | None, again: bool = False) -> None:
+    def show_line(self, line: TreeLine | None, restart: bool = False) -> None:
         name = line.environment.environment if line is not None else ""
         running = line is not None and line.branch.running
         started = running and not self._was_running and not self._following
         status, self._status = self._status, line.environment if line is not None else None
         self._was_running = running
-        if name != self._environment or again or started:
+        if name != self._environment or restart or started:
             self._environment = name
             self.run_pane.show_run(name, None)
             self._read()
@@ -77,21 +77,21 @@ class DeploymentTab(PaneTab):
         if not self._following:
             self._read(self.run_pane.run)
 
-    def _read(self, known: RunView | None = None) -> None:
+    def _read(self, current_run: RunView | None = None) -> None:
         if self._environment:
             self._following = True
-            start_worker(self, partial(self._follow, self._environment, known), "run")
+            start_worker(self, partial(self._follow, self._environment, current_run), "run")
 
     def tick(self) -> None:
         run = self.run_pane.run
         if run is not None and run.running:
             self.run_pane.tick()
 
-    async def _follow(self, environment: str, known: RunView | None) -> None:
+    async def _follow(self, environment: str, current_run: RunView | None) -> None:
         """Show the latest run until it ends; the `known` one is already shown."""
         try:
-            deployment = newest(await self.shared.ask().runs.list(environment))
-            if deployment is not None and (known is None or deployment != known.deployment):
+            deployment = newest(await self.shared.backend().runs.list(environment))
+            if deployment is not None and (current_run is None or deployment != current_run.deployment):
                 show = self._follow_live if deployment.ended is None else self._show_record
                 await show(environment, deployment)
         except Exception as error:
@@ -102,9 +102,9 @@ class DeploymentTab(PaneTab):
         """Follow a run until it ends; its steps come from the events, its result from the database."""
         run = RunView(deployment)
         self.run_pane.show_run(environment, run)
-        async for events in batches(self.shared.ask().runs.events(environment)):
-            self.run_pane.changed(run.take(events))
-        runs = await self.shared.ask().runs.list(environment)
+        async for events in batches(self.shared.backend().runs.events(environment)):
+            self.run_pane.changed(run.apply(events))
+        runs = await self.shared.backend().runs.list(environment)
         ended = next((run for run in runs if run.number == deployment.number), deployment)
         if run.incomplete or not run.steps:
             await self._show_record(environment, ended)
@@ -113,5 +113,5 @@ class DeploymentTab(PaneTab):
             self.run_pane.changed()
 
     async def _show_record(self, environment: str, deployment: DeploymentStatus) -> None:
-        record = await self.shared.ask().runs.record(environment, deployment.number)
+        record = await self.shared.backend().runs.record(environment, deployment.number)
         self.run_pane.show_run(environment, RunView.recorded(deployment, record))

@@ -11,7 +11,7 @@ from core.api.operations import JournalEntry, JournalQuery
 from tui.dialogs.table_page import TablePage
 from tui.dialogs.text import TextScreen
 from tui.runs.journal_table import KEYS, JournalRow, entry_text, journal_table
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.terminal.saving import save
 from tui.widgets.background_work import start_worker
 from tui.widgets.prompt_line import Prompt, show_prompt
@@ -33,8 +33,8 @@ class JournalScreen(TablePage[None], inherit_bindings=False):
         Binding("S,ctrl+s", "save", "Save", id="journal.save"),
     ]
 
-    def __init__(self, context: Context) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState) -> None:
+        super().__init__(shared)
         self._text = ""
 
     def on_mount(self) -> None:
@@ -46,7 +46,7 @@ class JournalScreen(TablePage[None], inherit_bindings=False):
 
     async def _load(self) -> None:
         try:
-            entries = await self.shared.ask().live.journal(JournalQuery(text=self._text))
+            entries = await self.shared.backend().live.journal(JournalQuery(text=self._text))
         except Exception as error:
             self.show_notice(describe_error(error))
             return
@@ -62,9 +62,9 @@ class JournalScreen(TablePage[None], inherit_bindings=False):
         self.show_heading((Span(title, "title"),))
 
     async def action_filter(self) -> None:
-        asked = Prompt("filter", self._text, "words in any text of an entry", on_change=self._set_filter,
+        prompt = Prompt("filter", self._text, "words in any text of an entry", on_change=self._set_filter,
                       on_submit=self._end_filter, on_cancel=lambda: self._end_filter(""))  # fmt: skip
-        await show_prompt(self, asked, before="#journal-keys")
+        await show_prompt(self, prompt, before="#journal-keys")
 
     def _set_filter(self, text: str) -> None:
         self._text = text.strip()

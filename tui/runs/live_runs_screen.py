@@ -15,7 +15,7 @@ from tui.runs.report import newest
 from tui.runs.run_view import RunView
 from tui.state.board import Board
 from tui.state.console_actions import Offer, offer_on
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import repeat, start_worker
 from tui.widgets.batches import batches
 from tui.widgets.table_lines import TableLines
@@ -34,8 +34,8 @@ class LiveRunsScreen(TablePage[str | None], inherit_bindings=False):
         Binding("H", "pause", "Pause or resume the run", id="live-runs.pause"),
     ]
 
-    def __init__(self, context: Context, board: Board) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, board: Board) -> None:
+        super().__init__(shared)
         self._board = board
         self._followed: set[str] = set()
 
@@ -63,7 +63,7 @@ class LiveRunsScreen(TablePage[str | None], inherit_bindings=False):
         self._followed.discard(environment)
 
     async def _follow_to_end(self, environment: str) -> None:
-        api = self.shared.ask()
+        api = self.shared.backend()
         deployment = newest(await api.runs.list(environment))
         if deployment is None:
             return
@@ -72,7 +72,7 @@ class LiveRunsScreen(TablePage[str | None], inherit_bindings=False):
         if not run.running:
             return
         async for events in batches(api.runs.events(environment)):
-            run.take(events)
+            run.apply(events)
             self._show(environment, run)
         run.deployment = newest(await api.runs.list(environment)) or deployment
         self._show(environment, run)
@@ -107,12 +107,12 @@ class LiveRunsScreen(TablePage[str | None], inherit_bindings=False):
     async def _cancel(self, offer: Offer) -> None:
         try:
             if await self.app.push_screen_wait(ConfirmScreen(self.shared, question(offer))):
-                await self.shared.ask().runs.cancel(offer.selection.environment.environment)
+                await self.shared.backend().runs.cancel(offer.selection.environment.environment)
         except Exception as error:
             self.show_notice(describe_error(error))
 
     async def _pause(self, row: LiveRunRow) -> None:
-        runs = self.shared.ask().runs
+        runs = self.shared.backend().runs
         try:
             await (runs.resume if row.run.paused else runs.pause)(row.environment)
         except Exception as error:

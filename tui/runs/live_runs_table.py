@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from tui.runs.plan import clock
+from tui.runs.plan import format_duration
 from tui.runs.report import STATES
 from tui.runs.run_view import RunView
 from tui.widgets.table import Column, Table, natural_key
@@ -54,12 +54,12 @@ def _steps(row: LiveRunRow) -> str:
 
 def _took(row: LiveRunRow, now: float) -> str:
     deployment = row.run.deployment
-    return clock((deployment.ended if deployment.ended is not None else now) - deployment.started)
+    return format_duration((deployment.ended if deployment.ended is not None else now) - deployment.started)
 
 
 def _left(row: LiveRunRow, now: float) -> str:
     left = row.run.remaining(now) if row.run.running else None
-    return f"about {clock(left)}" if left is not None else ""
+    return f"about {format_duration(left)}" if left is not None else ""
 
 
 def _activity(row: LiveRunRow) -> str:

@@ -17,14 +17,14 @@ _GAP = 2
 
 @dataclass(frozen=True, slots=True)
 class Columns:
-    """The visible phases, the width of each column, and the room for all columns.
+    """The visible phases, the width of each column, and the width for all columns.
 
     `more` is True if there are further phases to the right, `before` if there are some to the left.
     """
 
     phases: tuple[str, ...]
     width: int
-    room: int
+    total_width: int
     more: bool
     before: bool
 
@@ -37,12 +37,12 @@ class Columns:
 def columns_of(run: RunView, width: int, left: int = 0) -> Columns:
     """All phases from number `left` on that fit; names are shortened if necessary."""
     phases = run.phases[left:]
-    room = max(width - _NAME_WIDTH - 4, _MIN_WIDTH + _GAP)
+    total_width = max(width - _NAME_WIDTH - 4, _MIN_WIDTH + _GAP)
     longest = max((len(phase) for phase in phases), default=_MIN_WIDTH)
-    column = min(longest, max(room // max(len(phases), 1) - _GAP, _MIN_WIDTH))
+    column = min(longest, max(total_width // max(len(phases), 1) - _GAP, _MIN_WIDTH))
     # Titles on two alternating lines are up to two columns wide, including the last one.
-    fit = max(room // (column + _GAP) - (longest > column), 1)
-    return Columns(tuple(phases[:fit]), column, room, len(phases) > fit, left > 0)
+    fit = max(total_width // (column + _GAP) - (longest > column), 1)
+    return Columns(tuple(phases[:fit]), column, total_width, len(phases) > fit, left > 0)
 
 
 def columns_with(run: RunView, phase: int, width: int, left: int = 0) -> tuple[Columns, int]:
@@ -55,18 +55,22 @@ def columns_with(run: RunView, phase: int, width: int, left: int = 0) -> tuple[C
     return columns, left
 
 
-def matrix_head(columns: Columns, chosen: str, glyphs: Glyphs) -> list[Line]:
+def matrix_header(columns: Columns, chosen: str, glyphs: Glyphs) -> list[Line]:
     """The names of the phases: on one line if they fit, else alternating between two lines."""
     start = Span((glyphs.ellipsis if columns.before else "").rjust(_NAME_WIDTH + 1) + " ", "dim")
-    more = Span(glyphs.ellipsis if columns.more else "", "dim")
+    overflow_mark = Span(glyphs.ellipsis if columns.more else "", "dim")
     step = columns.width + _GAP
     names: list[Span] = []
     for at, phase in enumerate(columns.phases):
-        room = min(2 * step, columns.room - at * step) if columns.two_lines else step
-        names.append(Span(cell(phase, room - _GAP, glyphs.ellipsis).ljust(room), "key" if phase == chosen else "dim"))
+        title_width = min(2 * step, columns.total_width - at * step) if columns.two_lines else step
+        names.append(
+            Span(
+                cell(phase, title_width - _GAP, glyphs.ellipsis).ljust(title_width), "key" if phase == chosen else "dim"
+            )
+        )
     if not columns.two_lines:
-        return [(start, *names, more)]
-    return [(start, *names[::2], more), (Span(" " * (_NAME_WIDTH + 2 + step)), *names[1::2])]
+        return [(start, *names, overflow_mark)]
+    return [(start, *names[::2], overflow_mark), (Span(" " * (_NAME_WIDTH + 2 + step)), *names[1::2])]
 
 
 def find_focus(run: RunView) -> tuple[str, str]:
@@ -101,6 +105,6 @@ def _field(steps: Sequence[StepView], width: int, chosen: bool, glyphs: Glyphs) 
 
 def _word(steps: Sequence[StepView], state: State) -> str:
     """A word for the outcome; none for a step that is finished or has not started."""
-    if state in ("ready", "wanted"):
+    if state in ("ready", "planned"):
         return ""
     return next(step.outcome for step in steps if step.state == state).split(" ")[0]

@@ -39,14 +39,16 @@ class PlanRow:
 
 def plan_heading(environment: str, preview: Preview | None, glyphs: Glyphs) -> Line:
     """The number of steps and targets, the estimated time, and a note that nothing was changed."""
-    head: Line = (Span(f" Plan of {environment}", "title"),)
+    title: Line = (Span(f" Plan of {environment}", "title"),)
     if preview is None or not preview.steps:
-        return head
+        return title
     badge: Line = (Span("   "), Span(" SIMULATED ", "badge")) if preview.simulated else EMPTY
     targets = len({step.target for step in preview.steps})
     summary = f"   {format_count(len(preview.steps), 'step')} on {format_count(targets, 'target')}"
-    summary += f"   about {clock(preview.seconds)}" if preview.seconds else "   no estimate: no similar run yet"
-    return (*head, *badge, Span(glyphs.fold(summary), "strong"), Span("   nothing has been changed yet", "dim"))
+    summary += (
+        f"   about {format_duration(preview.seconds)}" if preview.seconds else "   no estimate: no similar run yet"
+    )
+    return (*title, *badge, Span(glyphs.fold(summary), "strong"), Span("   nothing has been changed yet", "dim"))
 
 
 def plan_rows(preview: Preview | None, error: str, opened: frozenset[str], width: int, glyphs: Glyphs) -> list[PlanRow]:
@@ -66,7 +68,7 @@ def plan_rows(preview: Preview | None, error: str, opened: frozenset[str], width
     return rows
 
 
-def clock(seconds: float | None) -> str:
+def format_duration(seconds: float | None) -> str:
     """A duration as hours:minutes:seconds."""
     whole = max(int(seconds or 0), 0)
     return f"{whole // 3600}:{whole // 60 % 60:02}:{whole % 60:02}"
@@ -96,18 +98,22 @@ def _quorum(quorum: Quorum, width: int, glyphs: Glyphs) -> list[Line]:
 
 
 def _target(target: str, steps: Sequence[PlanStep]) -> Line:
-    known = [step.seconds for step in steps if step.seconds]
-    about = f"   about {clock(sum(known))}" if known else ""
+    estimates = [step.seconds for step in steps if step.seconds]
+    about = f"   about {format_duration(sum(estimates))}" if estimates else ""
     return (Span(target, "title"), Span(f"   {format_count(len(steps), 'step')}{about}", "dim"))
 
 
 def _steps(steps: Sequence[PlanStep], opened: frozenset[str], width: int, glyphs: Glyphs) -> Iterator[PlanRow]:
-    room = max([_PHASE_WIDTH, *(len(step.phase) + 1 for step in steps)])
+    phase_width = max([_PHASE_WIDTH, *(len(step.phase) + 1 for step in steps)])
     for step in steps:
         arrow = glyphs.opened if step.id in opened else glyphs.closed
         seconds = f"   {step.seconds:.0f} s" if step.seconds else ""
-        head = (Span(f"  {arrow} "), Span(f"{step.phase:<{room}}", "dim"), Span(glyphs.fold(step.title), "strong"))
-        yield PlanRow((*head, Span(seconds, "dim")), step.id)
+        step_line = (
+            Span(f"  {arrow} "),
+            Span(f"{step.phase:<{phase_width}}", "dim"),
+            Span(glyphs.fold(step.title), "strong"),
+        )
+        yield PlanRow((*step_line, Span(seconds, "dim")), step.id)
         if step.trouble:
             lines = wrap_text(
                 (Span("      "), glyphs.mark("unknown"), Span(" ")), glyphs.fold(step.trouble), width, "warn"
@@ -118,10 +124,12 @@ def _steps(steps: Sequence[PlanStep], opened: frozenset[str], width: int, glyphs
 
 def _changes(step: PlanStep, opened: bool, width: int, glyphs: Glyphs) -> Iterator[PlanRow]:
     lines = [line for change in step.changes for line in _change(change, width, glyphs)]
-    shown = lines if opened or len(lines) <= _COLLAPSED_LINES + 1 else lines[:_COLLAPSED_LINES]
-    yield from (PlanRow(line, step.id) for line in shown)
-    if len(shown) < len(lines):
-        yield PlanRow((Span(f"        {glyphs.ellipsis} {len(lines) - len(shown)} more lines", "dim"),), step.id)
+    visible_lines = lines if opened or len(lines) <= _COLLAPSED_LINES + 1 else lines[:_COLLAPSED_LINES]
+    yield from (PlanRow(line, step.id) for line in visible_lines)
+    if len(visible_lines) < len(lines):
+        yield PlanRow(
+            (Span(f"        {glyphs.ellipsis} {len(lines) - len(visible_lines)} more lines", "dim"),), step.id
+        )
 
 
 def _change(change: PlanChange, width: int, glyphs: Glyphs) -> list[Line]:

@@ -11,7 +11,7 @@ from textual.widget import Widget
 from core.api.home.runs import Preview
 from tui.dialogs.page import Page
 from tui.runs.plan import KEYS, PlanRow, plan_heading, plan_rows
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import start_worker
 from tui.widgets.line_list import LineList
 from tui.widgets.text import Line, fit
@@ -31,8 +31,8 @@ class PlanScreen(Page[bool], inherit_bindings=False):
         Binding("r", "read", "Reload", id="plan.read"),
     ]
 
-    def __init__(self, context: Context, environment: str) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, environment: str) -> None:
+        super().__init__(shared)
         self._environment = environment
         self._preview: Preview | None = None
         self._error = ""
@@ -72,7 +72,7 @@ class PlanScreen(Page[bool], inherit_bindings=False):
 
     async def _read(self) -> None:
         try:
-            self._preview = await self.shared.ask().runs.preview(self._environment)
+            self._preview = await self.shared.backend().runs.preview(self._environment)
         except Exception as error:
             self._error = describe_error(error)
         self._show()

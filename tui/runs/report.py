@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from datetime import datetime
 
 from core.api.status import DeploymentStatus, ReportLine, strip_name
-from tui.runs.plan import clock
+from tui.runs.plan import format_duration
 from tui.runs.run_view import RunView
 from tui.widgets.glyphs import TONE_OF, Glyphs, State
 from tui.widgets.text import Line, Link, Span, Tone, cell, fit, width_of, wrap_text
@@ -56,21 +56,25 @@ def report_lines(line: ReportLine, width: int, glyphs: Glyphs) -> list[Line]:
     state, tone = _LEVELS.get(line.level, _PLAIN)
     mark = glyphs.mark(state) if state else Span(" ")
     moment = datetime.fromtimestamp(line.time).strftime("%H:%M:%S")
-    room = 14 if width >= 90 else 10
-    head: Line = (Span(f"{moment} ", "dim"), mark, Span(f" {cell(line.about, room, glyphs.ellipsis)} ", "accent"))
-    word = f"{line.level}: " if tone in ("bad", "warn") else ""
-    below: Line = (Span(" " * width_of(head)),)
+    source_width = 14 if width >= 90 else 10
+    prefix: Line = (
+        Span(f"{moment} ", "dim"),
+        mark,
+        Span(f" {cell(line.about, source_width, glyphs.ellipsis)} ", "accent"),
+    )
+    level_prefix = f"{line.level}: " if tone in ("bad", "warn") else ""
+    below: Line = (Span(" " * width_of(prefix)),)
     lines: list[Line] = []
-    for part in (word + strip_name(line.about, line.text)).splitlines() or [""]:
-        lines += wrap_text(below if lines else head, glyphs.fold(part), width, tone)
+    for part in (level_prefix + strip_name(line.about, line.text)).splitlines() or [""]:
+        lines += wrap_text(below if lines else prefix, glyphs.fold(part), width, tone)
     urls = set(_ADDRESS.findall(line.text))
     return [_linked(wrapped_line, urls) for wrapped_line in lines] if urls else lines
 
 
 def addresses(lines: Iterable[ReportLine]) -> dict[str, str]:
     """The URLs in a report, the newest first, each with the component or machine of its line."""
-    found = {address: line.about for line in lines for address in _ADDRESS.findall(line.text)}
-    return dict(reversed(found.items()))
+    sources = {address: line.about for line in lines for address in _ADDRESS.findall(line.text)}
+    return dict(reversed(sources.items()))
 
 
 def _linked(line: Line, addresses: Collection[str]) -> Line:
@@ -89,9 +93,9 @@ def _linked(line: Line, addresses: Collection[str]) -> Line:
 def _first(environment: str, run: RunView, now: float, glyphs: Glyphs) -> Line:
     deployment = run.deployment
     state = STATES.get(deployment.state, "unknown")
-    took = clock((deployment.ended if deployment.ended is not None else now) - deployment.started)
+    took = format_duration((deployment.ended if deployment.ended is not None else now) - deployment.started)
     left = run.remaining(now) if run.running else None
-    about = f" of about {clock(now - deployment.started + left)}" if left is not None else ""
+    about = f" of about {format_duration(now - deployment.started + left)}" if left is not None else ""
     return (
         Span(f"Deployment {deployment.number}", "strong"),
         Span(f" of {environment}", "strong"),
@@ -107,7 +111,7 @@ def _first(environment: str, run: RunView, now: float, glyphs: Glyphs) -> Line:
 def _progress(run: RunView, width: int, glyphs: Glyphs) -> Line:
     """A progress bar of the finished steps among the known ones."""
     count = f"  {run.done} of {len(run.steps)} steps"
-    room = max(min(width - len(count), 60), 8)
-    filled = room * run.done // len(run.steps)
+    bar_width = max(min(width - len(count), 60), 8)
+    filled = bar_width * run.done // len(run.steps)
     tone: Tone = "bad" if run.failed else "good" if not run.running else "working"
-    return (*glyphs.gauge(filled, room, tone), Span(count, "strong"))
+    return (*glyphs.gauge(filled, bar_width, tone), Span(count, "strong"))

@@ -9,12 +9,12 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
 from core.api.status import ReportLine
-from tui.runs.matrix import matrix_head
+from tui.runs.matrix import matrix_header
 from tui.runs.matrix_lines import MatrixLines
 from tui.runs.report import addresses, run_heading
 from tui.runs.report_lines import ReportLines
 from tui.runs.run_view import RunView, StepView, step_text
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.widgets.containers import Stack
 from tui.widgets.messages import Notice
 from tui.widgets.strip_line import StripLine
@@ -37,9 +37,9 @@ class RunPane(Stack):
         Binding("n", "failed_step", "Details of the next failed step", id="run.failed"),
     ]
 
-    def __init__(self, context: Context) -> None:
+    def __init__(self, shared: SharedState) -> None:
         super().__init__()
-        self.shared = context
+        self.shared = shared
         self.environment = ""
         self.run: RunView | None = None
         self._failed = 0
@@ -83,14 +83,14 @@ class RunPane(Stack):
     def _build_lines(self, width: int) -> list[Line]:
         return run_heading(self.environment, self.run, width, self.shared.clock(), self.shared.glyphs)
 
-    def _lay_head(self, width: int) -> list[Line]:
+    def _build_header(self, width: int) -> list[Line]:
         if self.run is None or not self.run.steps:
             return [EMPTY]
-        return matrix_head(self.matrix.columns, self.matrix.chosen, self.shared.glyphs)
+        return matrix_header(self.matrix.columns, self.matrix.chosen, self.shared.glyphs)
 
     def on_matrix_lines_view_changed(self, event: MatrixLines.ViewChanged) -> None:
         event.stop()
-        self.query_one("#run-head", StripLine).show(self._lay_head)
+        self.query_one("#run-head", StripLine).show(self._build_header)
 
     def on_matrix_lines_field_opened(self, event: MatrixLines.FieldOpened) -> None:
         event.stop()

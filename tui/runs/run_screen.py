@@ -12,7 +12,7 @@ from core.api.status import DeploymentStatus
 from tui.dialogs.page import Page
 from tui.runs.run_pane import RunPane
 from tui.runs.run_view import RunView
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import start_worker
 
 _KEYS = (
@@ -35,8 +35,8 @@ class RunScreen(Page[None], inherit_bindings=False):
         Binding("escape,q", "close", "Back", id="run.close"),
     ]
 
-    def __init__(self, context: Context, environment: str, deployment: DeploymentStatus) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, environment: str, deployment: DeploymentStatus) -> None:
+        super().__init__(shared)
         self._environment = environment
         self._deployment = deployment
 
@@ -49,7 +49,7 @@ class RunScreen(Page[None], inherit_bindings=False):
 
     async def _read(self) -> None:
         try:
-            record = await self.shared.ask().runs.record(self._environment, self._deployment.number)
+            record = await self.shared.backend().runs.record(self._environment, self._deployment.number)
         except Exception as error:
             self.show_notice(describe_error(error))
             return

@@ -32,7 +32,7 @@ _OUTCOMES: Mapping[str, State] = {
     "running": "working",
 }
 _TRIED: frozenset[State] = frozenset({"ready", "failed", "degraded"})
-_OVER: frozenset[State] = _TRIED | {"unknown"}
+_FINISHED: frozenset[State] = _TRIED | {"unknown"}
 
 
 @dataclass(slots=True)
@@ -48,7 +48,7 @@ class StepView:
     phase: str
     title: str
     estimate: float | None = None
-    state: State = "wanted"
+    state: State = "planned"
     outcome: str = "not started"
     began: float | None = None
     seconds: float | None = None
@@ -122,7 +122,7 @@ class RunView:
         """Estimated seconds until the end, from former runs: the time of the slowest target; None if unknown."""
         remaining: dict[str, float] = {}
         for step in self.steps.values():
-            if step.state in _OVER or step.estimate is None:
+            if step.state in _FINISHED or step.estimate is None:
                 continue
             elapsed = now - step.began if step.state == "working" and step.began is not None else 0
             remaining[step.target] = remaining.get(step.target, 0) + max(step.estimate - elapsed, 0)
@@ -130,18 +130,18 @@ class RunView:
 
     # Events
 
-    def take(self, events: Iterable[Event]) -> list[ReportLine]:
+    def apply(self, events: Iterable[Event]) -> list[ReportLine]:
         """Process events; returns the new report lines."""
         new_lines: list[ReportLine] = []
         for event in events:
             if isinstance(event, StepReported):
                 new_lines.append(self._add_report(event))
             else:
-                self._take(event)
+                self._apply_event(event)
         self.lines += new_lines
         return new_lines
 
-    def _take(self, event: Event) -> None:
+    def _apply_event(self, event: Event) -> None:
         match event:
             case StageStarted():
                 self.steps |= {info.id: _planned(info) for info in event.steps if info.id not in self.steps}
@@ -193,7 +193,7 @@ def step_text(step: StepView, lines: Sequence[ReportLine]) -> str:
     """All details of a step, followed by the report of its machine."""
     took = f"{step.seconds:.1f} s" if step.seconds is not None else "not finished"
     usual = f", usually {step.estimate:.0f} s" if step.estimate is not None else ""
-    head = [
+    header = [
         f"Step:       {step.id}",
         *([f"Title:      {step.title}"] if step.title != step.id else []),
         f"Target:     {step.target}",
@@ -207,7 +207,7 @@ def step_text(step: StepView, lines: Sequence[ReportLine]) -> str:
     messages = [f"  {line}" for text in step.messages for line in text.splitlines()]
     report = [f"  {line.text}" for line in lines if line.about in (step.target, step.component)]
     sections = [*(["", "Messages:", *messages] if messages else []), *(["", "Report:", *report] if report else [])]
-    return "\n".join([*head, *changes, *sections])
+    return "\n".join([*header, *changes, *sections])
 
 
 def _planned(info: StepInfo) -> StepView:

@@ -11,7 +11,7 @@ from tui.dialogs.table_page import TablePage
 from tui.dialogs.text import TextScreen
 from tui.runs.run_screen import RunScreen
 from tui.runs.runs_table import KEYS, RunRow, runs_table
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import start_worker
 from tui.widgets.conflict import difference
 from tui.widgets.table_lines import TableLines
@@ -31,8 +31,8 @@ class RunsScreen(TablePage[None], inherit_bindings=False):
         Binding("r", "read", "Reload", id="runs.read"),
     ]
 
-    def __init__(self, context: Context, environment: str) -> None:
-        super().__init__(context)
+    def __init__(self, shared: SharedState, environment: str) -> None:
+        super().__init__(shared)
         self._environment = environment
 
     def on_mount(self) -> None:
@@ -53,11 +53,11 @@ class RunsScreen(TablePage[None], inherit_bindings=False):
 
     async def _read(self) -> None:
         try:
-            found = await self.shared.ask().runs.list(self._environment)
+            deployments = await self.shared.backend().runs.list(self._environment)
         except Exception as error:
             self.show_notice(describe_error(error))
             return
-        self.lines.update_rows({row.key: row for row in map(RunRow, found)})
+        self.lines.update_rows({row.key: row for row in map(RunRow, deployments)})
 
     def on_table_lines_row_chosen(self, event: TableLines.RowChosen) -> None:
         event.stop()
@@ -81,4 +81,4 @@ class RunsScreen(TablePage[None], inherit_bindings=False):
         self.app.push_screen(TextScreen(self.shared, f"changes of deployment {run.number}", read, "diff"))
 
     async def _document(self, number: int) -> str:
-        return (await self.shared.ask().runs.record(self._environment, number)).document
+        return (await self.shared.backend().runs.record(self._environment, number)).document

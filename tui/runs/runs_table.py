@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from core.api.status import DeploymentStatus
-from tui.runs.plan import clock
+from tui.runs.plan import format_duration
 from tui.runs.report import STATES
 from tui.widgets.table import Column, Table
 
@@ -50,7 +50,7 @@ def runs_table() -> Table[RunRow]:
 
 def _took(row: RunRow, now: float) -> str:
     ended = row.deployment.ended
-    return clock((ended if ended is not None else now) - row.deployment.started)
+    return format_duration((ended if ended is not None else now) - row.deployment.started)
 
 
 def _moment(time: float) -> str:

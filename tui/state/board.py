@@ -58,12 +58,12 @@ class Board:
 
     def reload(self, statuses: Iterable[EnvironmentStatus]) -> tuple[list[str], list[str]]:
         """Update from the database, but keep live statuses; returns the names of added and removed environments."""
-        found = {status.environment: status for status in statuses}
-        added = [name for name in found if name not in self._branches]
-        removed = [name for name in self._branches if name not in found]
+        by_name = {status.environment: status for status in statuses}
+        added = [name for name in by_name if name not in self._branches]
+        removed = [name for name in self._branches if name not in by_name]
         for name in removed:
             del self._branches[name]
-        for name, status in found.items():
+        for name, status in by_name.items():
             old = self._branches.get(name)
             if old is None or not old.live:
                 self._branches[name] = replace(old or Branch(status), status=status)
@@ -103,13 +103,15 @@ def _has_age(component: ComponentStatus) -> bool:
 
 
 def _with_last_seen(status: EnvironmentStatus, before: Branch) -> EnvironmentStatus:
-    known = {component.name: component for component in before.status.components}
-    taken = before.status.taken
-    parts = tuple(_last_seen(component, known.get(component.name), taken) for component in status.components)
+    previous_components = {component.name: component for component in before.status.components}
+    taken_at = before.status.taken
+    parts = tuple(
+        _last_seen(component, previous_components.get(component.name), taken_at) for component in status.components
+    )
     return replace(status, components=parts)
 
 
-def _last_seen(component: ComponentStatus, last: ComponentStatus | None, taken: float) -> ComponentStatus:
+def _last_seen(component: ComponentStatus, last: ComponentStatus | None, taken_at: float) -> ComponentStatus:
     """A component that could not be checked, with its machines and replicas as last seen."""
     if component.seen is None or last is None or last.kind != component.kind or last.seen == 0:
         return component
@@ -118,5 +120,5 @@ def _last_seen(component: ComponentStatus, last: ComponentStatus | None, taken: 
         nodes=last.nodes,
         instances=last.instances,
         ready_replicas=last.ready_replicas,
-        seen=last.seen or taken,
+        seen=last.seen or taken_at,
     )

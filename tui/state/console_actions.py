@@ -167,8 +167,8 @@ class Offer:
         """The equivalent command line, "" if there is none."""
         if self.action not in CONSOLE_ACTIONS:
             return self.action.command(self.selection)
-        words = _COMMANDS.get(self.action.id, "")
-        return words.format(environment=self.selection.environment.environment, place=self.selection.place)
+        template = _COMMANDS.get(self.action.id, "")
+        return template.format(environment=self.selection.environment.environment, place=self.selection.place)
 
     @property
     def target(self) -> str:
@@ -188,8 +188,8 @@ def offers(line: TreeLine | None, permissions: Permissions | None = None) -> lis
     subjects: tuple[Subject, ...] = line.subjects
     if target is not None:
         subjects = (*subjects_of(target.kind), *subjects)
-    found = _offers_on(subjects, lambda action, subject: _selection(line, target, action, subject, allowed))
-    return list(_unique(offer for offer in found if _is_offered_on(offer, line)))
+    all_offers = _offers_on(subjects, lambda action, subject: _selection(line, target, action, subject, allowed))
+    return list(_unique(offer for offer in all_offers if _is_offered_on(offer, line)))
 
 
 def offers_on(objects: Sequence[Target], environment: EnvironmentStatus, permissions: Permissions) -> list[Offer]:
@@ -212,7 +212,7 @@ def offer_on(environment: EnvironmentStatus, name: str, permissions: Permissions
 
 
 def offer_for(action: Action, objects: Sequence[Target], environment: EnvironmentStatus, allowed: Permissions) -> Offer:
-    """An action that is not in the registry, such as a command of the user's own, for live objects."""
+    """An action that is not in the registry, such as a user-defined command, for live objects."""
     selection = _selection_of(environment, allowed, objects=tuple(objects))
     return Offer(action, selection, action.refusal(selection))
 
@@ -265,11 +265,11 @@ def _is_offered_on(offer: Offer, line: TreeLine) -> bool:
     return line.kind == "environment" or offer.action.danger != "destroys" or not offer.is_of_environment
 
 
-def _unique(found: Iterable[Offer]) -> Iterator[Offer]:
+def _unique(all_offers: Iterable[Offer]) -> Iterator[Offer]:
     """Keep one offer for each action and for each key: the one of the nearest subject."""
-    taken: set[str] = set()
-    for offer in found:
+    used_names: set[str] = set()
+    for offer in all_offers:
         names = {offer.action.id, f"key {offer.action.key}"} if offer.action.key else {offer.action.id}
-        if taken.isdisjoint(names):
-            taken |= names
+        if used_names.isdisjoint(names):
+            used_names |= names
             yield offer

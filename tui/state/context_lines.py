@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from core.api.status import EnvironmentStatus
 from tui.state.board import Branch
 from tui.state.contexts import ContextBoard, OpenContext
-from tui.state.tree import Key, TreeLine
+from tui.state.tree import LineKey, TreeLine
 from tui.widgets.health import worst
 from tui.widgets.text import format_count
 
@@ -28,7 +28,7 @@ def context_lines(board: ContextBoard) -> Iterator[TreeLine]:
             yield from _lines(context, key)
 
 
-def _group_line(name: str, key: Key, contexts: Sequence[OpenContext]) -> TreeLine:
+def _group_line(name: str, key: LineKey, contexts: Sequence[OpenContext]) -> TreeLine:
     """A group; it is expanded if it contains the current context."""
     connected = [context.state for context in contexts if context.state != "unknown"]
     branch = Branch(EnvironmentStatus(key[-1], "ready", "kubeconfig", False), live=True)
@@ -36,7 +36,7 @@ def _group_line(name: str, key: Key, contexts: Sequence[OpenContext]) -> TreeLin
     return TreeLine(key, "group", 0, worst(connected), name, branch, tag=count, expandable=True, expanded=expanded)
 
 
-def _lines(context: OpenContext, parent: Key) -> Iterator[TreeLine]:
+def _lines(context: OpenContext, parent: LineKey) -> Iterator[TreeLine]:
     status, details = context.status, context.details
     key, branch = (*parent, str(status.cluster)), context.branch
     note = "log in" if status.message else _NOTES.get(context.state, "")

@@ -50,7 +50,7 @@ class ContextBoard:
         self.current: ClusterRef | None = None
         """The cluster of kubectl's current context, which may be that of an environment."""
         self.merged: Mapping[str, ClusterRef] = {}
-        """The clusters of environments by the names of the contexts that stand for them."""
+        """The clusters of environments by the names of their contexts."""
         self._origins: dict[str, str] = {}
 
     def __iter__(self) -> Iterator[OpenContext]:
@@ -68,7 +68,7 @@ class ContextBoard:
         return (f"[{name}]",)
 
     def key_of(self, cluster: ClusterRef) -> tuple[str, ...]:
-        """The key of the line that stands for a cluster."""
+        """The key of the line of a cluster."""
         if cluster.cluster:
             return (cluster.environment, cluster.cluster)
         group = self.group_of(cluster.context)
@@ -77,10 +77,10 @@ class ContextBoard:
     @property
     def members(self) -> Mapping[str, Sequence[ClusterRef]]:
         """The clusters of each group."""
-        found: dict[str, list[ClusterRef]] = {name: [] for name in self.groups}
+        clusters_by_group: dict[str, list[ClusterRef]] = {name: [] for name in self.groups}
         for context in self:
-            found.get(self.group_of(context.status.name), []).append(context.status.cluster)
-        return found
+            clusters_by_group.get(self.group_of(context.status.name), []).append(context.status.cluster)
+        return clusters_by_group
 
     def get(self, cluster: ClusterRef) -> OpenContext | None:
         """The context of this cluster, or None."""
@@ -91,7 +91,7 @@ class ContextBoard:
         return self._origins.get(cluster.context, "")
 
     def moved(self, statuses: Sequence[ContextStatus]) -> Sequence[ContextStatus]:
-        """The contexts in use that lead to another server or authority than at the last `reload`."""
+        """The contexts in use that point to another server or authority than at the last `reload`."""
         usable = (status for status in statuses if status.used and not status.trouble)
         return [status for status in usable if self._origins.get(status.name, status.origin) != status.origin]
 
@@ -101,7 +101,7 @@ class ContextBoard:
         current = [status.cluster for status in statuses if status.current or len(statuses) == 1]
         self.current = current[0] if current else None
         self.merged = {status.name: status.cluster for status in statuses if not status.cluster.context}
-        # That of a context that vanished is kept: it may come back with another server.
+        # The origin of a removed context is kept: it may come back with another server.
         self._origins |= {status.name: status.origin for status in statuses if not status.trouble}
         self._contexts = {
             status.cluster: _updated(before.get(status.cluster), status)
@@ -120,16 +120,16 @@ class ContextBoard:
 
     def failed(self, cluster: ClusterRef, trouble: str) -> None:
         """The cluster did not answer, or the login failed."""
-        known = self._contexts.get(cluster)
-        self._change(cluster, state="stale" if known and known.details else "failed", trouble=trouble)
+        context = self._contexts.get(cluster)
+        self._change(cluster, state="stale" if context and context.details else "failed", trouble=trouble)
 
     def _change(self, cluster: ClusterRef, **changes: object) -> None:
         if cluster in self._contexts:
             self._contexts[cluster] = replace(self._contexts[cluster], **changes)  # type: ignore[arg-type]
 
 
-def _updated(known: OpenContext | None, status: ContextStatus) -> OpenContext:
-    """The context with its new status; one that leads elsewhere now is no longer connected."""
-    if known is None or (known.status.origin, known.status.user) != (status.origin, status.user):
+def _updated(previous: OpenContext | None, status: ContextStatus) -> OpenContext:
+    """The context with its new status; one that points to another server or user now is no longer connected."""
+    if previous is None or (previous.status.origin, previous.status.user) != (status.origin, status.user):
         return OpenContext(status, "failed" if status.trouble else "unknown", trouble=status.trouble)
-    return replace(known, status=status)
+    return replace(previous, status=status)

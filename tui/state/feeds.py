@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING
 
 from tui.state.board import Board
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 
 if TYPE_CHECKING:
     from core.api.backend import ConsoleApi
@@ -31,7 +31,7 @@ class Feeds:
     def __init__(
         self,
         connect: Connect,
-        context: Context,
+        shared: SharedState,
         board: Board,
         changed: Callable[[], None],
         notify: Callable[[str], None],
@@ -39,7 +39,7 @@ class Feeds:
         first: Callable[[], Awaitable[None]] | None = None,
     ) -> None:
         self._connect = connect
-        self._context = context
+        self._shared = shared
         self._board = board
         self._changed = changed
         self._notify = notify
@@ -51,7 +51,7 @@ class Feeds:
     async def run(self) -> None:
         """Update the board until cancelled."""
         try:
-            self._context.api = await self._connect_with_retries()
+            self._shared.api = await self._connect_with_retries()
             while True:
                 if self._first is not None:
                     await self._first()
@@ -61,15 +61,15 @@ class Feeds:
             for task in self._watches.values():
                 task.cancel()
             await asyncio.gather(*self._watches.values(), return_exceptions=True)
-            if self._context.api is not None:
-                await self._context.api.close()
+            if self._shared.api is not None:
+                await self._shared.api.close()
 
     def retry(self) -> None:
         """Retry all connections now, and check every environment again."""
         self._wake.set()
         self._wake = asyncio.Event()
-        if self._context.api is not None:
-            self._context.api.environments.refresh()
+        if self._shared.api is not None:
+            self._shared.api.environments.refresh()
 
     async def _connect_with_retries(self) -> ConsoleApi:
         delay = _FIRST_DELAY
@@ -83,7 +83,7 @@ class Feeds:
 
     async def _list(self) -> None:
         try:
-            added, removed = self._board.reload(await self._context.ask().environments.list())
+            added, removed = self._board.reload(await self._shared.backend().environments.list())
         except Exception as error:
             self._report_once(describe_error(error))
             return
@@ -106,7 +106,7 @@ class Feeds:
         while True:
             trouble = "status updates stopped"
             try:
-                async for status in self._context.ask().environments.changes(name):
+                async for status in self._shared.backend().environments.changes(name):
                     delay = _FIRST_DELAY
                     self._board.receive(status)
                     self._changed()
@@ -116,7 +116,7 @@ class Feeds:
                 trouble = "the connection was closed"
             except Exception as error:
                 trouble = describe_error(error)
-            self._board.mark_stale(name, trouble, self._context.clock())
+            self._board.mark_stale(name, trouble, self._shared.clock())
             self._changed()
             await self._pause(delay)
             delay = min(delay * 2, _LONGEST_DELAY)

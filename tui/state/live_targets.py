@@ -9,7 +9,7 @@ from core.api.status import ComponentStatus
 from tui.state.tree import TreeLine
 from tui.widgets.health import component_state
 
-NAMESPACES = Kind("Namespace", "namespaces", "v1", False, ("ns",))
+NAMESPACE = Kind("Namespace", "namespaces", "v1", False, ("ns",))
 NODE = Kind("Node", "nodes", "v1", False, ("no",))
 POD = Kind("Pod", "pods", "v1", True, ("po",))
 WORKLOADS: Mapping[str, Kind] = {
@@ -36,9 +36,9 @@ def cluster_of(line: TreeLine | None) -> ClusterRef | None:
 
 def clusters_of(line: TreeLine | None) -> tuple[ClusterRef, ...]:
     """The cluster of a line, or all clusters of its environment."""
-    found = cluster_of(line)
-    if found is not None:
-        return (found,)
+    line_cluster = cluster_of(line)
+    if line_cluster is not None:
+        return (line_cluster,)
     if line is None or line.component is not None:
         # A Docker host does not belong to a cluster.
         return ()
@@ -52,7 +52,7 @@ def clusters_of(line: TreeLine | None) -> tuple[ClusterRef, ...]:
 def namespaces_of(line: TreeLine) -> tuple[str, ...]:
     """The namespaces to which tables of a line's objects are limited; empty for all.
 
-    In a cluster that exists, an environment may have rights only in its own.
+    In an existing cluster, an environment may have rights only in its own namespaces.
     """
     if line.cluster is not None or line.environment.provider != "kubeconfig":
         return line.namespaces
@@ -65,7 +65,7 @@ def target_of(line: TreeLine | None) -> Target | None:
     if line is None or cluster is None:
         return None
     if line.kind == "namespace":
-        return Target(cluster, NAMESPACES, line.name, uid=line.uid)
+        return Target(cluster, NAMESPACE, line.name, uid=line.uid)
     if line.node is not None:
         return Target(cluster, NODE, line.node.name, uid=line.uid)
     return _pod(cluster, line) if line.instance else None
@@ -84,14 +84,14 @@ def workload_of(environment: str, component: ComponentStatus) -> Target | None:
     )
 
 
-def ailing_target(line: TreeLine | None) -> Target | None:
+def unhealthy_target(line: TreeLine | None) -> Target | None:
     """The live object that explains a line: its own, otherwise the worst part of its cluster or environment."""
     if line is None or not line.has_document:
         return None
-    return target_of(line) or next(_ailing_parts(line), None)
+    return target_of(line) or next(_unhealthy_parts(line), None)
 
 
-def _ailing_parts(line: TreeLine) -> Iterator[Target]:
+def _unhealthy_parts(line: TreeLine) -> Iterator[Target]:
     """What is broken below a line: a lost node explains its pods, a cordoned one hardly anything."""
     environment, chosen = line.environment, line.component
     parts = [part for part in environment.components if chosen is None or chosen.name in (part.name, part.cluster)]

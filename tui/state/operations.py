@@ -64,14 +64,14 @@ class Operations:
         self, live: LiveApi, title: str, action: str, targets: Sequence[Target], arguments: Arguments
     ) -> Operation:
         """Perform an action and record its messages; an error ends the operation and is not raised."""
-        from tui.state.context import describe_error
+        from tui.state.shared import describe_error
 
         operation = Operation(title, self._clock())
         self.all.append(operation)
         self.changed(operation)
         try:
-            async for messages in live.perform(action, targets, arguments):
-                self._take(operation, messages)
+            async for update in live.perform(action, targets, arguments):
+                self._record(operation, update)
         except Exception as error:
             operation.end("failed", describe_error(error), self._clock())
         if operation.ended is None:
@@ -79,10 +79,10 @@ class Operations:
         self.changed(operation)
         return operation
 
-    def _take(self, operation: Operation, messages: Progress | Finished) -> None:
-        if isinstance(messages, Finished):
-            operation.end("failed" if messages.failed else "ready", messages.text, self._clock())
+    def _record(self, operation: Operation, update: Progress | Finished) -> None:
+        if isinstance(update, Finished):
+            operation.end("failed" if update.failed else "ready", update.text, self._clock())
             return
-        about = f"{messages.target.name}: " if messages.target is not None else ""
-        operation.add_message(_STATES[messages.level], about + messages.text)
+        about = f"{update.target.name}: " if update.target is not None else ""
+        operation.add_message(_STATES[update.level], about + update.text)
         self.changed(operation)

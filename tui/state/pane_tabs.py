@@ -10,12 +10,12 @@ Tab = Literal["overview", "endpoints", "objects", "logs", "events", "yaml", "dep
 TABS: tuple[Tab, ...] = ("overview", "endpoints", "objects", "logs", "events", "yaml", "deployment")
 
 
-INSTEAD: Mapping[Tab, str] = {"endpoints": "services", "deployment": "changes"}
+TAB_REPLACEMENTS: Mapping[Tab, str] = {"endpoints": "services", "deployment": "changes"}
 """The commands that replace tabs which only environments have."""
 
 
 def title_of_tab(tab: Tab, *, has_document: bool = True) -> str:
     """The title of a tab, or of what replaces it on the line of a context."""
-    if not has_document and tab in INSTEAD:
-        return INSTEAD[tab].capitalize()
+    if not has_document and tab in TAB_REPLACEMENTS:
+        return TAB_REPLACEMENTS[tab].capitalize()
     return "YAML" if tab == "yaml" else tab.capitalize()

@@ -1,4 +1,4 @@
-"""Port-forwards that are kept under a name, and start again with the same local port."""
+"""Port-forwards that are saved under a name, and start again with the same local port."""
 
 from __future__ import annotations
 
@@ -34,30 +34,30 @@ class SavedForward:
 
     @property
     def target(self) -> Target:
-        """The object that it leads to."""
+        """The object that the port is forwarded to."""
         kind = Kind(self.kind, self.resource, self.version)
         return Target(ClusterRef(self.environment, self.cluster), kind, self.object, self.namespace)
 
 
 class SavedForwards:
-    """Port-forwards by name, and which of those that run were started from them."""
+    """Port-forwards by name, and which of the running ones were started from them."""
 
     def __init__(self) -> None:
         self._lines = SavedLines("forwards")
         self.running: dict[int, str] = {}
 
     def all(self) -> Sequence[SavedForward]:
-        """The kept port-forwards by name; lines that something else has written are left out."""
-        found = [_parse(line) for line in self._lines.lines]
-        return sorted((one for one in found if one is not None), key=lambda one: one.name)
+        """The saved port-forwards by name; lines that something else has written are left out."""
+        parsed = [_parse(line) for line in self._lines.lines]
+        return sorted((forward for forward in parsed if forward is not None), key=lambda forward: forward.name)
 
     async def keep(self, live: LiveApi, forward: Forward, name: str) -> None:
-        """Keep a port-forward that runs; it replaces another one with this name.
+        """Save a running port-forward; it replaces another one with this name.
 
         Raises:
             Trouble: the file cannot be written, or the owner of the pod cannot be read.
         """
-        target = await _lasting_target(live, forward.target)
+        target = await _stable_target(live, forward.target)
         self.forget(name)
         where, kind = target.cluster, target.kind
         saved = SavedForward(
@@ -76,12 +76,12 @@ class SavedForwards:
         self.running[forward.id] = name
 
     def forget(self, name: str) -> None:
-        """Keep it no longer; it runs on if it does."""
+        """Delete a saved port-forward without stopping it."""
         for line in list(self._lines.lines):
             saved = _parse(line)
             if saved is not None and saved.name == name:
                 self._lines.drop(line)
-        self.running = {id: known for id, known in self.running.items() if known != name}
+        self.running = {id: saved_name for id, saved_name in self.running.items() if saved_name != name}
 
     async def start(self, live: LiveApi, name: str) -> Forward:
         """Start the port-forward with this name; one that already runs is only returned.
@@ -89,10 +89,10 @@ class SavedForwards:
         Raises:
             Refusal: there is none, or its local port is in use.
         """
-        saved = next((one for one in self.all() if one.name == name), None)
+        saved = next((candidate for candidate in self.all() if candidate.name == name), None)
         if saved is None:
-            known = ", ".join(one.name for one in self.all()) or "none; press s in `:forwards` to keep one"
-            raise Refusal(f"there is no port-forward {name}", fix=f"kept are: {known}")
+            names = ", ".join(candidate.name for candidate in self.all()) or "none; press s in `:forwards` to keep one"
+            raise Refusal(f"there is no port-forward {name}", fix=f"kept are: {names}")
         for forward in live.forwards():
             if self.running.get(forward.id) == name:
                 return forward
@@ -108,7 +108,7 @@ def _parse(line: str) -> SavedForward | None:
         return None
 
 
-async def _lasting_target(live: LiveApi, target: Target) -> Target:
+async def _stable_target(live: LiveApi, target: Target) -> Target:
     """The workload of a pod, because its pods are replaced; those of a StatefulSet come back under their names."""
     if target.kind.built_in != "Pod":
         return target

@@ -27,7 +27,7 @@ PAGE = 1000
 """Children of a line that are shown at once, at most."""
 
 MORE = "…"
-"""The last part of the key of a line that stands for hidden lines."""
+"""The last part of the key of the placeholder for hidden lines."""
 
 LineKind = Literal[
     "environment",
@@ -48,7 +48,7 @@ LineKind = Literal[
     "namespace",
     "group",
 ]
-Key = tuple[str, ...]
+LineKey = tuple[str, ...]
 
 _SUBJECTS: Mapping[LineKind, tuple[Subject, ...]] = {
     "environment": ("environment",),
@@ -85,10 +85,10 @@ class TreeLine:
 
     `node`, `instance`, `container` and `pool` are set for machines, replicas, containers and pools of workers.
     `cluster` and `namespaces` (all if empty) are set for contexts of kubeconfigs. A line that is not `expanded` is
-    collapsed until the user opens it. `uid` is that of its live object, so that actions hit no other one of its name.
+    collapsed until the user opens it. `uid` is that of its live object, so that actions never hit a namesake.
     """
 
-    key: Key
+    key: LineKey
     kind: LineKind
     depth: int
     state: State
@@ -119,7 +119,7 @@ class TreeLine:
 
     @property
     def subjects(self) -> tuple[Subject, ...]:
-        """The subjects of the line's actions, the nearest first; a machine also stands for its group."""
+        """The subjects of the line's actions, the nearest first; a machine also offers those of its group."""
         return ("machine", *_SUBJECTS[_group_of(self.node)]) if self.node else _SUBJECTS[self.kind]
 
     def selection(self, subject: Subject) -> Selection:
@@ -136,11 +136,11 @@ class TreeLine:
 
 def tree_lines(
     branches: Iterable[Branch],
-    toggled: frozenset[Key],
+    toggled: frozenset[LineKey],
     filter_text: str,
     now: float,
     *,
-    pages: Mapping[Key, int] | None = None,
+    pages: Mapping[LineKey, int] | None = None,
     contexts: Iterable[TreeLine] = (),
 ) -> list[TreeLine]:
     """The visible lines in order; `toggled` ones are expanded or collapsed contrary to their default.
@@ -149,11 +149,11 @@ def tree_lines(
     of children shows `pages` pages, one by default. `contexts` are the lines of kubeconfigs, which come last.
     """
     lines = [*(line for branch in branches for line in _branch_lines(branch, now)), *contexts]
-    shown = _matching(lines, filter_text.lower()) if filter_text else list(_open_lines(lines, toggled))
-    return apply_paging(shown, pages or {})
+    visible_lines = _matching(lines, filter_text.lower()) if filter_text else list(_open_lines(lines, toggled))
+    return apply_paging(visible_lines, pages or {})
 
 
-def ancestors(key: Key) -> list[Key]:
+def ancestors(key: LineKey) -> list[LineKey]:
     """The keys of a line's ancestors, the outermost first."""
     return [key[:length] for length in range(1, len(key))]
 
@@ -162,17 +162,19 @@ def tree_row(line: TreeLine, width: int, glyphs: Glyphs) -> Line:
     """Format a line: arrow, symbol and name, the note in a column, the tag at the right edge."""
     arrow = (glyphs.opened if line.expanded else glyphs.closed) if line.expandable else " "
     state = "stale" if line.branch.stale_since is not None else line.state
-    head: Line = (Span("  " * line.depth + arrow + " ", "dim"), glyphs.mark(state), Span(" "))
-    room = _note_column(width) - 2 * line.depth - 5
+    prefix: Line = (Span("  " * line.depth + arrow + " ", "dim"), glyphs.mark(state), Span(" "))
+    name_width = _note_column(width) - 2 * line.depth - 5
     tone: Tone = "strong" if line.depth < 2 else "text"
     tag: Line = (Span(glyphs.fold(line.tag), "dim"),)
     if not line.note:
-        return spread((*head, Span(shorten(line.name, room + 8, glyphs.ellipsis), tone)), tag, width, glyphs.ellipsis)
+        return spread(
+            (*prefix, Span(shorten(line.name, name_width + 8, glyphs.ellipsis), tone)), tag, width, glyphs.ellipsis
+        )
     # A long name first moves the note to the right, then it is shortened.
     spare = width - 2 * line.depth - 6 - len(line.note) - len(line.tag)
-    name = Span(cell(line.name, max(room, min(len(line.name), spare)), glyphs.ellipsis) + " ", tone)
+    name = Span(cell(line.name, max(name_width, min(len(line.name), spare)), glyphs.ellipsis) + " ", tone)
     note = Span(glyphs.fold(line.note), TONE_OF[state] if state != "ready" else "dim")
-    return fit(spread((*head, name, note), tag, width, glyphs.ellipsis), width, glyphs.ellipsis)
+    return fit(spread((*prefix, name, note), tag, width, glyphs.ellipsis), width, glyphs.ellipsis)
 
 
 def _note_column(width: int) -> int:
@@ -207,7 +209,7 @@ def _mentions_draft(status: EnvironmentStatus) -> bool:
     return status.draft and status.status not in ("new", "pending")
 
 
-def _cluster_lines(branch: Branch, cluster: ComponentStatus, parent: Key, now: float) -> Iterator[TreeLine]:
+def _cluster_lines(branch: Branch, cluster: ComponentStatus, parent: LineKey, now: float) -> Iterator[TreeLine]:
     state = component_state(branch.status, cluster)
     key = (*parent, cluster.name)
     aged = branch.for_component(cluster)
@@ -245,14 +247,14 @@ def _group_of(node: NodeStatus) -> LineKind:
 
 
 def _group_lines(
-    branch: Branch, cluster: ComponentStatus, parent: Key, kind: LineKind, desired: int, *, pool: str = ""
+    branch: Branch, cluster: ComponentStatus, parent: LineKey, kind: LineKind, desired: int, *, pool: str = ""
 ) -> Iterator[TreeLine]:
     nodes = [node for node in cluster.nodes if (_group_of(node), node.pool) == (kind, pool)]
     desired = max(desired, len(nodes))
     ready = sum(node.ready for node in nodes)
     state = _group_state(branch, [node_state(branch.status, cluster, node) for node in nodes], desired)
-    seen = branch.live and cluster.seen != 0
-    count = f"{ready}/{desired}" if seen else f"{desired}"
+    is_checked = branch.live and cluster.seen != 0
+    count = f"{ready}/{desired}" if is_checked else f"{desired}"
     key = (*parent, f"{kind} {pool}".rstrip())
     yield TreeLine(
         key,
@@ -261,7 +263,7 @@ def _group_lines(
         state,
         f"{pool or _GROUP_TITLES[kind]} {count}",
         branch,
-        note=_missing_note(nodes, state) if seen else "",
+        note=_missing_note(nodes, state) if is_checked else "",
         component=cluster,
         pool=pool,
         expandable=bool(nodes),
@@ -273,7 +275,7 @@ def _group_lines(
 
 def _group_state(branch: Branch, states: list[State], desired: int) -> State:
     if len(states) < desired:
-        missing: State = "working" if branch.running else "wanted"
+        missing: State = "working" if branch.running else "planned"
         states = [*states, missing] if branch.live or states else []
     return worst(states)
 
@@ -282,11 +284,11 @@ def _missing_note(nodes: list[NodeStatus], state: State) -> str:
     if state == "ready":
         return ""
     waiting = sum(not node.ready for node in nodes)
-    closed = sum(node.ready and bool(node.note) for node in nodes)
-    return f"{waiting} not ready" if waiting else f"{closed} cordoned" if closed else ""
+    cordoned = sum(node.ready and bool(node.note) for node in nodes)
+    return f"{waiting} not ready" if waiting else f"{cordoned} cordoned" if cordoned else ""
 
 
-def _machine_line(branch: Branch, cluster: ComponentStatus, parent: Key, node: NodeStatus) -> TreeLine:
+def _machine_line(branch: Branch, cluster: ComponentStatus, parent: LineKey, node: NodeStatus) -> TreeLine:
     state = node_state(branch.status, cluster, node)
     return TreeLine(
         (*parent, node.name),
@@ -302,7 +304,7 @@ def _machine_line(branch: Branch, cluster: ComponentStatus, parent: Key, node: N
     )
 
 
-def _pod_lines(whole: Branch, component: ComponentStatus, parent: Key, now: float) -> Iterator[TreeLine]:
+def _pod_lines(whole: Branch, component: ComponentStatus, parent: LineKey, now: float) -> Iterator[TreeLine]:
     branch = whole.for_component(component)
     kind, child_kind = _KINDS.get(component.kind, ("other", "replica"))
     state = component_state(branch.status, component)
@@ -349,7 +351,7 @@ def _count(component: ComponentStatus) -> str:
 
 
 def _container_lines(
-    branch: Branch, component: ComponentStatus, parent: Key, instance: InstanceStatus
+    branch: Branch, component: ComponentStatus, parent: LineKey, instance: InstanceStatus
 ) -> Iterator[TreeLine]:
     for container in instance.containers:
         yield TreeLine(
@@ -369,38 +371,38 @@ def _container_lines(
 
 
 def _state_word(state: State) -> str:
-    return {"wanted": "not created yet", "failed": "failed", "working": "working"}.get(state, state)
+    return {"planned": "not created yet", "failed": "failed", "working": "working"}.get(state, state)
 
 
-def apply_paging(lines: Sequence[TreeLine], pages: Mapping[Key, int]) -> list[TreeLine]:
+def apply_paging(lines: Sequence[TreeLine], pages: Mapping[LineKey, int]) -> list[TreeLine]:
     """Limit each parent to its pages; a last line says how many children are left."""
     counts = Counter(line.key[:-1] for line in lines)
     if max(counts.values(), default=0) <= PAGE:
         return list(lines)
-    seen: Counter[Key] = Counter()
-    hidden: set[Key] = set()
-    shown: list[TreeLine] = []
+    positions: Counter[LineKey] = Counter()
+    hidden: set[LineKey] = set()
+    visible_lines: list[TreeLine] = []
     for line in lines:
         parent = line.key[:-1]
-        seen[parent] += 1
-        most = PAGE * pages.get(parent, 1)
-        if seen[parent] > most or any(key in hidden for key in ancestors(line.key)):
+        positions[parent] += 1
+        limit = PAGE * pages.get(parent, 1)
+        if positions[parent] > limit or any(key in hidden for key in ancestors(line.key)):
             hidden.add(line.key)
-            if seen[parent] == most + 1:
-                shown.append(_more(line, counts[parent] - most))
+            if positions[parent] == limit + 1:
+                visible_lines.append(_more(line, counts[parent] - limit))
         else:
-            shown.append(line)
-    return shown
+            visible_lines.append(line)
+    return visible_lines
 
 
 def _more(line: TreeLine, left: int) -> TreeLine:
-    """A line that stands for the hidden children."""
+    """A placeholder for the hidden children."""
     key = (*line.key[:-1], MORE)
     return TreeLine(key, "more", line.depth, "unknown", f"{left:,} more: press Enter to show them", line.branch)
 
 
-def _open_lines(lines: Iterable[TreeLine], toggled: frozenset[Key]) -> Iterator[TreeLine]:
-    closed: set[Key] = set()
+def _open_lines(lines: Iterable[TreeLine], toggled: frozenset[LineKey]) -> Iterator[TreeLine]:
+    closed: set[LineKey] = set()
     for line in lines:
         if not closed.isdisjoint(ancestors(line.key)):
             continue
@@ -411,6 +413,6 @@ def _open_lines(lines: Iterable[TreeLine], toggled: frozenset[Key]) -> Iterator[
 
 
 def _matching(lines: list[TreeLine], filter_text: str) -> list[TreeLine]:
-    shown = {line.key for line in lines if filter_text in line.name.lower()}
-    shown |= {key for match in tuple(shown) for key in ancestors(match)}
-    return [replace(line, expanded=line.expandable) for line in lines if line.key in shown]
+    visible_keys = {line.key for line in lines if filter_text in line.name.lower()}
+    visible_keys |= {key for match in tuple(visible_keys) for key in ancestors(match)}
+    return [replace(line, expanded=line.expandable) for line in lines if line.key in visible_keys]

@@ -7,20 +7,20 @@ from collections.abc import Sequence
 from core.api.live.search import Unread
 from core.api.objects import ClusterRef
 
-_NAMED = 3
+_MAX_NAMED = 3
 
 
 def unread_text(unread: Sequence[Unread]) -> str:
     """One sentence for each cluster: "not read in @prod: secrets, roles and 4 more: you may not list them"."""
     clusters: dict[ClusterRef, list[Unread]] = {}
-    for one in unread:
-        clusters.setdefault(one.cluster, []).append(one)
-    return "; ".join(_of_cluster(cluster, found) for cluster, found in sorted(clusters.items()))
+    for failure in unread:
+        clusters.setdefault(failure.cluster, []).append(failure)
+    return "; ".join(_of_cluster(cluster, failures) for cluster, failures in sorted(clusters.items()))
 
 
-def _of_cluster(cluster: ClusterRef, found: Sequence[Unread]) -> str:
-    kinds = sorted({one.kind.partition(".")[0] for one in found if one.kind})
+def _of_cluster(cluster: ClusterRef, failures: Sequence[Unread]) -> str:
+    kinds = sorted({failure.kind.partition(".")[0] for failure in failures if failure.kind})
     if not kinds:
-        return f"{cluster} was not read: {found[0].reason}"
-    more = f" and {len(kinds) - _NAMED} more" if len(kinds) > _NAMED else ""
-    return f"not read in {cluster}: {', '.join(kinds[:_NAMED])}{more} ({found[0].reason})"
+        return f"{cluster} was not read: {failures[0].reason}"
+    remainder = f" and {len(kinds) - _MAX_NAMED} more" if len(kinds) > _MAX_NAMED else ""
+    return f"not read in {cluster}: {', '.join(kinds[:_MAX_NAMED])}{remainder} ({failures[0].reason})"

@@ -47,23 +47,25 @@ async def _run_editor(app: App[None], command: Sequence[str], path: Path) -> byt
     return path.read_bytes()
 
 
-def _command(words: str) -> list[str]:
+def _command(command_line: str) -> list[str]:
     try:
-        return shlex.split(words)
+        return shlex.split(command_line)
     except ValueError:
-        raise _trouble(f"the editor command has an unclosed quote: {words}", "correct VISUAL or EDITOR") from None
+        raise _trouble(
+            f"the editor command has an unclosed quote: {command_line}", "correct VISUAL or EDITOR"
+        ) from None
 
 
-def _trouble(what: str, fix: str) -> Exception:
+def _trouble(message: str, fix: str) -> Exception:
     from core.support.errors import Trouble
 
-    return Trouble(what, fix=fix)
+    return Trouble(message, fix=fix)
 
 
 def _as_comments(notes: Sequence[str]) -> str:
     """The notes as comments, with line numbers adjusted to the edited file."""
     lines = [line for sentence in notes for line in sentence.splitlines()]
-    moved = [_LINE.sub(lambda found: f"line {int(found[1]) + len(lines)}", line) for line in lines]
+    moved = [_LINE.sub(lambda match: f"line {int(match[1]) + len(lines)}", line) for line in lines]
     return "".join(f"{_NOTE_PREFIX}{line}\n" for line in moved)
 
 

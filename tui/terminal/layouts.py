@@ -48,10 +48,10 @@ _LAYOUTS: Mapping[str, tuple[str, str]] = {
 
 def latin_keys(language: str) -> Mapping[str, str]:
     """The Latin character on the key of each letter; where layouts differ, that of this language counts ("sr")."""
-    found: dict[str, str] = {}
+    latin_by_letter: dict[str, str] = {}
     for rows in (_LAYOUTS.get(language, ("", "")), *_LAYOUTS.values()):
         for row, latin in zip(rows, _US, strict=True):
             for letter, key in zip(row, latin, strict=False):
                 if letter != " ":
-                    found.setdefault(letter, key)
-    return found
+                    latin_by_letter.setdefault(letter, key)
+    return latin_by_letter

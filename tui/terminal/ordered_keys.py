@@ -15,15 +15,15 @@ from textual.screen import Screen
 from tui.key_names import key_name
 from tui.terminal.asyncio_internals import has_ready_callbacks
 from tui.textual_internals import bindings_of, is_bound
-from tui.widgets.messages import Notice, Opening
+from tui.widgets.messages import Notice, ViewOpening
 
-_TURNS = 100
-"""Turns of the event loop after which work that still goes on was not caused by the key."""
+_MAX_ITERATIONS = 100
+"""Iterations of the event loop after which remaining work is not attributed to the key."""
 
-_PATIENCE = 1.0
+_OPENING_TIMEOUT = 1.0
 """Seconds for which keys wait for what the key before them opens."""
 
-_LOOK = 0.005
+_POLL_INTERVAL = 0.005
 """Seconds between two checks whether it is open."""
 
 
@@ -46,22 +46,22 @@ class OrderedKeysApp(App[None], inherit_bindings=False):
         self._language = language
         self._typed: deque[Key | Paste] = deque()
         self._settling: asyncio.Task[None] | None = None
-        self._opening: Opening | None = None
-        self._stays = False
-        self._acts = False
+        self._opening: ViewOpening | None = None
+        self._kept_focus = False
+        self._runs_action = False
 
     async def on_event(self, event: Event) -> None:
         if isinstance(event, Key | Paste) and not event.is_forwarded:
             self._typed.append(event)
             await self._pass_keys()
             return
-        self._acts = isinstance(event, Key)
+        self._runs_action = isinstance(event, Key)
         try:
             await super().on_event(event)
         finally:
-            self._acts = False
+            self._runs_action = False
 
-    def on_opening(self, event: Opening) -> None:
+    def on_view_opening(self, event: ViewOpening) -> None:
         self._opening = event
 
     def take_typed(self) -> str:
@@ -74,39 +74,39 @@ class OrderedKeysApp(App[None], inherit_bindings=False):
         """Pass on the next key if the one before it is done; text after text, or moves after moves, need not wait."""
         while self._typed:
             event = self._by_position(self._typed[0])
-            stays = isinstance(event, Paste) or self._keeps_focus(event)
-            if self._settling is not None and not (stays and self._stays):
+            keeps_focus = isinstance(event, Paste) or self._keeps_focus(event)
+            if self._settling is not None and not (keeps_focus and self._kept_focus):
                 return
             self._typed.popleft()
-            self._opening, self._stays = None, stays
+            self._opening, self._kept_focus = None, keeps_focus
             if self._settling is None:
                 self._settling = asyncio.create_task(self._settle())
-            if isinstance(event, Key) and not (stays or event.key.isascii() or is_bound(self.screen, event.key)):
+            if isinstance(event, Key) and not (keeps_focus or event.key.isascii() or is_bound(self.screen, event.key)):
                 text = f"{event.character or event.key} is not a key of any action; ? lists the keys"
                 self.screen.post_message(Notice(text, "unknown"))
             await super().on_event(event)
 
     async def _settle(self) -> None:
         """Wait until the key has bubbled up, its action has ended, and what that began has happened."""
-        screen, end = self.screen, asyncio.get_running_loop().time() + _PATIENCE
-        await _quiet()
-        while self._acts or (self._opens(screen) and asyncio.get_running_loop().time() < end):
-            await asyncio.sleep(_LOOK)
-            await _quiet()
+        screen, end = self.screen, asyncio.get_running_loop().time() + _OPENING_TIMEOUT
+        await _wait_until_idle()
+        while self._runs_action or (self._is_opening(screen) and asyncio.get_running_loop().time() < end):
+            await asyncio.sleep(_POLL_INTERVAL)
+            await _wait_until_idle()
         self._settling = None
         if self._typed:
             self.call_later(self._pass_keys)
 
-    def _opens(self, screen: Screen[Any]) -> bool:
+    def _is_opening(self, screen: Screen[Any]) -> bool:
         """Whether something is still being opened; a new screen is what the keys were waiting for."""
-        return self._opening is not None and self._opening.lasts() and self.is_running and self.screen is screen
+        return self._opening is not None and self._opening.is_pending() and self.is_running and self.screen is screen
 
     def _is_text(self, event: Key) -> bool:
         """Whether the focused widget takes it as text."""
         return self.focused is not None and self.focused.check_consume_key(event.key, event.character)
 
     def _keeps_focus(self, event: Key) -> bool:
-        """Whether it only writes text, or moves in the focused list: keys that are held down come in long rows."""
+        """Whether it only writes text, or moves in the focused list: keys that are held down repeat quickly."""
         if self._is_text(event):
             return True
         bound = bindings_of(self.focused).key_to_bindings.get(event.key, ()) if self.focused is not None else ()
@@ -121,7 +121,7 @@ class OrderedKeysApp(App[None], inherit_bindings=False):
         return latin_keys(self._language)
 
     def _by_position(self, event: Key | Paste) -> Key | Paste:
-        """The key of a Latin keyboard at the same position, for letters that are no text and have no binding."""
+        """The key of a Latin keyboard at the same position, for letters that are not text input and have no binding."""
         if isinstance(event, Paste) or event.key.isascii() or self._is_text(event) or is_bound(self.screen, event.key):
             return event
         modifiers, plus, letter = event.key.rpartition("+")
@@ -133,9 +133,9 @@ class OrderedKeysApp(App[None], inherit_bindings=False):
         return moved
 
 
-async def _quiet() -> None:
+async def _wait_until_idle() -> None:
     """Wait until all tasks wait for timers, threads or streams."""
-    for _ in range(_TURNS):
+    for _ in range(_MAX_ITERATIONS):
         await asyncio.sleep(0)
         if not has_ready_callbacks():
             return

@@ -35,7 +35,7 @@ VARIABLE = "GONDOLIER_CONFIG"
 
 @dataclass(frozen=True, slots=True)
 class UserCommand:
-    """A program of the user's own on a key, for objects of these kinds or of all, or a `:` command (`view`).
+    """A user-defined command on a key, for objects of these kinds or of all, or a `:` command (`view`).
 
     `run` is a line for the shell; with `page`, its output is shown on a page instead of in the terminal. `confirm`
     asks before it runs; a `dangerous` one counts as a deletion for read-only mode and guardrails.
@@ -119,10 +119,10 @@ def read_preferences(path: Path) -> Preferences:
         return Preferences(theme, keys, text, named)
 
 
-def _commands(found: object) -> tuple[UserCommand, ...]:
-    if not isinstance(found, list):
+def _commands(entries: object) -> tuple[UserCommand, ...]:
+    if not isinstance(entries, list):
         raise ValueError("not a list")
-    commands = tuple(UserCommand(**{**entry, "kinds": tuple(entry.get("kinds", ()))}) for entry in found)
+    commands = tuple(UserCommand(**{**entry, "kinds": tuple(entry.get("kinds", ()))}) for entry in entries)
     texts = [text for command in commands for text in (command.key, command.title, *command.kinds)]
     texts += [command.run or command.view for command in commands]
     if not all(isinstance(text, str) and text for text in texts):
@@ -132,5 +132,5 @@ def _commands(found: object) -> tuple[UserCommand, ...]:
     return commands
 
 
-def _is_list_of_text(found: object) -> bool:
-    return isinstance(found, list) and all(isinstance(entry, str) for entry in found)
+def _is_list_of_text(setting: object) -> bool:
+    return isinstance(setting, list) and all(isinstance(entry, str) for entry in setting)

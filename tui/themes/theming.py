@@ -98,8 +98,8 @@ def _find_invalid_names(data: Mapping[str, Any]) -> Iterator[str]:
 
 
 def _table(data: Mapping[str, Any], name: str) -> Mapping[str, Any]:
-    problems = data.get(name, {})
-    return problems if isinstance(problems, dict) else {}
+    table = data.get(name, {})
+    return table if isinstance(table, dict) else {}
 
 
 def _tone_variables(tones: Mapping[str, str]) -> dict[str, str]:

@@ -10,7 +10,7 @@ from textual.css.query import NoMatches
 from textual.dom import DOMNode
 from textual.worker import Worker
 
-from tui.widgets.messages import Opening
+from tui.widgets.messages import ViewOpening
 
 
 def start_worker(
@@ -33,7 +33,7 @@ def start_opening(
 ) -> None:
     """Start a worker that opens something for the user, who may already type for it."""
     worker = start_worker(node, work, group, exclusive=exclusive)
-    node.post_message(Opening(lambda: not worker.is_finished))
+    node.post_message(ViewOpening(lambda: not worker.is_finished))
 
 
 def repeat(node: DOMNode, seconds: float, show: Callable[[], object]) -> None:

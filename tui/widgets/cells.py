@@ -34,28 +34,28 @@ def cells(text: str) -> int:
     return len(text) + wide + widths.count("2") - widths.count("0")
 
 
-def piece_end(text: str, start: int, room: int) -> int:
-    """The end of the longest piece from `start` on that fits into `room` cells; only this piece is measured."""
+def piece_end(text: str, start: int, free_cells: int) -> int:
+    """The end of the longest piece from `start` on that fits into `free_cells`; only this piece is measured."""
     end, size = start, len(text)
-    while room > 0 and end < size:
-        piece = text[end : end + room]
+    while free_cells > 0 and end < size:
+        piece = text[end : end + free_cells]
         if not piece.isascii():
             # No character takes more than two cells.
-            piece = piece[: max(room // 2, 1)]
+            piece = piece[: max(free_cells // 2, 1)]
         width = cells(piece)
-        if width > room:
+        if width > free_cells:
             return end
         end += len(piece)
-        room -= width
+        free_cells -= width
     # Combining characters belong to the character before them.
     while start < end < size and not cells(text[end]):
         end += 1
     return end
 
 
-def cut(text: str, room: int) -> str:
-    """The beginning of a text that fits into `room` cells."""
-    return text[: piece_end(text, 0, room)]
+def cut(text: str, width: int) -> str:
+    """The beginning of a text that fits into `width` cells."""
+    return text[: piece_end(text, 0, width)]
 
 
 def row_breaks(text: str, width: int, later_width: int = 0) -> list[int]:

@@ -42,5 +42,5 @@ def conflict_lines(sides: Conflict, width: int, glyphs: Glyphs) -> list[Line]:
 
 def difference(before: str, after: str, context: int = 3) -> str:
     """The unified diff of two texts, without file names."""
-    found = difflib.unified_diff(before.splitlines(), after.splitlines(), n=context, lineterm="")
-    return "\n".join(line for number, line in enumerate(found) if number > 1)
+    diff_lines = difflib.unified_diff(before.splitlines(), after.splitlines(), n=context, lineterm="")
+    return "\n".join(line for number, line in enumerate(diff_lines) if number > 1)

@@ -9,12 +9,12 @@ from typing import Literal
 from core.support.cleaning import printable, without_escapes
 from tui.widgets.text import Span, Tone
 
-State = Literal["ready", "working", "wanted", "degraded", "failed", "stale", "unknown"]
+State = Literal["ready", "working", "planned", "degraded", "failed", "stale", "unknown"]
 
 TONE_OF: Mapping[State, Tone] = {
     "ready": "good",
     "working": "working",
-    "wanted": "dim",
+    "planned": "dim",
     "degraded": "warn",
     "failed": "bad",
     "stale": "stale",
@@ -81,9 +81,9 @@ class Glyphs:
         """The state's symbol in its tone."""
         return Span(self.states[state], TONE_OF[state])
 
-    def gauge(self, filled: int, room: int, tone: Tone) -> tuple[Span, Span]:
-        """A bar of `room` cells with the first `filled` ones filled."""
-        return Span(self.bar * filled, tone), Span(self.groove * (room - filled), "dim")
+    def gauge(self, filled: int, width: int, tone: Tone) -> tuple[Span, Span]:
+        """A bar of `width` cells with the first `filled` ones filled."""
+        return Span(self.bar * filled, tone), Span(self.groove * (width - filled), "dim")
 
     def fold(self, text: str) -> str:
         """Convert the text to characters that the terminal can show; control characters become spaces."""
@@ -98,7 +98,7 @@ UNICODE = Glyphs(
     states={
         "ready": "●",
         "working": "◐",
-        "wanted": "○",
+        "planned": "○",
         "degraded": "▲",
         "failed": "✖",
         "stale": "◌",
@@ -125,7 +125,7 @@ ASCII = Glyphs(
     states={
         "ready": "*",
         "working": "~",
-        "wanted": "o",
+        "planned": "o",
         "degraded": "!",
         "failed": "x",
         "stale": "?",

@@ -8,8 +8,8 @@ from core.api.status import LIVE_RUN, ComponentStatus, ConditionStatus, Environm
 from tui.widgets.glyphs import State
 
 _ENVIRONMENT: Mapping[str, State] = {
-    "new": "wanted",
-    "pending": "wanted",
+    "new": "planned",
+    "pending": "planned",
     "deploying": "working",
     "deleting": "working",
     "deploy failure": "failed",
@@ -18,7 +18,7 @@ _ENVIRONMENT: Mapping[str, State] = {
 
 _TRANSITIONAL = ("Pending", "ContainerCreating", "PodInitializing", "Terminating", "Init")
 
-_ORDER: tuple[State, ...] = ("failed", "degraded", "working", "stale", "wanted", "unknown", "ready")
+_ORDER: tuple[State, ...] = ("failed", "degraded", "working", "stale", "planned", "unknown", "ready")
 
 
 def worst(states: Iterable[State]) -> State:
@@ -50,7 +50,7 @@ def environment_label(environment: EnvironmentStatus) -> str:
 def component_state(environment: EnvironmentStatus, component: ComponentStatus) -> State:
     """The state that a component's conditions add up to."""
     if not component.conditions:
-        return "wanted" if environment.status in ("new", "pending") else "unknown"
+        return "planned" if environment.status in ("new", "pending") else "unknown"
     if any(condition.status == "False" for condition in component.conditions):
         return fault_state(environment)
     if any(condition.status == "Unknown" for condition in component.conditions):
@@ -59,7 +59,7 @@ def component_state(environment: EnvironmentStatus, component: ComponentStatus) 
 
 
 def fault_state(environment: EnvironmentStatus) -> State:
-    """The state that a condition with status False stands for: a fault, unless a run is still working on it."""
+    """The state that a condition with status False means: a fault, unless a run is still working on it."""
     if environment.status == "ready" or _runs_with_draft(environment):
         return "degraded"
     return _ENVIRONMENT.get(environment.status, "degraded")
@@ -91,7 +91,9 @@ def instance_state(instance: InstanceStatus) -> State:
 def restarts_text(instances: Sequence[InstanceStatus]) -> str:
     """The number of restarts, and how long ago the last one was: "74 (12 s ago)"."""
     count = sum(instance.restarts for instance in instances)
-    last = min((one.restarted_seconds for one in instances if one.restarted_seconds is not None), default=None)
+    last = min(
+        (replica.restarted_seconds for replica in instances if replica.restarted_seconds is not None), default=None
+    )
     return str(count) if last is None else f"{count} ({age(last)} ago)"
 
 

@@ -32,33 +32,35 @@ _SIGNS: Mapping[str, Tone] = {"+": "good", "-": "bad", "~": "warn", "@": "workin
 
 def reader_lines(text: str, syntax: Syntax, width: int, glyphs: Glyphs) -> list[Line]:
     """Highlight a text's lines and wrap them to this width; 0 leaves them unwrapped."""
-    return found_lines(text, syntax, None, width, glyphs)[0]
+    return lines_with_matches(text, syntax, None, width, glyphs)[0]
 
 
-def found_lines(
+def lines_with_matches(
     text: str, syntax: Syntax, query: SearchQuery | None, width: int, glyphs: Glyphs
 ) -> tuple[list[Line], list[int]]:
     """Highlight and wrap a text like `reader_lines`; also returns the rows that show matches."""
     highlight = _HIGHLIGHTERS[syntax]
     lines: list[Line] = []
-    found: list[int] = []
+    match_rows: list[int] = []
     for raw in text.removesuffix("\n").split("\n"):
         clear = clean(raw)[0]
         line = _fold(_highlight_matches(highlight(clear), clear, query), glyphs)
         rows = _wrap_line(line, width) if width else [line]
         if query is not None and query.matches(clear):
-            shown = [number for number, row in enumerate(rows, len(lines)) if any(span.tone == "match" for span in row)]
-            found += shown or [len(lines)]
+            highlighted_rows = [
+                number for number, row in enumerate(rows, len(lines)) if any(span.tone == "match" for span in row)
+            ]
+            match_rows += highlighted_rows or [len(lines)]
         lines += rows
-    return lines, found
+    return lines, match_rows
 
 
-def reader_heading(title: str, query: SearchQuery | None, found: int) -> Line:
+def reader_heading(title: str, query: SearchQuery | None, match_count: int) -> Line:
     """The title of a text with the current search."""
-    head: Line = (Span(f" {title}", "title"),)
+    title_line: Line = (Span(f" {title}", "title"),)
     if query is None:
-        return head
-    return (*head, Span("   find: ", "dim"), Span(query.text, "match"), Span(f"   {found} lines", "dim"))
+        return title_line
+    return (*title_line, Span("   find: ", "dim"), Span(query.text, "match"), Span(f"   {match_count} lines", "dim"))
 
 
 def _plain(text: str) -> Line:
@@ -68,18 +70,18 @@ def _plain(text: str) -> Line:
 def _yaml(text: str) -> Line:
     if text.lstrip().startswith("#"):
         return (Span(text, "dim"),)
-    found = _YAML.fullmatch(text)
-    if found is None:
+    match = _YAML.fullmatch(text)
+    if match is None:
         return (Span(text),)
-    return (Span(found[1], "dim"), Span(found[2], "title"), Span(found[3]))
+    return (Span(match[1], "dim"), Span(match[2], "title"), Span(match[3]))
 
 
 def _description(text: str) -> Line:
-    found = _TITLE.fullmatch(text.lstrip())
-    if found is None:
+    match = _TITLE.fullmatch(text.lstrip())
+    if match is None:
         return (Span(text),)
     indent = " " * (len(text) - len(text.lstrip()))
-    return (Span(indent), Span(found[1], "dim" if indent else "strong"), Span(found[2]))
+    return (Span(indent), Span(match[1], "dim" if indent else "strong"), Span(match[2]))
 
 
 def _diff(text: str) -> Line:

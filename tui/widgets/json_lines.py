@@ -34,13 +34,13 @@ def summarize(text: str) -> str:
 
 def expand(text: str) -> list[str]:
     """Spread a log line over several lines: indents JSON, also after other text; name=value pairs get a line each."""
-    head, brace, rest = text.partition("{")
+    prefix, brace, rest = text.partition("{")
     document = json_fields(brace + rest)
     if document is None:
         pairs = fields(text)
         return [text, *([""] if pairs else []), *(f"{name}: {value}" for name, value in pairs.items())]
     lines = json.dumps(document, indent=2, ensure_ascii=False).splitlines()
-    return [head.rstrip(), *lines] if head.strip() else lines
+    return [prefix.rstrip(), *lines] if prefix.strip() else lines
 
 
 def _level(document: Mapping[str, Any]) -> str:

@@ -220,9 +220,9 @@ class LineView(ScrollView, can_focus=True, inherit_bindings=False):
         # A scroll bar covers the last column and would hide an ellipsis there.
         line = fit(_cleaned(line or EMPTY), min(self._content_width or width, width), self.glyphs.ellipsis)
         segments = [self._segment(span, marked) for span in line if span.text]
-        room = width - width_of(line)
-        if room > 0:
-            segments.append(Segment(" " * room, self._style("text", marked)))
+        padding = width - width_of(line)
+        if padding > 0:
+            segments.append(Segment(" " * padding, self._style("text", marked)))
         strip = Strip(segments, max(width, 0))
         return strip.apply_offsets(0, number) if self.ALLOW_SELECT else strip
 
@@ -262,5 +262,5 @@ class LineView(ScrollView, can_focus=True, inherit_bindings=False):
 
 
 def _cleaned(line: Line) -> Line:
-    """Every line passes here before it is painted, whatever its widget has thought of."""
+    """Remove control characters; every line passes here before it is painted, even if its widget did not clean it."""
     return tuple(span if span.text.isprintable() else replace(span, text=clean_line(span.text)) for span in line)

@@ -41,10 +41,10 @@ class BookmarkRequested(Message):
 
 
 @dataclass
-class Opening(Message):
-    """Something is being opened, for which the next keys are meant; they wait while `lasts` is true."""
+class ViewOpening(Message):
+    """Something is being opened, for which the next keys are meant; they wait while `is_pending` is true."""
 
-    lasts: Callable[[], bool]
+    is_pending: Callable[[], bool]
 
 
 @dataclass

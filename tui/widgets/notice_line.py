@@ -25,11 +25,11 @@ class NoticeLine(StripLine):
 
     def dismiss(self) -> bool:
         """Hide the notice; returns whether there was one."""
-        shown = self.display
+        was_visible = self.display
         self.display = False
         self.text = ""
-        return shown
+        return was_visible
 
     def _build_lines(self, text: str, state: State, width: int) -> list[Line]:
-        head: Line = (Span(" "), self.glyphs.mark(state), Span(" "))
-        return wrap_text(head, self.glyphs.fold(text), width - 1, self.glyphs.mark(state).tone)
+        prefix: Line = (Span(" "), self.glyphs.mark(state), Span(" "))
+        return wrap_text(prefix, self.glyphs.fold(text), width - 1, self.glyphs.mark(state).tone)

@@ -23,21 +23,25 @@ _CONTRAST = 4.5
 _STEPS = 8
 
 
-def themed(own: Style, tones: Mapping[Tone, Style], background: TerminalColor | None) -> Style:
+def themed(program_style: Style, tones: Mapping[Tone, Style], background: TerminalColor | None) -> Style:
     """A program's style in colours of the theme.
 
     A background becomes reversed text: its colour is readable on the theme's background, so the reverse is, too.
     """
-    painted = own.bgcolor is not None and not own.bgcolor.is_default and own.bgcolor.number not in _BLACK
-    colour = own.bgcolor if painted and not own.reverse else own.color
+    painted = (
+        program_style.bgcolor is not None
+        and not program_style.bgcolor.is_default
+        and program_style.bgcolor.number not in _BLACK
+    )
+    colour = program_style.bgcolor if painted and not program_style.reverse else program_style.color
     return Style(
         color=_themed_colour(colour, tones, background),
-        bold=own.bold,
-        dim=own.dim,
-        italic=own.italic,
-        underline=own.underline,
-        strike=own.strike,
-        reverse=painted or own.reverse,
+        bold=program_style.bold,
+        dim=program_style.dim,
+        italic=program_style.italic,
+        underline=program_style.underline,
+        strike=program_style.strike,
+        reverse=painted or program_style.reverse,
     )
 
 
@@ -61,10 +65,10 @@ def _readable(colour: Color, text: TerminalColor | None, background: TerminalCol
     return next((mixed for mixed in mixtures if contrast(mixed, behind) >= _CONTRAST), plain).rich_color
 
 
-def contrast(one: Color, other: Color) -> float:
+def contrast(first: Color, second: Color) -> float:
     """The contrast ratio of two colours, from 1 to 21 (WCAG 2.2, with 2.2 for the gamma of sRGB)."""
     darker, lighter = sorted(
         float(0.2126 * red**2.2 + 0.7152 * green**2.2 + 0.0722 * blue**2.2)
-        for red, green, blue in (one.normalized, other.normalized)
+        for red, green, blue in (first.normalized, second.normalized)
     )
     return (lighter + 0.05) / (darker + 0.05)

@@ -57,7 +57,7 @@ class PromptLine(Input):
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("escape", "drop", "Cancel", id="prompt.drop"),
+        Binding("escape", "cancel", "Cancel", id="prompt.drop"),
         Binding("up", "recall(-1)", "Previous entry", id="prompt.before"),
         Binding("down", "recall(1)", "Next entry", id="prompt.after"),
         Binding("tab", "complete", "Accept the suggestion", id="prompt.complete"),
@@ -90,7 +90,7 @@ class PromptLine(Input):
         await self._end()
         self.prompt.on_submit(event.value.strip())
 
-    async def action_drop(self) -> None:
+    async def action_cancel(self) -> None:
         await self._end()
         self.prompt.on_cancel()
 

@@ -99,7 +99,7 @@ def _pattern_query(text: str, source: str) -> SearchQuery:
     return SearchQuery(
         text,
         lambda line: pattern.search(line) is not None,
-        lambda line: (found.span() for found in pattern.finditer(line) if found.end() > found.start()),
+        lambda line: (match.span() for match in pattern.finditer(line) if match.end() > match.start()),
     )
 
 
@@ -112,17 +112,17 @@ def _sequence_query(text: str, pattern: re.Pattern[str], parts: Sequence[re.Patt
     def test(line: str) -> bool:
         at = 0
         for part in parts:
-            found = part.search(line, at)
-            if found is None:
+            match = part.search(line, at)
+            if match is None:
                 return False
-            at = found.end()
+            at = match.end()
         return True
 
     def places(line: str) -> Iterator[tuple[int, int]]:
         # The one match reaches to the last place of the last part, so that there is no other.
-        found = pattern.search(line) if test(line) else None
-        if found is not None and found.end() > found.start():
-            yield found.span()
+        match = pattern.search(line) if test(line) else None
+        if match is not None and match.end() > match.start():
+            yield match.span()
 
     return SearchQuery(text, test, places)
 
@@ -144,10 +144,10 @@ def _places(needle: str, line: str) -> Iterator[tuple[int, int]]:
 
 
 def _field_query(text: str, body: str) -> SearchQuery | None:
-    found = _FIELD.fullmatch(body)
-    if found is None:
+    match = _FIELD.fullmatch(body)
+    if match is None:
         return None
-    path, sign, operand = found[1], found[2], found[3].strip().strip('"')
+    path, sign, operand = match[1], match[2], match[3].strip().strip('"')
     holds = _comparison(sign, operand)
     name = path.rpartition(".")[2]
     in_json, in_pairs = f'{name}"', f"{name}="

@@ -32,7 +32,7 @@ class Column(Generic[R]):
 
     `wide` columns are shown only on request, `right` ones are right-aligned and never truncated, `ages` ones change
     with time, `shows_state` ones have the colour of the row's state, and `prose` ones hold sentences, for which others
-    become narrower, `names` ones last. Where there is no room for all, `stays` columns are omitted last. Filters
+    become narrower, `names` ones last. If not all of them fit, `stays` columns are omitted last. Filters
     compare the `amount`, which is in `seconds` or a number; `tone` is the colour of a value.
     """
 
@@ -123,13 +123,13 @@ class Table(Generic[R]):
 
     def measure(self, first: int, last: int, now: float) -> None:
         """Measure the rows from line `first` up to, but not including, `last`."""
-        shown = [(number, self.columns[number].text) for number in self.shown_columns]
+        formatters = [(number, self.columns[number].text) for number in self.shown_columns]
         for key in self._order[max(first, 0) : last]:
             row = self._rows[key]
-            for number, text in shown:
-                room = len(text(row, now))
-                if room > self._widths[number]:  # noqa: PLR1730 - a call of max costs more than the comparison
-                    self._widths[number] = room
+            for number, text in formatters:
+                width = len(text(row, now))
+                if width > self._widths[number]:  # noqa: PLR1730 - a call of max costs more than the comparison
+                    self._widths[number] = width
 
     # Changing the rows
 
@@ -140,7 +140,7 @@ class Table(Generic[R]):
         """
         moved = False
         for key, row in changes.items():
-            moved |= self._drop(key) if row is None else self._take(row)
+            moved |= self._drop(key) if row is None else self._upsert(row)
         if moved:
             self.arrange()
             return None
@@ -149,7 +149,7 @@ class Table(Generic[R]):
     def put(self, rows: Iterable[R]) -> None:
         """Add rows without showing them: for thousands of rows in parts, which `arrange` then sorts once."""
         for row in rows:
-            self._take(row)
+            self._upsert(row)
 
     def clear(self) -> None:
         """Remove all rows."""
@@ -168,7 +168,7 @@ class Table(Generic[R]):
         self.marked.pop(key, None)
         return key in self._numbers
 
-    def _take(self, row: R) -> bool:
+    def _upsert(self, row: R) -> bool:
         name = row.key
         self._rows[name] = row
         tie = (*self.columns[0].sort(row), name)
@@ -181,8 +181,8 @@ class Table(Generic[R]):
 
     # Changing the view
 
-    def fold(self, row: R, opened: bool) -> str | None:
-        """Expand or collapse a line of a tree; returns the key of the line to go to, None if this is no tree."""
+    def set_expanded(self, row: R, opened: bool) -> str | None:
+        """Expand or collapse a line of a tree; returns the key of the line to go to, None if this is not a tree."""
 
     def sort_by(self, number: int, descending: bool = False) -> None:
         """Sort by the column with this number."""
@@ -191,10 +191,12 @@ class Table(Generic[R]):
         self._values = {key: value(row) for key, row in self._rows.items()}
         self.arrange()
 
-    def narrow(self, matches: Callable[[R], bool] | None, only_faults: bool = False, *, further: bool = False) -> None:
-        """Filter the rows; `only_faults` keeps those with a fault, and `further` filters only the visible ones."""
+    def narrow(
+        self, matches: Callable[[R], bool] | None, only_faults: bool = False, *, incremental: bool = False
+    ) -> None:
+        """Filter the rows; `only_faults` keeps those with a fault, and `incremental` filters only the visible ones."""
         self.matches, self.only_faults = matches, only_faults
-        if further:
+        if incremental:
             self._show([key for key in self._order if self._passes(self._rows[key])])
         else:
             self.arrange()
@@ -251,4 +253,4 @@ class Table(Generic[R]):
 
 def natural_key(text: str) -> str:
     """A sort key with numbers in numeric order: "node-10" after "node-9"."""
-    return _DIGITS.sub(lambda found: found[0].zfill(8), text.casefold())
+    return _DIGITS.sub(lambda digits: digits[0].zfill(8), text.casefold())

@@ -25,7 +25,7 @@ _MIN_PROSE = 28
 _COMFORTABLE_PROSE = 60
 """Prose wider than this shrinks first, narrower prose only after all other texts."""
 
-_HEAD_WIDTH = 4
+_PREFIX_WIDTH = 4
 """Cells before the first column: the row's mark and the symbol of its state."""
 
 _NEUTRAL = ("ready", "unknown", "stale")
@@ -44,38 +44,38 @@ class ColumnFit:
 def fit_columns(table: Table[Any], width: int, left: int = 0) -> ColumnFit:
     """Choose the columns that fit: the first one, then those from number `left` on; long texts shrink first."""
     first, *others = table.shown_columns
-    shown = [first, *others[left:]]
-    prose = [number for number in shown if table.columns[number].prose]
-    least = {number: _min_width(table, number, _MIN_BESIDE_PROSE if prose else _MIN_TEXT) for number in shown}
-    while _HEAD_WIDTH + sum(least[number] + _GAP for number in shown) > width:
-        spared = [number for number in shown[1:] if number not in prose]
+    visible = [first, *others[left:]]
+    prose = [number for number in visible if table.columns[number].prose]
+    min_widths = {number: _min_width(table, number, _MIN_BESIDE_PROSE if prose else _MIN_TEXT) for number in visible}
+    while _PREFIX_WIDTH + sum(min_widths[number] + _GAP for number in visible) > width:
+        spared = [number for number in visible[1:] if number not in prose]
         extra = [number for number in spared if not table.columns[number].stays]
-        if not extra and least[first] > _SHORT_NAME:
-            least[first] = _SHORT_NAME
+        if not extra and min_widths[first] > _SHORT_NAME:
+            min_widths[first] = _SHORT_NAME
             continue
         if not spared:
             break
-        shown.remove((extra or spared)[-1])
-    widths = {number: table.width(number) for number in shown}
-    excess = _HEAD_WIDTH + sum(widths.values()) + _GAP * len(widths) - width
+        visible.remove((extra or spared)[-1])
+    widths = {number: table.width(number) for number in visible}
+    excess = _PREFIX_WIDTH + sum(widths.values()) + _GAP * len(widths) - width
     excess = _shrink(widths, dict.fromkeys(prose, _COMFORTABLE_PROSE), excess)
-    names = {number: least[number] for number in shown if table.columns[number].names}
-    short = {number: least[number] for number in shown if number not in prose and number not in names}
+    names = {number: min_widths[number] for number in visible if table.columns[number].names}
+    short = {number: min_widths[number] for number in visible if number not in prose and number not in names}
     excess = _shrink(widths, short, excess)
     excess = _shrink(widths, names | dict.fromkeys(prose, _MIN_PROSE), excess)
     _shrink(widths, dict.fromkeys(prose, _MIN_BESIDE_PROSE), excess)
-    return ColumnFit(tuple(shown), tuple(widths.values()), len(shown) - 1 < len(others) - left)
+    return ColumnFit(tuple(visible), tuple(widths.values()), len(visible) - 1 < len(others) - left)
 
 
-def head_line(table: Table[Any], columns: ColumnFit, glyphs: Glyphs, *, left: int = 0) -> Line:
+def header_line(table: Table[Any], columns: ColumnFit, glyphs: Glyphs, *, left: int = 0) -> Line:
     """The column titles; an arrow and a colour mark the sort column."""
-    spans = [Span(f" {glyphs.ellipsis if left else ''}".ljust(_HEAD_WIDTH), "dim")]
-    for number, room in zip(columns.columns, columns.widths, strict=True):
+    spans = [Span(f" {glyphs.ellipsis if left else ''}".ljust(_PREFIX_WIDTH), "dim")]
+    for number, width in zip(columns.columns, columns.widths, strict=True):
         column = table.columns[number]
         sorted_by = number == table.sort
         arrow = (glyphs.down if table.descending else glyphs.up) if sorted_by else ""
         title = f"{column.title.upper()}{arrow}"
-        title = cell(f"{title:>{room}}" if column.right else title, room, glyphs.ellipsis)
+        title = cell(f"{title:>{width}}" if column.right else title, width, glyphs.ellipsis)
         spans.append(Span(title + " " * _GAP, "key" if sorted_by else "dim"))
     if columns.more:
         spans.append(Span(glyphs.ellipsis, "dim"))
@@ -88,13 +88,13 @@ def row_line(table: Table[R], row: R, columns: ColumnFit, now: float, glyphs: Gl
     state = table.state(row)
     spans = [Span(f" {glyphs.marked}" if marked else "  ", "accent"), glyphs.mark(state), Span(" ")]
     tone: Tone = TONE_OF[state] if state not in _NEUTRAL else "text"
-    for number, room in zip(columns.columns, columns.widths, strict=True):
+    for number, width in zip(columns.columns, columns.widths, strict=True):
         column = table.columns[number]
         text = glyphs.fold(column.text(row, now))
         shorten = truncate if column.prose else cell
-        text = shorten(f"{text:>{room}}" if column.right else text, room, glyphs.ellipsis)
-        own = tone if column.shows_state or number == 0 else column.tone(row) if column.tone else "text"
-        spans.append(Span(text + " " * _GAP, "accent" if marked else own))
+        text = shorten(f"{text:>{width}}" if column.right else text, width, glyphs.ellipsis)
+        cell_tone = tone if column.shows_state or number == 0 else column.tone(row) if column.tone else "text"
+        spans.append(Span(text + " " * _GAP, "accent" if marked else cell_tone))
     return tuple(spans)
 
 

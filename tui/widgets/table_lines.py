@@ -94,14 +94,14 @@ class TableLines(LineList):
 
     def update_rows(self, changes: Mapping[str, Keyed | None]) -> None:
         """Add, replace and remove rows, and repaint only changed lines."""
-        lines, sight = self.table.apply(changes), self.visible_lines
-        seen = [number for number in lines or () if number in sight]
-        if lines is None or (seen and self._fit()):
+        lines, viewport = self.table.apply(changes), self.visible_lines
+        changed_in_view = [number for number in lines or () if number in viewport]
+        if lines is None or (changed_in_view and self._fit()):
             self.rearrange()
             return
         for number in lines:
             self.forget(number)
-        for number in seen:
+        for number in changed_in_view:
             self.refresh_line(number)
 
     def rearrange(self) -> None:
@@ -197,7 +197,7 @@ class TableLines(LineList):
         return marked
 
     def action_pan(self, step: int) -> None:
-        line = self.table.fold(self.selected, step > 0) if self.selected is not None else None
+        line = self.table.set_expanded(self.selected, step > 0) if self.selected is not None else None
         if line is not None:
             self.rearrange()
             self.select(line)
@@ -206,9 +206,9 @@ class TableLines(LineList):
         self.rearrange()
 
     def action_sort(self, step: int) -> None:
-        shown = self.table.shown_columns
-        at = shown.index(self.table.sort) if self.table.sort in shown else 0
-        self.table.sort_by(shown[(at + step) % len(shown)])
+        visible_columns = self.table.shown_columns
+        at = visible_columns.index(self.table.sort) if self.table.sort in visible_columns else 0
+        self.table.sort_by(visible_columns[(at + step) % len(visible_columns)])
         self.rearrange()
 
     def action_reverse(self) -> None:

@@ -11,7 +11,7 @@ from tui.widgets.containers import Stack
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.strip_line import StripLine
 from tui.widgets.table import Keyed, Table
-from tui.widgets.table_columns import head_line
+from tui.widgets.table_columns import header_line
 from tui.widgets.table_lines import TableLines
 
 
@@ -55,5 +55,5 @@ class TableView(Stack):
 
     def _show_head(self) -> None:
         lines = self.lines
-        head = head_line(lines.table, lines.columns, self._glyphs, left=lines.left)
-        self.query_one(StripLine).show_lines([head])
+        header = header_line(lines.table, lines.columns, self._glyphs, left=lines.left)
+        self.query_one(StripLine).show_lines([header])

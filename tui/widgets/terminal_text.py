@@ -63,16 +63,16 @@ def _style_after(style: Style, codes: str) -> Style:
 def _uncovered(states: Sequence[str], covered: int) -> tuple[str, Colours]:
     """What stays visible of the earlier states of a line behind the first `covered` characters."""
     texts: list[str] = []
-    found: list[str] = []
+    colour_changes: list[str] = []
     for state in reversed(states):
         text, colours = _without_escapes(state)
         if len(text) > covered:
             texts.append(text[covered:])
-            found += _colours_from(colours, covered)
+            colour_changes += _colours_from(colours, covered)
             covered = len(text)
         if _ERASE.search(state):
             break
-    return "".join(texts), " ".join(found)
+    return "".join(texts), " ".join(colour_changes)
 
 
 def _colours_from(colours: Colours, start: int) -> list[str]:
@@ -95,8 +95,8 @@ def _without_escapes(raw: str) -> tuple[str, Colours]:
         texts.append(_printable(piece, at))
         at += len(texts[-1])
     changes = zip(accumulate(map(len, texts)), pieces[1::2], strict=False)
-    found = [f"{position}:{_CODES.sub(';', codes) or '0'}" for position, codes in changes if codes is not None]
-    return "".join(texts), " ".join(found)
+    colour_changes = [f"{position}:{_CODES.sub(';', codes) or '0'}" for position, codes in changes if codes is not None]
+    return "".join(texts), " ".join(colour_changes)
 
 
 def _printable(text: str, column: int) -> str:
@@ -105,5 +105,5 @@ def _printable(text: str, column: int) -> str:
         ahead = column % 4
         text = (" " * ahead + text).expandtabs(4)[ahead:]
     if not text.isascii() and _ACCENT.search(text):
-        text = _ACCENTED.sub(lambda found: normalize("NFC", found[0]), text)
+        text = _ACCENTED.sub(lambda match: normalize("NFC", match[0]), text)
     return printable(text)

@@ -87,13 +87,13 @@ def shorten(text: str, width: int, ellipsis: str) -> str:
     """Shorten a text to at most `width` cells, with an ellipsis in its middle."""
     if cells(text) <= width:
         return text
-    room = width - cells(ellipsis)
-    if room <= 0:
+    free_cells = width - cells(ellipsis)
+    if free_cells <= 0:
         return cut(text, width).rstrip()
-    end = text[len(text) - room // 2 :]
-    while cells(end) > room // 2:
+    end = text[len(text) - free_cells // 2 :]
+    while cells(end) > free_cells // 2:
         end = end[1:]
-    return cut(text, room - room // 2) + ellipsis + end
+    return cut(text, free_cells - free_cells // 2) + ellipsis + end
 
 
 def cell(text: str, width: int, ellipsis: str) -> str:
@@ -114,14 +114,14 @@ def fit(line: Line, width: int, ellipsis: str) -> Line:
     """Truncate a line to at most `width` cells, with an ellipsis at the end."""
     if width_of(line) <= width:
         return line
-    kept: list[Span] = []
-    room = max(width - cells(ellipsis), 0)
+    spans: list[Span] = []
+    free_cells = max(width - cells(ellipsis), 0)
     for span in line:
-        kept.append(span.part(0, len(cut(span.text, room))))
-        room -= cells(kept[-1].text)
-        if room <= 0 or len(kept[-1].text) < len(span.text):
+        spans.append(span.part(0, len(cut(span.text, free_cells))))
+        free_cells -= cells(spans[-1].text)
+        if free_cells <= 0 or len(spans[-1].text) < len(span.text):
             break
-    return (*kept, Span(ellipsis[: max(width, 0)], "dim"))
+    return (*spans, Span(ellipsis[: max(width, 0)], "dim"))
 
 
 def split_line(line: Line, positions: Iterable[int]) -> list[Line]:
@@ -143,18 +143,18 @@ def split_line(line: Line, positions: Iterable[int]) -> list[Line]:
 
 def spread(left: Line, right: Line, width: int, ellipsis: str) -> Line:
     """Put `left` at the left edge and `right` at the right edge; `left` is truncated if both do not fit."""
-    room = width - width_of(right)
-    if room < 4:
+    left_width = width - width_of(right)
+    if left_width < 4:
         return fit(left, width, ellipsis)
-    left = fit(left, room - 1, ellipsis)
-    return (*left, Span(" " * (room - width_of(left))), *right)
+    left = fit(left, left_width - 1, ellipsis)
+    return (*left, Span(" " * (left_width - width_of(left))), *right)
 
 
-def wrap_text(head: Line, text: str, width: int, tone: Tone = "text") -> list[Line]:
-    """Wrap `text` after `head`; continuation lines are indented to its start."""
-    indent = width_of(head)
+def wrap_text(prefix: Line, text: str, width: int, tone: Tone = "text") -> list[Line]:
+    """Wrap `text` after `prefix`; continuation lines are indented to its start."""
+    indent = width_of(prefix)
     first, *later = wrap_words(text, max(width - indent, 16))
-    return [(*head, Span(first, tone)), *((Span(" " * indent), Span(row, tone)) for row in later)]
+    return [(*prefix, Span(first, tone)), *((Span(" " * indent), Span(row, tone)) for row in later)]
 
 
 def table(header: Sequence[str], rows: Sequence[Sequence[Span]], width: int, ellipsis: str) -> list[Line]:
@@ -174,7 +174,7 @@ def table_width(header: Sequence[str], rows: Sequence[Sequence[Span]]) -> int:
 
 def _row(items: Sequence[Span], widths: Sequence[int], ellipsis: str) -> Line:
     return tuple(
-        Span(cell(item.text, room, ellipsis) + "  ", item.tone) for item, room in zip(items, widths, strict=True)
+        Span(cell(item.text, width, ellipsis) + "  ", item.tone) for item, width in zip(items, widths, strict=True)
     )
 
 

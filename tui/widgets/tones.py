@@ -28,8 +28,8 @@ def cursor_style(app: App[object], *, focused: bool) -> Style:
 
 
 @lru_cache(maxsize=16)
-def _tones(words: tuple[tuple[str, str], ...]) -> Mapping[Tone, Style]:
-    pairs = zip(TONES, words, strict=True)
+def _tones(definitions: tuple[tuple[str, str], ...]) -> Mapping[Tone, Style]:
+    pairs = zip(TONES, definitions, strict=True)
     return {tone: Style(color=Color.parse(colour).rich_color) + Style.parse(marks) for tone, (colour, marks) in pairs}
 
 

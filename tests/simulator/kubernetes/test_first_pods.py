@@ -34,7 +34,7 @@ sys.meta_path.insert(0, Witness())
 from tui.start import connect
 from tui.app import GondolierApp
 from tui.main import contexts
-from tui.state.opening import Opening
+from tui.state.start_options import StartOptions
 
 contexts._LONGEST_WAIT = 50.0
 
@@ -43,7 +43,7 @@ async def shown(backend):
     print(json.dumps({"rows": rows, "loaded": list(sys.modules), "blocking": Witness.blocking}))
     app.exit()
 
-app = GondolierApp(connect, environ={}, first_view=shown, opening=Opening(namespace="all", words=("pods",)))
+app = GondolierApp(connect, environ={}, first_view=shown, start_options=StartOptions(namespace="all", words=("pods",)))
 app.run(headless=True, size=(160, 45))
 """
 

@@ -27,7 +27,7 @@ from tests.simulator.live.world import ALPHA, World
 from tests.tui.driving import until
 from tui.app import GondolierApp
 from tui.dialogs.ask import AskScreen
-from tui.state.opening import Opening
+from tui.state.start_options import StartOptions
 from tui.widgets.notice_line import NoticeLine
 
 SIM = ClusterRef.of_context("sim")
@@ -103,7 +103,7 @@ async def test_the_console_closes_its_question_and_says_why(alpha: World, twin: 
     async def connect() -> Backend:
         return Backend(alpha.store)
 
-    app = GondolierApp(connect, environ={}, opening=Opening(words=("nodes",)))
+    app = GondolierApp(connect, environ={}, start_options=StartOptions(words=("nodes",)))
     async with app.run_test(size=(160, 30)) as pilot:
         await until(pilot, lambda: bool(app.main.chosen) and app.main.contexts.settled)
         await pilot.press("X")

@@ -16,7 +16,7 @@ from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import ALPHA, alpha, web
 from tests.tui.fakes.live import FakeListing
 from tests.tui.fakes.live_data import deployment, listing, listings, live_row, node, pod, pods, releases
-from tui.state.tree import Key
+from tui.state.tree import LineKey
 
 Change = Callable[[FakeBackend], None]
 
@@ -25,7 +25,7 @@ Change = Callable[[FakeBackend], None]
 class Place:
     """A line of the tree, or a row of a table of live objects; with `several` the first two rows are marked."""
 
-    line: Key
+    line: LineKey
     resource: str = ""
     name: str = ""
     namespace: str = "default"

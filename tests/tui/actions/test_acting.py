@@ -14,8 +14,8 @@ from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import alpha, lab, web
 from tui.dialogs.answer import Answer
 from tui.main.help_screen import HelpScreen
-from tui.main.leave_screen import LeaveScreen
 from tui.main.main_screen import MainScreen
+from tui.main.quit_screen import QuitScreen
 from tui.objects.pulse_screen import PulseScreen
 from tui.runs.journal_screen import JournalScreen
 from tui.widgets.line_view import LineView
@@ -287,7 +287,7 @@ async def test_quit_leaves_immediately_without_runs(console: Open, key: str) -> 
 
 async def leaving(driven: Driven) -> str:
     """Wait for the question about running environments and return its text."""
-    await driven.until(lambda: isinstance(driven.app.screen, LeaveScreen))
+    await driven.until(lambda: isinstance(driven.app.screen, QuitScreen))
     screen = driven.app.screen
     await driven.until(lambda: isinstance(screen.focused, Answer))
     return "\n".join(text_of(view) for view in screen.query(LineView))

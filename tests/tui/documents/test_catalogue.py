@@ -14,13 +14,13 @@ from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.documents import SAMPLE
 from tests.tui.objects.test_objects import command
 from tui.dialogs.choose import ChooseScreen
+from tui.documents.addition_form import AdditionForm
+from tui.documents.addition_screen import AdditionScreen
 from tui.documents.catalogue_lines import CatalogueRow, catalogue_rows, categories, row_details, row_line, tags
 from tui.documents.catalogue_screen import CatalogueScreen
-from tui.documents.document_form import Entry
-from tui.documents.order_form import OrderForm
-from tui.documents.order_screen import OrderScreen
+from tui.documents.document_form import FormEntry
 from tui.runs.plan_screen import PlanScreen
-from tui.state.context import describe_error
+from tui.state.shared import describe_error
 from tui.widgets.glyphs import ASCII, UNICODE
 from tui.widgets.line_view import LineView
 from tui.widgets.text import plain
@@ -36,11 +36,11 @@ async def opened(driven: Driven) -> CatalogueScreen:
     return screen
 
 
-async def ordering(driven: Driven) -> OrderScreen:
+async def ordering(driven: Driven) -> AdditionScreen:
     """Wait until the form is open."""
-    await driven.until(lambda: isinstance(driven.app.screen, OrderScreen))
+    await driven.until(lambda: isinstance(driven.app.screen, AdditionScreen))
     screen = driven.app.screen
-    assert isinstance(screen, OrderScreen)
+    assert isinstance(screen, AdditionScreen)
     await driven.until(lambda: screen.view.has_focus)
     return screen
 
@@ -49,7 +49,7 @@ def shown(driven: Driven, id: str) -> str:
     return text_of(driven.app.screen.query_one(f"#{id}", LineView))
 
 
-def go_to(screen: OrderScreen, title: str) -> None:
+def go_to(screen: AdditionScreen, title: str) -> None:
     """Move the cursor to a field."""
     screen.view.cursor = next(number for number, line in enumerate(screen.entries) if line.title == title)
 
@@ -140,11 +140,11 @@ async def test_unreadable_entries_are_reported_and_read_only_environments_refuse
 # Without an app
 
 
-def form(entry: str, text: str = WITH_HOST) -> OrderForm:
-    return OrderForm(entry_of(entry), parse(text))
+def form(entry: str, text: str = WITH_HOST) -> AdditionForm:
+    return AdditionForm(entry_of(entry), parse(text))
 
 
-def line(form: OrderForm, title: str) -> Entry:
+def line(form: AdditionForm, title: str) -> FormEntry:
     return next(one for one in form.lines if one.title == title)
 
 
@@ -171,13 +171,13 @@ def test_the_details_list_parameters_and_included_applications() -> None:
 def test_a_docker_host_runs_one_replica_and_has_its_own_names() -> None:
     filled = form("redis")
     assert line(filled, "to").choices == ("alpha", "box")
-    filled.turn(line(filled, "to"), 1)
+    filled.cycle(line(filled, "to"), 1)
     assert [one.title for one in filled.lines][:2] == ["name", "to"]
     assert all(one.title != "replicas" for one in filled.lines)
     assert (filled.order.cluster, filled.order.host) == (None, "box")
     filled.put(line(filled, "name"), "alpha")
     assert not filled.problem(line(filled, "name"))
-    filled.turn(line(filled, "to"), -1)
+    filled.cycle(line(filled, "to"), -1)
     assert filled.problem(line(filled, "name")) == "alpha is already in use: choose another name"
     filled.put(line(filled, "name"), "Alpha")
     assert filled.problem(line(filled, "name")).startswith("found Alpha; allowed: at most 63")
@@ -194,7 +194,7 @@ def test_parameters_are_validated_by_the_rules_of_the_catalogue() -> None:
     assert "file:PATH" in problem
     assert "hunter2" not in problem
     filled.put(line(filled, "password"), "env:GRAFANA")
-    filled.turn(line(filled, "scope"), 1)
+    filled.cycle(line(filled, "scope"), 1)
     assert filled.errors == 0
     assert filled.order.parameters["password"] == {"env": "GRAFANA"}
     assert filled.order.parameters["scope"] == entry_of("grafana").parameters["scope"].choices[0]
@@ -213,6 +213,6 @@ def test_an_invalid_document_is_reported_without_an_unexpected_error() -> None:
 
 def test_an_entry_for_a_cluster_that_exists_names_none() -> None:
     declared = parse("environment: shop\nprovider: {kind: kubeconfig, context: prod}\n")
-    form = OrderForm(entry_of("nginx"), declared)
+    form = AdditionForm(entry_of("nginx"), declared)
     assert form.errors == 0
     assert (form.order.cluster, form.order.host) == ("", None)

@@ -11,7 +11,7 @@ from tests.tui.conftest import Open
 from tests.tui.documents.test_documents import about, go_to, opened
 from tests.tui.driving import text_of
 from tests.tui.fakes.backend import FakeBackend
-from tui.documents.cloud_fields import field_note, login_of
+from tui.documents.cloud_fields import field_note, project_of
 from tui.documents.document_form import DocumentForm
 from tui.documents.pick_screen import PickScreen
 from tui.widgets.glyphs import UNICODE
@@ -106,13 +106,13 @@ async def test_an_error_of_the_cloud_is_shown_and_the_query_repeated(console: Op
 
 
 def test_only_documents_for_a_cloud_have_a_login() -> None:
-    assert login_of(DocumentForm(DOCUMENT)) == ("mycloud", None, None)
-    assert login_of(DocumentForm(DOCUMENT.replace("cloud: mycloud", "cloud: mycloud, region: west"))) == (
+    assert project_of(DocumentForm(DOCUMENT)) == ("mycloud", None, None)
+    assert project_of(DocumentForm(DOCUMENT.replace("cloud: mycloud", "cloud: mycloud, region: west"))) == (
         "mycloud",
         "west",
         None,
     )
-    assert login_of(DocumentForm("environment: lab\nprovider: {kind: nspawn, image: /srv/root}\n")) is None
+    assert project_of(DocumentForm("environment: lab\nprovider: {kind: nspawn, image: /srv/root}\n")) is None
 
 
 def test_the_boot_volume_replaces_the_disk_of_the_flavor() -> None:

@@ -21,7 +21,7 @@ from tests.tui.objects.test_objects import command
 from tests.unit.model.samples import EXAMPLE
 from tui.dialogs.choose import ChooseScreen
 from tui.dialogs.text import TextScreen
-from tui.documents.document_form import DocumentForm, Entry, problem_of, problems_by_path
+from tui.documents.document_form import DocumentForm, FormEntry, problem_of, problems_by_path
 from tui.documents.document_lines import about_lines, entry_line, form_heading
 from tui.documents.document_screen import DocumentScreen
 from tui.widgets.glyphs import UNICODE
@@ -220,7 +220,7 @@ async def test_an_unreadable_document_is_reported(console: Open, fake: FakeBacke
 # Without an app
 
 
-def entry(form: DocumentForm, title: str) -> Entry:
+def entry(form: DocumentForm, title: str) -> FormEntry:
     return next(one for one in form.entries if one.title == title)
 
 
@@ -234,7 +234,7 @@ def test_a_form_shows_the_values_of_its_document() -> None:
 
 def test_changing_the_kind_removes_fields_that_do_not_exist() -> None:
     form = DocumentForm("environment: lab\nprovider: {kind: nspawn, cpus: 2}\n")
-    form.turn(entry(form, "kind"), 2)
+    form.cycle(entry(form, "kind"), 2)
     assert "kind: simulated" in form.text
     assert "cpus" not in form.text
 
@@ -278,7 +278,7 @@ def test_typed_values_are_parsed_like_a_document_and_displayed_unchanged(title: 
 @given(st.integers(0), st.text(max_size=12) | st.text("{}[]:,-'\"& *!|>é1.\n", max_size=12))
 def test_any_typed_value_is_stored_or_reported_as_a_problem(number: int, typed: str) -> None:
     form = DocumentForm(EXAMPLE)
-    entries = [one for one in form.entries if one.typed]
+    entries = [one for one in form.entries if one.is_typed]
     form.set(entries[number % len(entries)], typed)
     try:
         parse(form.text)

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from core.api.logs import LogQuery as Wanted
 from core.api.logs import LogSource
 from tests.tui.fakes.data import ALPHA, K8, LOG, NOON, X2, record
-from tui.logs.buffer import Entry, LogBuffer
+from tui.logs.buffer import LogBuffer, LogEntry
 from tui.logs.feed import SINCE, LogFeed
 from tui.logs.heading import LogStatus, log_heading, no_heading
 from tui.logs.line_style import LineStyle, log_row, shown_text, time_text
@@ -27,8 +27,8 @@ from tui.widgets.search_query import QueryError, parse_query
 from tui.widgets.text import Line, plain, width_of
 
 
-def lines(*texts: str) -> list[Entry]:
-    return [Entry("web-1", NOON, text) for text in texts]
+def lines(*texts: str) -> list[LogEntry]:
+    return [LogEntry("web-1", NOON, text) for text in texts]
 
 
 def filled(*texts: str, limit: int = 1000) -> LogBuffer:
@@ -50,7 +50,7 @@ def test_the_buffer_keeps_the_newest_lines_with_their_numbers() -> None:
     buffer = filled("a", "b", "c", limit=3)
     assert buffer.extend(lines("d", "e")) == 2
     assert (buffer.first, buffer.end, buffer.dropped, len(buffer)) == (2, 5, 2, 3)
-    assert buffer[3] == Entry("web-1", NOON, "d")
+    assert buffer[3] == LogEntry("web-1", NOON, "d")
     with pytest.raises(IndexError):
         buffer[1]
     buffer.clear()
@@ -183,19 +183,19 @@ def test_updated_rows_equal_newly_built_ones(batches: list[list[int]], width: in
 # Formatting
 
 
-def shown(entry: Entry, style: LineStyle | None = None, width: int = 80, part: int = 0) -> Line:
+def shown(entry: LogEntry, style: LineStyle | None = None, width: int = 80, part: int = 0) -> Line:
     return log_row(entry, style or LineStyle(), UNICODE, part=part, marked=False, width=width, now=NOON + 90)
 
 
 def test_severity_sets_the_tone_of_text_json_and_klog_lines() -> None:
-    tones = [shown(Entry("a", NOON, text))[-1].tone for text in (
+    tones = [shown(LogEntry("a", NOON, text))[-1].tone for text in (
         "ERROR boom", "warn: slow", "no errors here", "E0923 12:00:00.1 main.go] x", "debug x", '{"level":"fatal"}',
         '{"msg":"an error"}',
     )]  # fmt: skip
     assert tones == ["bad", "warn", "text", "bad", "dim", "bad", "text"]
 
 
-def logged(text: str) -> Entry:
+def logged(text: str) -> LogEntry:
     """A line as it is kept after a program has written this text."""
     return RecordFormatter().entries([record(X2, 1, text)])[0]
 
@@ -218,7 +218,7 @@ def test_an_ascii_terminal_shows_and_highlights_replacements() -> None:
     query = parse_query("3")
     assert query is not None
     assert query.places is not None
-    line = log_row(Entry("a", 0, "naïve → 3"), LineStyle(times="none", highlights=[(query.places, "match")]), ASCII,
+    line = log_row(LogEntry("a", 0, "naïve → 3"), LineStyle(times="none", highlights=[(query.places, "match")]), ASCII,
                    part=0, marked=False, width=80, now=0)  # fmt: skip
     assert [(span.text, span.tone) for span in line[1:]] == [("na?ve -> ", "text"), ("3", "match")]
 
@@ -246,7 +246,7 @@ def test_the_rows_of_a_wrapped_line_add_up_to_the_line(text: str, width: int) ->
     entry = logged(text)
     clean, room = entry.text, style.text_width(width)
     parts = [shown(entry, style, width, part) for part in range(count_rows(clean, room))]
-    assert "".join(plain(part)[style.head_width :] for part in parts) == clean
+    assert "".join(plain(part)[style.prefix_width :] for part in parts) == clean
     assert max(width_of(part) for part in parts) <= width
 
 
@@ -269,7 +269,7 @@ def test_search_matches_take_priority_over_other_highlights() -> None:
     assert query.places is not None
     assert term.places is not None
     style.highlights = [(query.places, "match"), (term.places, "term-a")]
-    line = shown(Entry("a", NOON, "WARN timeout order=1"), style)
+    line = shown(LogEntry("a", NOON, "WARN timeout order=1"), style)
     assert [(span.text, span.tone) for span in line if span.tone in ("match", "term-a")] == [
         ("timeout", "match"),
         ("order", "term-a"),
@@ -277,12 +277,12 @@ def test_search_matches_take_priority_over_other_highlights() -> None:
 
 
 def test_all_time_formats() -> None:
-    entry = Entry("a", NOON, "x")
+    entry = LogEntry("a", NOON, "x")
     words = {times: plain(shown(entry, LineStyle(times=times))) for times in ("time", "date", "utc", "age", "none")}
     assert words["utc"] == "  2026-09-23T10:40:00.000Z x"
     assert words["age"] == "    1m x"
     assert words["none"] == "  x"
-    assert plain(shown(Entry("a", 0, "x"), LineStyle(times="age"))) == "       x"
+    assert plain(shown(LogEntry("a", 0, "x"), LineStyle(times="age"))) == "       x"
 
 
 @pytest.mark.parametrize("text", ["word " * 30, json.dumps({"msg": "word " * 30}), "\x1b[31m" + "字" * 90])
@@ -292,7 +292,7 @@ def test_a_wrapped_line_shows_its_time_once_in_every_format(text: str) -> None:
         first, second = (plain(shown(logged(text), style, 80, part)) for part in (0, 1))
         time = time_text(NOON + 1, times, NOON + 90)
         assert first.startswith(f"  {time} ".rstrip())
-        assert not second[: style.head_width].strip()
+        assert not second[: style.prefix_width].strip()
 
 
 def test_json_is_summarized_and_expanded_also_after_other_text() -> None:
@@ -309,8 +309,8 @@ def test_json_is_summarized_and_expanded_also_after_other_text() -> None:
 def test_records_become_lines_and_events_become_separators() -> None:
     names = RecordFormatter()
     entries = names.entries([*LOG, record(X2, 9, "no such container", "lost")])
-    assert entries[0] == Entry("web-6c9f7d4b5-x2kqp/site", NOON + 1, "INFO  GET /cart 200 12ms")
-    assert entries[3] == Entry("web-6c9f7d4b5-k8wzn/site", NOON + 4, "restarted (exit 137, OOMKilled)", rule=True)
+    assert entries[0] == LogEntry("web-6c9f7d4b5-x2kqp/site", NOON + 1, "INFO  GET /cart 200 12ms")
+    assert entries[3] == LogEntry("web-6c9f7d4b5-k8wzn/site", NOON + 4, "restarted (exit 137, OOMKilled)", rule=True)
     assert entries[-1].text == "lost: no such container"
     assert len(names.pods) == 2
     assert K8 != X2
@@ -333,19 +333,21 @@ def test_a_lost_cluster_is_reported_until_it_returns_or_is_read_again() -> None:
 
 
 def test_a_separator_shows_source_and_time() -> None:
-    entry = Entry("web-k8/site", NOON, "restarted (exit 1)", rule=True)
+    entry = LogEntry("web-k8/site", NOON, "restarted (exit 1)", rule=True)
     style = LineStyle(times="utc", shown_names={"web-k8/site": "k8"})
     assert plain(shown(entry, style)).rstrip("─") == "─── k8 restarted (exit 1) 2026-09-23T10:40:00.000Z "
     assert plain(shown(entry, LineStyle(times="none"))).rstrip("─") == "─── web-k8/site restarted (exit 1) "
-    long = Entry("a", NOON, "lost: " + "x" * 100, rule=True)
+    long = LogEntry("a", NOON, "lost: " + "x" * 100, rule=True)
     parts = [plain(shown(long, LineStyle(wrap=True, times="none"), part=part)) for part in (0, 1, 2, 3)]
     assert "".join(part.strip("─ ") for part in parts) == "a lost: " + "x" * 100
 
 
 def test_a_feed_describes_its_selection() -> None:
     feed, five = LogFeed("web", Wanted(tail=500)), SINCE[2]
-    assert feed.words == "all containers"
-    assert feed.with_since(five).previous.with_part("site").words == "container site   before the restart   since 5 m"
+    assert feed.scope_text == "all containers"
+    assert (
+        feed.with_since(five).previous.with_part("site").scope_text == "container site   before the restart   since 5 m"
+    )
     assert (feed.with_since(five).query.tail, feed.with_since(SINCE[0]).query.tail) == (None, 500)
     assert [feed.with_since(one).since for one in SINCE] == list(SINCE)
 

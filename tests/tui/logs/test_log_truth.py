@@ -21,7 +21,7 @@ from tui.logs.line_style import LineStyle, log_row
 from tui.logs.records import RecordFormatter
 from tui.logs.search import LogSearch
 from tui.widgets.glyphs import ASCII, UNICODE, Glyphs
-from tui.widgets.highlighting import found_lines
+from tui.widgets.highlighting import lines_with_matches
 from tui.widgets.program_colours import contrast, themed
 from tui.widgets.search_query import parse_query
 from tui.widgets.terminal_text import colour_runs
@@ -75,11 +75,11 @@ def test_what_is_found_is_what_is_shown(
 
 @given(TEXTS, st.integers(20, 60))
 def test_a_text_shows_all_that_is_found_in_it(text: str, width: int) -> None:
-    rows, _ = found_lines(text, "yaml", None, width, UNICODE)
+    rows, _ = lines_with_matches(text, "yaml", None, width, UNICODE)
     for word in "".join(map(plain, rows)).split():
         query = parse_query(word) if word[0] not in "!./" else None
         if query is not None:
-            assert found_lines(text, "yaml", query, 0, UNICODE)[1]
+            assert lines_with_matches(text, "yaml", query, 0, UNICODE)[1]
 
 
 async def test_a_coloured_line_is_found_copied_and_saved_as_it_is_seen(

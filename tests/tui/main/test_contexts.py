@@ -17,7 +17,7 @@ from tests.tui.fakes.live_data import listings
 from tui.main.pane.tab_line import TabLine
 from tui.main.start_screen import StartScreen
 from tui.objects.objects_tab import ObjectsTab
-from tui.state.live_targets import NAMESPACES, target_of
+from tui.state.live_targets import NAMESPACE, target_of
 from tui.widgets.line_view import LineView
 
 PROD, TEST = ClusterRef.of_context("prod"), ClusterRef.of_context("test")
@@ -66,9 +66,9 @@ async def test_a_namespace_in_the_tree_is_the_one_that_was_read(console: Open, k
         await driven.until(lambda: "payments" in driven.tree)
         await driven.select("@prod", "payments")
         kubeconfig.contexts.known["@prod"] = replace(DETAILS, uids={"payments": "second"})
-        assert target_of(driven.main.line) == Target(PROD, NAMESPACES, "payments", uid="first")
+        assert target_of(driven.main.line) == Target(PROD, NAMESPACE, "payments", uid="first")
         await driven.press("f5")
-        await driven.until(lambda: target_of(driven.main.line) == Target(PROD, NAMESPACES, "payments", uid="second"))
+        await driven.until(lambda: target_of(driven.main.line) == Target(PROD, NAMESPACE, "payments", uid="second"))
 
 
 async def test_tabs_of_a_context_are_called_what_they_open(console: Open, kubeconfig: FakeBackend) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from core.api.views import EtcdView
-from tui.actions.inside import etcd_text
+from tui.actions.daemon_status import etcd_text
 
 
 def test_an_alarm_is_shown_with_its_remedy() -> None:

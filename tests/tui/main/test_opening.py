@@ -7,8 +7,8 @@ import pytest
 from core.cli.main import main
 from core.kube.tables.kinds import TYPED, UNTYPED
 from tests.tui.main.test_contexts import PROD
-from tui.state.command_line import parse_command
-from tui.state.opening import KINDS, Opening, parse_opening
+from tui.state.command_parser import parse_command
+from tui.state.start_options import KINDS, StartOptions, parse_start_options
 
 Clusters = list[str]
 
@@ -16,14 +16,14 @@ Clusters = list[str]
 @pytest.mark.parametrize(
     ("line", "opening"),
     [
-        ("", Opening()),
-        ("pods", Opening(words=("pods",))),
-        ("deployments -l app=web", Opening(words=("deployments", "-l", "app=web"))),
-        ("-n shop svc", Opening(namespace="shop", words=("svc",))),
-        ("--context=prod -A", Opening(place="prod", namespace="all")),
-        ("--kubeconfig k --namespace shop", Opening(kubeconfig="k", namespace="shop")),
-        ("@prod/payments certificates", Opening(place="prod/payments", words=("certificates",))),
-        ("@prod", Opening(place="prod")),
+        ("", StartOptions()),
+        ("pods", StartOptions(words=("pods",))),
+        ("deployments -l app=web", StartOptions(words=("deployments", "-l", "app=web"))),
+        ("-n shop svc", StartOptions(namespace="shop", words=("svc",))),
+        ("--context=prod -A", StartOptions(place="prod", namespace="all")),
+        ("--kubeconfig k --namespace shop", StartOptions(kubeconfig="k", namespace="shop")),
+        ("@prod/payments certificates", StartOptions(place="prod/payments", words=("certificates",))),
+        ("@prod", StartOptions(place="prod")),
         ("status lab", None),
         ("--help", None),
         ("-n", None),
@@ -32,8 +32,8 @@ Clusters = list[str]
         ("deploy lab", None),
     ],
 )
-def test_arguments(line: str, opening: Opening | None) -> None:
-    assert parse_opening(line.split()) == opening
+def test_arguments(line: str, opening: StartOptions | None) -> None:
+    assert parse_start_options(line.split()) == opening
 
 
 def test_every_built_in_kind_is_a_word_unless_it_is_a_command() -> None:

@@ -81,7 +81,7 @@ def test_a_declared_machine_that_does_not_exist_counts_as_missing() -> None:
     nodes = tuple(node for node in alpha().nodes if node.name != "kube-4")
     lines = lines_of(replace(lab(), components=(replace(alpha(), nodes=nodes),)))
     assert lines["workers"].name == "workers 2/3"
-    assert lines["workers"].state == "wanted"
+    assert lines["workers"].state == "planned"
 
 
 def test_an_undeployed_environment_shows_no_live_state() -> None:
@@ -146,8 +146,8 @@ def test_a_row_fits_the_tree_and_marks_truncated_text() -> None:
 def test_a_draft_does_not_change_the_live_state() -> None:
     lines = lines_of(replace(lab("pending"), draft=True))
     assert (lines["lab"].note, lines["lab"].state) == ("pending", "degraded")
-    assert lines["queue"].state == "degraded", "not only wanted"
-    assert lines_of(replace(lab("pending"), deployed=False))["lab"].state == "wanted"
+    assert lines["queue"].state == "degraded", "not only planned"
+    assert lines_of(replace(lab("pending"), deployed=False))["lab"].state == "planned"
 
 
 def test_a_long_name_moves_its_note_before_it_is_truncated() -> None:

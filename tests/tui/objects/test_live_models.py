@@ -16,7 +16,7 @@ from tui.dialogs.form import Field, confirmation_field, field_of, values
 from tui.objects.live_table import live_table
 from tui.objects.object_view import ObjectView, contents_view, selected_labels
 from tui.objects.usage_columns import cpu_text, memory_text, sparkline
-from tui.state.command_line import Command, CommandError, CompletionWords, completion, parse_command
+from tui.state.command_parser import Command, CommandError, CompletionWords, completion, parse_command
 from tui.state.console_actions import Permissions, offers_on
 from tui.widgets.conflict import difference
 from tui.widgets.glyphs import ASCII, UNICODE

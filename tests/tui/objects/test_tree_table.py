@@ -14,7 +14,7 @@ from tests.tui.fakes.live_data import deployment, pod
 from tui.objects.live_table import STATE_OF, _column
 from tui.objects.object_view import tree_view, view_of_command
 from tui.objects.tree_table import TreeTable
-from tui.state.command_line import parse_command
+from tui.state.command_parser import parse_command
 from tui.widgets.glyphs import UNICODE
 
 
@@ -48,11 +48,11 @@ def test_healthy_pods_are_collapsed_unless_the_tree_is_that_of_one_object() -> N
 def test_lines_are_expanded_and_left() -> None:
     table = _table(_rows())
     shown = {row.key: row for row in _rows()}
-    assert table.fold(shown["p"], True) == "p"
+    assert table.set_expanded(shown["p"], True) == "p"
     assert len(table) == 3
-    assert table.fold(shown["p"], True) == "c", "an expanded line leads to its first child"
-    assert table.fold(shown["c"], False) == "p"
-    assert table.fold(shown["d"], False) == "d"
+    assert table.set_expanded(shown["p"], True) == "c", "an expanded line leads to its first child"
+    assert table.set_expanded(shown["c"], False) == "p"
+    assert table.set_expanded(shown["d"], False) == "d"
     assert _lines(table) == ["▸ web"]
 
 

@@ -19,7 +19,7 @@ from tui.logs.records import RecordFormatter
 from tui.widgets import cells as measuring
 from tui.widgets.cells import cells, count_rows, piece_end, row_breaks, wrap_words
 from tui.widgets.glyphs import UNICODE
-from tui.widgets.highlighting import found_lines
+from tui.widgets.highlighting import lines_with_matches
 from tui.widgets.search_query import parse_query
 from tui.widgets.text import Span, fit
 
@@ -63,7 +63,7 @@ def painted(text: str) -> None:
         lambda text: row_breaks(text, 80),
         lambda text: wrap_words(text, 80),
         lambda text: fit((Span(text),), 80, "…"),
-        lambda text: found_lines(text, "yaml", parse_query("b"), 80, UNICODE),
+        lambda text: lines_with_matches(text, "yaml", parse_query("b"), 80, UNICODE),
         painted,
     ],
     ids=["rows", "sentence", "fit", "reader", "log"],

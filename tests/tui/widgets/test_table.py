@@ -8,7 +8,7 @@ import pytest
 
 from tui.widgets.glyphs import UNICODE, State
 from tui.widgets.table import Column, Table, natural_key
-from tui.widgets.table_columns import details, fit_columns, head_line, row_line, short_age, table_text
+from tui.widgets.table_columns import details, fit_columns, header_line, row_line, short_age, table_text
 from tui.widgets.text import plain, width_of
 
 NOW = 1000.0
@@ -127,7 +127,7 @@ def test_long_names_shrink_in_the_middle_and_numbers_never() -> None:
     words = plain(row_line(shown, thing, narrow, NOW, UNICODE))
     assert "…" in words
     assert narrow.more
-    assert plain(head_line(shown, narrow, UNICODE)).endswith("…")
+    assert plain(header_line(shown, narrow, UNICODE)).endswith("…")
     panned = fit_columns(shown, 40, left=1)
     assert "1234567" in plain(row_line(shown, thing, panned, NOW, UNICODE))
 
@@ -135,7 +135,7 @@ def test_long_names_shrink_in_the_middle_and_numbers_never() -> None:
 def test_the_heading_marks_the_sort_column() -> None:
     shown = table(Thing("a", 5))
     shown.sort_by(2, descending=True)
-    head = plain(head_line(shown, fit_columns(shown, 100), UNICODE))
+    head = plain(header_line(shown, fit_columns(shown, 100), UNICODE))
     assert "SIZE↓" in head
     assert "NAME " in head
 

@@ -1,4 +1,4 @@
-"""The overview of a kubeconfig's context: where it leads, as whom, and what keeps it from connecting."""
+"""The overview of a kubeconfig's context: its server, its user, and why it cannot connect."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from tui.state.contexts import ContextBoard, OpenContext
 from tui.widgets.glyphs import TONE_OF, Glyphs
 from tui.widgets.text import EMPTY, Line, Span, format_count, wrap_text
 
-_WORDS = {
+_STATE_LABELS = {
     "ready": "connected",
     "working": "connecting",
     "unknown": "not connected yet",
@@ -19,8 +19,8 @@ _WORDS = {
 def context_overview(context: OpenContext, width: int, glyphs: Glyphs) -> list[Line]:
     """The state and the facts of a context, wrapped to the width."""
     status, state = context.status, context.state
-    head: Line = (glyphs.mark(state), Span(f" {_WORDS.get(state, state)}", "strong"))
-    lines = [EMPTY, head]
+    state_line: Line = (glyphs.mark(state), Span(f" {_STATE_LABELS.get(state, state)}", "strong"))
+    lines = [EMPTY, state_line]
     for text in filter(None, (status.message, context.trouble)):
         lines += [EMPTY, *wrap_text((Span("  "),), glyphs.fold(text), width, TONE_OF[state])]
     facts = [
@@ -47,6 +47,6 @@ def group_overview(name: str, board: ContextBoard, width: int, glyphs: Glyphs) -
     lines = [EMPTY]
     for context in board:
         if board.group_of(context.status.name) == name:
-            head: Line = (glyphs.mark(context.state), Span(f" {context.status.name}  ", "strong"))
-            lines += wrap_text(head, context.trouble or _WORDS.get(context.state, context.state), width, "dim")
+            prefix: Line = (glyphs.mark(context.state), Span(f" {context.status.name}  ", "strong"))
+            lines += wrap_text(prefix, context.trouble or _STATE_LABELS.get(context.state, context.state), width, "dim")
     return [*lines, EMPTY, *wrap_text(EMPTY, f":pods @{name} lists the pods of all of them", width, "dim")]

@@ -71,9 +71,9 @@ def start_lines(loaded: bool, width: int) -> list[Line]:
 def _trouble_lines(line: TreeLine, width: int, now: float, glyphs: Glyphs) -> Iterator[Line]:
     branch = line.branch
     if branch.stale_since is not None:
-        head: Line = (glyphs.mark("stale"), Span(f" {branch.staleness(now)}  ", "stale"))
+        prefix: Line = (glyphs.mark("stale"), Span(f" {branch.staleness(now)}  ", "stale"))
         advice = f"{branch.trouble}; retrying automatically, press F5 to retry now"
-        yield from wrap_text(head, glyphs.fold(advice), width)
+        yield from wrap_text(prefix, glyphs.fold(advice), width)
         yield EMPTY
     if branch.status.trouble:
         yield from wrap_text((glyphs.mark("degraded"), Span(" ")), glyphs.fold(branch.status.trouble), width, "warn")
@@ -86,20 +86,20 @@ def _condition_lines(line: TreeLine, width: int, glyphs: Glyphs) -> list[Line]:
     conditions = line.component.conditions
     if not conditions:
         return [(glyphs.mark(line.state), Span(" no conditions known yet", "dim"))]
-    room = max(len(condition.type) for condition in conditions) + 2
-    reasons = max(len(condition.reason) for condition in conditions) + 2
+    type_width = max(len(condition.type) for condition in conditions) + 2
+    reason_width = max(len(condition.reason) for condition in conditions) + 2
     lines: list[Line] = []
     for condition in conditions:
         state = condition_state(line.environment, condition)
         tone = TONE_OF[state]
-        head: Line = (
+        prefix: Line = (
             glyphs.mark(state),
-            Span(f" {condition.type:<{room}}", "strong"),
+            Span(f" {condition.type:<{type_width}}", "strong"),
             Span(f"{condition.status:<9}" if width > 50 else "", tone),
-            Span(f"{condition.reason:<{reasons}}" if width > 90 else "", "dim"),
+            Span(f"{condition.reason:<{reason_width}}" if width > 90 else "", "dim"),
         )
         text = condition.message if width > 90 else ": ".join(filter(None, (condition.reason, condition.message)))
-        lines += wrap_text(head, glyphs.fold(text), width)
+        lines += wrap_text(prefix, glyphs.fold(text), width)
     return lines
 
 
@@ -111,9 +111,9 @@ def _component_lines(line: TreeLine, width: int, glyphs: Glyphs) -> list[Line]:
     ]
     for component in environment.components:
         state = component_state(environment, component)
-        head: Line = (glyphs.mark(state), Span(f" {cell(component.name, 18, glyphs.ellipsis)}", "strong"))
+        prefix: Line = (glyphs.mark(state), Span(f" {cell(component.name, 18, glyphs.ellipsis)}", "strong"))
         lines += wrap_text(
-            head, f"{component.kind}   {_condition_summary(component)}", width, "dim" if state == "ready" else "text"
+            prefix, f"{component.kind}   {_condition_summary(component)}", width, "dim" if state == "ready" else "text"
         )
     return lines
 
@@ -158,10 +158,10 @@ def _environment_facts(line: TreeLine) -> Facts:
 
 def _machines(components: Sequence[ComponentStatus]) -> str:
     """The number of ready machines, and of those that were not checked yet."""
-    seen = [node for component in components if component.seen != 0 for node in component.nodes]
-    unseen = sum(len(component.nodes) for component in components if component.seen == 0)
-    words = [f"{sum(node.ready for node in seen)} of {len(seen)} ready"] if seen else []
-    return ", ".join([*words, *([f"{unseen} not checked yet"] if unseen else [])])
+    checked_nodes = [node for component in components if component.seen != 0 for node in component.nodes]
+    unchecked = sum(len(component.nodes) for component in components if component.seen == 0)
+    parts = [f"{sum(node.ready for node in checked_nodes)} of {len(checked_nodes)} ready"] if checked_nodes else []
+    return ", ".join([*parts, *([f"{unchecked} not checked yet"] if unchecked else [])])
 
 
 def _cluster_facts(cluster: ComponentStatus) -> Facts:
@@ -234,25 +234,25 @@ def _etcd_summary(etcd: EtcdStatus) -> str:
     learners = len(etcd.members) - len(voters)
     unhealthy = [member.name for member in etcd.members if not member.healthy]
     loss = (len(voters) - 1) // 2
-    words = [f"{len(voters)} voter" + ("" if len(voters) == 1 else "s")]
-    words.append(f"tolerates the loss of {loss}" if loss else "cannot lose any")
-    words += [f"{learners} learner" + ("" if learners == 1 else "s")] if learners else []
-    words += [f"unhealthy: {', '.join(unhealthy)}"] if unhealthy else []
-    return ", ".join(words)
+    parts = [f"{len(voters)} voter" + ("" if len(voters) == 1 else "s")]
+    parts.append(f"tolerates the loss of {loss}" if loss else "cannot lose any")
+    parts += [f"{learners} learner" + ("" if learners == 1 else "s")] if learners else []
+    parts += [f"unhealthy: {', '.join(unhealthy)}"] if unhealthy else []
+    return ", ".join(parts)
 
 
 def fact_lines(facts: Facts, width: int, glyphs: Glyphs) -> Iterator[Line]:
     """Facts in two columns if they fit."""
-    known = [(name, glyphs.fold(text)) for name, text in facts if text]
-    if known:
+    remaining = [(name, glyphs.fold(text)) for name, text in facts if text]
+    if remaining:
         yield EMPTY
     half = width // 2
-    while known:
-        name, text = known.pop(0)
+    while remaining:
+        name, text = remaining.pop(0)
         left = wrap_text((Span(f"{name:<{_KEY_WIDTH}}", "dim"),), text, width)
         fits = len(left) == 1 and width_of(left[0]) < half - 2
-        if width >= 76 and fits and known and len(known[0][1]) < half - _KEY_WIDTH:
-            name, text = known.pop(0)
+        if width >= 76 and fits and remaining and len(remaining[0][1]) < half - _KEY_WIDTH:
+            name, text = remaining.pop(0)
             gap = Span(" " * (half - width_of(left[0])))
             yield (*left[0], gap, Span(f"{name:<{_KEY_WIDTH}}", "dim"), Span(text))
         else:

@@ -18,16 +18,16 @@ from tui.main.pane.context_overview import context_overview, group_overview
 from tui.main.pane.overview import overview_lines, start_lines, title_of
 from tui.main.pane.tab_line import TabLine
 from tui.objects.reason_line import ReasonLine
-from tui.state.context import Context, describe_error
-from tui.state.live_targets import ailing_target
+from tui.state.live_targets import unhealthy_target
 from tui.state.pane_tabs import TABS, Tab, title_of_tab
+from tui.state.shared import SharedState, describe_error
 from tui.state.tree import TreeLine
 from tui.widgets.background_work import start_worker
 from tui.widgets.containers import Stack
-from tui.widgets.foreign_text import plain_title
 from tui.widgets.line_view import LineView
 from tui.widgets.messages import Notice
 from tui.widgets.text import Line
+from tui.widgets.untrusted_text import plain_title
 
 if TYPE_CHECKING:
     from tui.objects.object_view import ObjectView
@@ -51,9 +51,9 @@ class Pane(Stack):
 
         tab: Tab
 
-    def __init__(self, context: Context) -> None:
+    def __init__(self, shared: SharedState) -> None:
         super().__init__(id="pane")
-        self._shared = context
+        self._shared = shared
         self._line: TreeLine | None = None
         self._loaded = False
         self._endpoints: dict[str, Sequence[EndpointStatus]] = {}
@@ -81,21 +81,21 @@ class Pane(Stack):
             if tab.display:
                 tab.tick()
 
-    def show_line(self, line: TreeLine | None, loaded: bool, again: bool = False) -> None:
-        """Show this line; `again` restarts a stream that may have ended."""
+    def show_line(self, line: TreeLine | None, loaded: bool, restart: bool = False) -> None:
+        """Show this line; `restart` reopens a stream that may have ended."""
         self._line, self._loaded = line, loaded
         self._set_title(title_of(line) if line is not None else "Overview")
         has_document = line is None or line.has_document
         self.query_one(TabLine).rename([title_of_tab(tab, has_document=has_document) for tab in TABS])
         self._read_endpoints()
-        self._fill(again)
+        self._fill(restart)
 
     def _set_title(self, title: str) -> None:
         # Setting a title repaints the whole pane, and this is called with every update of the environments.
         if title != self._title:
             self._title, self.border_title = title, plain_title(title)
 
-    async def open_tab(self, tab: Tab, again: bool = False) -> None:
+    async def open_tab(self, tab: Tab, restart: bool = False) -> None:
         """Switch to a tab."""
         if not self.query(f"#{tab}"):
             await self.mount(self._create_tab(tab))
@@ -104,7 +104,7 @@ class Pane(Stack):
                 widget.display = name == tab
         self.tab = tab
         self.query_one(TabLine).show_tabs(TABS.index(tab))
-        self._fill(again)
+        self._fill(restart)
         self.tick()
         self.post_message(self.TabOpened(tab))
 
@@ -135,13 +135,13 @@ class Pane(Stack):
 
     @property
     def filled(self) -> bool:
-        """Whether the open tab shows what it was asked for, as far as it is known."""
+        """Whether the open tab's initial content has been loaded completely."""
         content = self.content
         return not isinstance(content, PaneTab) or content.filled
 
     @property
     def filling(self) -> bool:
-        """Whether the open tab shows a part of it, and more is coming."""
+        """Whether the open tab's initial content has been loaded only in part."""
         content = self.content
         return isinstance(content, PaneTab) and content.filling
 
@@ -166,7 +166,7 @@ class Pane(Stack):
         self._objects().show_namespaces(names)
 
     def forget(self) -> None:
-        """Have all tabs read their lines anew, because a context leads to another cluster now."""
+        """Make all tabs reload, because a context now points to another cluster."""
         for tab in self._tabs:
             tab.forget()
 
@@ -193,14 +193,14 @@ class Pane(Stack):
 
         return make_tab(tab, self._shared)
 
-    def _fill(self, again: bool = False) -> None:
+    def _fill(self, restart: bool = False) -> None:
         content = self.content
         broken = self.tab == "overview" and self._line is not None and self._line.state in ("degraded", "failed")
-        self.query_one(ReasonLine).explain(ailing_target(self._line) if broken else None)
+        self.query_one(ReasonLine).explain(unhealthy_target(self._line) if broken else None)
         if isinstance(content, LineView):
             content.show(self._overview)
         elif isinstance(content, PaneTab):
-            content.show_line(self._line, again)
+            content.show_line(self._line, restart)
 
     def _overview(self, width: int) -> list[Line]:
         if self._line is None:
@@ -227,7 +227,7 @@ class Pane(Stack):
 
     async def _fetch_endpoints(self, environment: str) -> None:
         try:
-            self._endpoints[environment] = await self._shared.ask().environments.endpoints(environment)
+            self._endpoints[environment] = await self._shared.backend().environments.endpoints(environment)
         except Exception as error:
             self.post_message(Notice(f"cannot read the endpoints of {environment}: {describe_error(error)}"))
             return

@@ -9,9 +9,9 @@ from textual.widget import Widget
 
 from core.api.objects import Target
 from tui.dialogs.pane_tab import PaneTab
-from tui.state.context import Context, describe_error
 from tui.state.live_targets import target_of, workload_of
-from tui.state.tree import Key, TreeLine
+from tui.state.shared import SharedState, describe_error
+from tui.state.tree import LineKey, TreeLine
 from tui.widgets.background_work import start_worker
 from tui.widgets.highlighting import reader_lines
 from tui.widgets.line_view import LineView
@@ -23,9 +23,9 @@ _NOTHING_SELECTED = "YAML: nothing is selected"
 class YamlTab(PaneTab):
     """Shows a machine's Node, a replica's Pod or a pod's workload; for all other lines the document."""
 
-    def __init__(self, context: Context) -> None:
-        super().__init__(context, id="yaml")
-        self._shown: Key | None = None
+    def __init__(self, shared: SharedState) -> None:
+        super().__init__(shared, id="yaml")
+        self._shown: LineKey | None = None
         self._text = ""
         self._error = ""
         self._placeholder = _NOTHING_SELECTED
@@ -40,9 +40,9 @@ class YamlTab(PaneTab):
     def forget(self) -> None:
         self._shown = None
 
-    def show_line(self, line: TreeLine | None, again: bool = False) -> None:
+    def show_line(self, line: TreeLine | None, restart: bool = False) -> None:
         key = (*line.key, line.uid) if line is not None else ()
-        if key == self._shown and not again:
+        if key == self._shown and not restart:
             return
         self._shown, self._text, self._error = key, "", ""
         target = _live_object(line)
@@ -58,7 +58,7 @@ class YamlTab(PaneTab):
             start_worker(self, partial(self._read, line.environment.environment, target), "yaml")
 
     async def _read(self, environment: str, target: Target | None) -> None:
-        api = self.shared.ask()
+        api = self.shared.backend()
         try:
             if target is not None:
                 self._text = await api.live.yaml(target)

@@ -6,17 +6,17 @@ from collections.abc import Sequence
 
 from core.api.status import LIVE_RUN
 from tui.main.base_screen import BaseScreen
-from tui.state.context import describe_error
+from tui.state.shared import describe_error
 from tui.widgets.messages import Notice
 
 
-async def leave(screen: BaseScreen) -> None:
+async def quit_console(screen: BaseScreen) -> None:
     """End the console; ask first if runs are in progress."""
     running = await _live_runs(screen)
     if running:
-        from tui.main.leave_screen import LeaveScreen
+        from tui.main.quit_screen import QuitScreen
 
-        answer = await screen.app.push_screen_wait(LeaveScreen(screen.shared, running))
+        answer = await screen.app.push_screen_wait(QuitScreen(screen.shared, running))
         if answer == "stay" or (answer == "stop" and not await _cancel_runs(screen, running)):
             return
     screen.app.exit()
@@ -38,7 +38,7 @@ async def _cancel_runs(screen: BaseScreen, running: Sequence[str]) -> bool:
     """Cancel the runs; on an error, report it and return False, which keeps the console open."""
     try:
         for environment in running:
-            await screen.shared.ask().runs.cancel(environment)
+            await screen.shared.backend().runs.cancel(environment)
     except Exception as error:
         screen.show_notice(Notice(describe_error(error)))
         return False

@@ -1,4 +1,4 @@
-"""The ways to a first cluster."""
+"""The actions of the first screen, each of which creates a first cluster."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _DEMO, _LOCAL = "demo", "lab"
 
 async def start_demo(screen: MainView) -> None:
     """Deploy the sample document on simulated machines, and follow the run."""
-    api = screen.shared.ask()
+    api = screen.shared.backend()
     await api.documents.save(await api.documents.sample(_DEMO))
     await api.runs.deploy(_DEMO)
     screen.action_retry()
@@ -24,9 +24,9 @@ async def start_demo(screen: MainView) -> None:
 
 async def start_local(screen: MainView) -> None:
     """Edit a document for a cluster on this computer."""
-    text = await screen.shared.ask().documents.sample(_LOCAL, "nspawn", protected=True)
+    text = await screen.shared.backend().documents.sample(_LOCAL, "nspawn", protected=True)
     await open_form(screen, "A cluster on this computer", text, None)
 
 
-WAYS = {"demo": start_demo, "local": start_local, "form": new}
+FIRST_STEPS = {"demo": start_demo, "local": start_local, "form": new}
 """The functions by the ids of the first screen."""

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(slots=True)
-class Context:
+class SharedState:
     """`api` is None until the backend is connected; `clock` returns seconds since the epoch.
 
     `clusters` are the running clusters of environments, `contexts` those of kubeconfigs. `kinds` are the kinds of
@@ -52,7 +52,7 @@ class Context:
         connected = (context.status.cluster for context in self.contexts if context.details is not None)
         return {**self.contexts.members, "all": [*self.clusters, *connected]}
 
-    def ask(self) -> ConsoleApi:
+    def backend(self) -> ConsoleApi:
         """The backend.
 
         Raises:

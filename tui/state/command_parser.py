@@ -94,13 +94,13 @@ _FLAGS = ("-l", "-n")
 FIELDS = "--field-selector="
 """kubectl's flag for field selectors."""
 
-_EVERYWHERE = ("all", "-A", "--all-namespaces")
+_ALL_NAMESPACES = ("all", "-A", "--all-namespaces")
 
 _PODS = ("pod", "pods", "po")
 """kubectl's words for pods, as in "pod/coredns"."""
 
 
-_FEW = 3
+_MAX_SUGGESTIONS = 3
 """The number of names in a message about a wrong one."""
 
 Groups = Mapping[str, Sequence[ClusterRef]]
@@ -108,9 +108,9 @@ _NONE: Groups = {}
 
 
 def parse_command(
-    text: str, known: Sequence[ClusterRef], groups: Mapping[str, Sequence[ClusterRef]] = _NONE
+    text: str, existing_clusters: Sequence[ClusterRef], groups: Mapping[str, Sequence[ClusterRef]] = _NONE
 ) -> Command:
-    """Parse a command; `known` are the existing clusters, `groups` those that one word means, by default "all".
+    """Parse a command; `groups` are the clusters that one word means, by default "all".
 
     Raises:
         CommandError: the command is empty, or has an unknown option or cluster.
@@ -124,13 +124,13 @@ def parse_command(
         return Command(verb, _path(typed[len(words[0]) :].strip()))
     if verb in COMMANDS and verb not in SCOPED_COMMANDS:
         return Command(verb, tuple(words[1:]))
-    clusters = _Clusters(known, {"all": known, **groups})
+    clusters = _ClusterLookup(existing_clusters, {"all": existing_clusters, **groups})
     if verb == "find":
         # The text may look like a label or a path.
         return _with_scope(Command(verb, tuple(words[1:2])), words[2:], clusters)
     body, _, filter_text = f"{typed} ".partition(" /")
     command, scope = Command(verb, filter=filter_text.strip()), body.split()[1:]
-    if verb == "tree" and scope and scope[0] not in _EVERYWHERE and not _is_scope(scope[0]):
+    if verb == "tree" and scope and scope[0] not in _ALL_NAMESPACES and not _is_scope(scope[0]):
         # Its first word is the kind that it begins with.
         command, scope = replace(command, words=(scope[0],)), scope[1:]
     return _with_scope(command, scope, clusters)
@@ -150,13 +150,13 @@ def _path(text: str) -> tuple[str, ...]:
     return tuple(quoted if len(quoted) == 1 else [text] if text else [])
 
 
-def _with_scope(command: Command, words: Sequence[str], known: _Clusters) -> Command:
+def _with_scope(command: Command, words: Sequence[str], lookup: _ClusterLookup) -> Command:
     """Add the namespaces, labels, fields and clusters in these words to a command."""
     for flag, word in zip(("", *words), words, strict=False):
-        if command.verb == "changes" and word not in _FLAGS and word not in _EVERYWHERE:
-            command = _with_place(command, word, known)
+        if command.verb == "changes" and word not in _FLAGS and word not in _ALL_NAMESPACES:
+            command = _with_place(command, word, lookup)
         elif word.startswith("@"):
-            clusters, namespaces = known.find(word[1:])
+            clusters, namespaces = lookup.find(word[1:])
             command = replace(command, clusters=_joined(command.clusters, clusters))
             command = _with_namespaces(command, namespaces) if namespaces else command
         elif word.startswith(FIELDS):
@@ -165,7 +165,7 @@ def _with_scope(command: Command, words: Sequence[str], known: _Clusters) -> Com
             command = replace(command, labels=f"{command.labels},{word}" if command.labels else word)
         elif "/" in word and not word.startswith("-"):
             command = _with_pod(command, word)
-        elif word in _EVERYWHERE:
+        elif word in _ALL_NAMESPACES:
             command = replace(command, namespaces=())
         elif word not in _FLAGS:
             command = _with_namespaces(command, _namespaces(word))
@@ -176,9 +176,9 @@ def _with_namespaces(command: Command, names: tuple[str, ...]) -> Command:
     return replace(command, namespaces=_joined(command.namespaces, names))
 
 
-def _joined(some: tuple[Named, ...] | None, others: tuple[Named, ...]) -> tuple[Named, ...]:
+def _joined(first: tuple[Named, ...] | None, second: tuple[Named, ...]) -> tuple[Named, ...]:
     """All of both, each once."""
-    return tuple(dict.fromkeys((*(some or ()), *others)))
+    return tuple(dict.fromkeys((*(first or ()), *second)))
 
 
 def _with_pod(command: Command, word: str) -> Command:
@@ -189,12 +189,16 @@ def _with_pod(command: Command, word: str) -> Command:
     return replace(command, pod=name, namespaces=command.namespaces if where in _PODS else _namespaces(where))
 
 
-def _with_place(command: Command, word: str, known: _Clusters) -> Command:
+def _with_place(command: Command, word: str, lookup: _ClusterLookup) -> Command:
     """Add another cluster or namespace, or set the period, for a command that accepts several of them."""
     if word.startswith("@"):
-        clusters, inside = known.find(word[1:])
-        found = replace(command, clusters=tuple(dict.fromkeys((*(command.clusters or ()), *clusters))))
-        return replace(found, namespaces=(*(command.namespaces or ()), *inside)) if inside else found
+        clusters, namespaces = lookup.find(word[1:])
+        with_clusters = replace(command, clusters=tuple(dict.fromkeys((*(command.clusters or ()), *clusters))))
+        return (
+            replace(with_clusters, namespaces=(*(command.namespaces or ()), *namespaces))
+            if namespaces
+            else with_clusters
+        )
     if parse_period(word):
         return replace(command, words=(word,))
     if "=" in word:
@@ -221,33 +225,33 @@ class CompletionWords:
     themes: Sequence[str] = ()
 
 
-def completion(text: str, known: CompletionWords) -> str | None:
+def completion(text: str, candidates: CompletionWords) -> str | None:
     """Complete a text; returns None if nothing fits."""
-    head, space, word = text.rpartition(" ")
+    prefix, space, word = text.rpartition(" ")
     if not space:
-        return _first_match(word, [*sorted(known.kinds, key=len), *COMMANDS])
-    verb = head.split()[0].lower() if head.split() else ""
+        return _first_match(word, [*sorted(candidates.kinds, key=len), *COMMANDS])
+    verb = prefix.split()[0].lower() if prefix.split() else ""
     if word.startswith("@") or verb in ("ctx", "context", "cluster"):
         mark = "@" if word.startswith("@") else ""
         before, comma, last = word.removeprefix(mark).rpartition(",")
-        found = _first_match(last, known.clusters)
-        found = None if found is None else f"{mark}{before}{comma}{found}"
+        completed = _first_match(last, candidates.clusters)
+        completed = None if completed is None else f"{mark}{before}{comma}{completed}"
     elif verb == "env":
-        found = _first_match(word, known.environments)
+        completed = _first_match(word, candidates.environments)
     elif verb == "theme":
-        found = _first_match(word, known.themes)
+        completed = _first_match(word, candidates.themes)
     else:
         before, comma, last = word.rpartition(",")
-        found = _first_match(last, [*known.namespaces, "all"])
-        found = None if found is None else f"{before}{comma}{found}"
-    return None if found is None else f"{head} {found}"
+        completed = _first_match(last, [*candidates.namespaces, "all"])
+        completed = None if completed is None else f"{before}{comma}{completed}"
+    return None if completed is None else f"{prefix} {completed}"
 
 
 @dataclass(frozen=True, slots=True)
-class _Clusters:
+class _ClusterLookup:
     """The clusters that a command can name, each by itself or several as a group."""
 
-    known: Sequence[ClusterRef]
+    clusters: Sequence[ClusterRef]
     groups: Mapping[str, Sequence[ClusterRef]]
 
     def find(self, names: str) -> tuple[tuple[ClusterRef, ...], tuple[str, ...]]:
@@ -257,24 +261,24 @@ class _Clusters:
         clusters, namespaces = list[ClusterRef](), list[str]()
         for name in names.split(","):
             place, _, namespace = name.rpartition("/")
-            if _matching(place, self.known) and not _matching(name, self.known):
-                clusters += _matching(place, self.known)
+            if _matching(place, self.clusters) and not _matching(name, self.clusters):
+                clusters += _matching(place, self.clusters)
                 namespaces.append(namespace)
             else:
-                clusters += find_clusters(name, self.known)
+                clusters += find_clusters(name, self.clusters)
         return tuple(clusters), tuple(namespaces)
 
 
-def find_clusters(name: str, known: Sequence[ClusterRef]) -> Sequence[ClusterRef]:
+def find_clusters(name: str, clusters: Sequence[ClusterRef]) -> Sequence[ClusterRef]:
     """Find the clusters with this name: "lab/alpha", "alpha", the environment "lab" or the context "prod".
 
     Raises:
         CommandError: no cluster has this name.
     """
-    found = _matching(name, known)
-    if not found:
-        raise CommandError(f"unknown cluster {name}; {_alternatives(name, [name_of(cluster) for cluster in known])}")
-    return found
+    matches = _matching(name, clusters)
+    if not matches:
+        raise CommandError(f"unknown cluster {name}; {_alternatives(name, [name_of(cluster) for cluster in clusters])}")
+    return matches
 
 
 def name_of(cluster: ClusterRef) -> str:
@@ -282,17 +286,17 @@ def name_of(cluster: ClusterRef) -> str:
     return cluster.context or str(cluster)
 
 
-def _alternatives(name: str, known: Sequence[str]) -> str:
+def _alternatives(name: str, names: Sequence[str]) -> str:
     """The names that resemble this one, otherwise a few of those that exist."""
-    if close := get_close_matches(name, known, _FEW):
-        return f"did you mean {' or '.join(f'`{one}`' for one in close)}?"
-    more = f" and {len(known) - _FEW:,} more" if len(known) > _FEW else ""
-    return f"existing clusters: {', '.join(known[:_FEW]) or 'none'}{more}"
+    if close := get_close_matches(name, names, _MAX_SUGGESTIONS):
+        return f"did you mean {' or '.join(f'`{candidate}`' for candidate in close)}?"
+    remainder = f" and {len(names) - _MAX_SUGGESTIONS:,} more" if len(names) > _MAX_SUGGESTIONS else ""
+    return f"existing clusters: {', '.join(names[:_MAX_SUGGESTIONS]) or 'none'}{remainder}"
 
 
-def _matching(name: str, known: Sequence[ClusterRef]) -> Sequence[ClusterRef]:
-    exact = [cluster for cluster in known if name and name in (str(cluster), cluster.cluster)]
-    return exact or [cluster for cluster in known if name and name in (cluster.environment, cluster.context)]
+def _matching(name: str, clusters: Sequence[ClusterRef]) -> Sequence[ClusterRef]:
+    exact = [cluster for cluster in clusters if name and name in (str(cluster), cluster.cluster)]
+    return exact or [cluster for cluster in clusters if name and name in (cluster.environment, cluster.context)]
 
 
 def _first_match(word: str, choices: Iterable[str]) -> str | None:

@@ -29,7 +29,7 @@ _ALL = ("-A", "--all-namespaces")
 
 
 @dataclass(frozen=True, slots=True)
-class Opening:
+class StartOptions:
     """The first view: `place` is a context or a cluster, perhaps with a namespace, and `words` is a `:` command."""
 
     kubeconfig: str = ""
@@ -38,21 +38,21 @@ class Opening:
     words: tuple[str, ...] = ()
 
 
-def parse_opening(arguments: Sequence[str]) -> Opening | None:
+def parse_start_options(arguments: Sequence[str]) -> StartOptions | None:
     """What to open the console with; None if the arguments are a command of the command line."""
-    opening, rest = Opening(), list(arguments)
+    options, rest = StartOptions(), list(arguments)
     while rest:
         word = rest.pop(0)
         name, equals, value = word.partition("=")
         if name in _OPTIONS and (equals or rest):
             changes: dict[str, Any] = {_OPTIONS[name]: value if equals else rest.pop(0)}
-            opening = replace(opening, **changes)
+            options = replace(options, **changes)
         elif word in _ALL:
-            opening = replace(opening, namespace="all")
-        elif word.startswith("@") and len(word) > 1 and not opening.place:
-            opening = replace(opening, place=word[1:])
-        elif word.lower() in KINDS or (opening.place and not word.startswith("-")):
-            return replace(opening, words=(word, *rest))
+            options = replace(options, namespace="all")
+        elif word.startswith("@") and len(word) > 1 and not options.place:
+            options = replace(options, place=word[1:])
+        elif word.lower() in KINDS or (options.place and not word.startswith("-")):
+            return replace(options, words=(word, *rest))
         else:
             return None
-    return opening
+    return options

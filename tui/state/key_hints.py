@@ -15,7 +15,7 @@ from tui.widgets.text import Line, Span, width_of
 class KeyHint:
     """A key with its title; `action` is the screen's action, `refusal` the reason why it is not available.
 
-    Hints of actions that are not used `often` are omitted first if there is too little room.
+    Hints of actions that are not used `often` are omitted first if there is too little space.
     """
 
     key: str
@@ -46,9 +46,11 @@ _URGENT = "K"
 
 
 def key_hints(
-    offered: Iterable[Offer], own: Iterable[tuple[str, str]] = (), keys: Mapping[str, str] = MappingProxyType({})
+    offered: Iterable[Offer],
+    widget_keys: Iterable[tuple[str, str]] = (),
+    keys: Mapping[str, str] = MappingProxyType({}),
 ) -> list[KeyHint]:
-    """All hints: urgent actions, the `own` keys of the focused widget, other actions by importance, general keys.
+    """All hints: urgent actions, the keys of the focused widget, other actions by importance, general keys.
 
     `keys` are the user's, by the id of their binding.
     """
@@ -57,7 +59,7 @@ def key_hints(
     hints = [_hint(key, offer, keys) for key, offer in keyed]
     urgent = [hint for (key, _), hint in zip(keyed, hints, strict=True) if key == _URGENT and hint.often]
     others = [hint for hint in hints if hint not in urgent]
-    return [*urgent, *(KeyHint(key, title, "") for key, title in own), *others, *GENERAL]
+    return [*urgent, *(KeyHint(key, title, "") for key, title in widget_keys), *others, *GENERAL]
 
 
 def _hint(key: str, offer: Offer, keys: Mapping[str, str]) -> KeyHint:
@@ -71,11 +73,11 @@ def key_line(hints: Sequence[KeyHint], width: int, glyphs: Glyphs) -> list[tuple
 
     Help and quit always stay. Rarely used actions are omitted first, then unavailable ones, then the others.
     """
-    shown = [(hint, _spans(hint)) for hint in hints]
-    over = sum(width_of(line) for _, line in shown) - width
-    while len(shown) > 2 and over > 0:
-        over -= width_of(shown.pop(_least_important([hint for hint, _ in shown]))[1])
-    return shown
+    visible_hints = [(hint, _spans(hint)) for hint in hints]
+    over = sum(width_of(line) for _, line in visible_hints) - width
+    while len(visible_hints) > 2 and over > 0:
+        over -= width_of(visible_hints.pop(_least_important([hint for hint, _ in visible_hints]))[1])
+    return visible_hints
 
 
 def _least_important(hints: Sequence[KeyHint]) -> int:
@@ -86,11 +88,11 @@ def _least_important(hints: Sequence[KeyHint]) -> int:
 
 
 def hint_line(hints: Iterable[tuple[str, str]], width: int | None = None) -> Line:
-    """Format keys with their titles; if not all of them fit, the last one, which leads back, is kept."""
-    shown = [(Span(f" {key} ", "key"), Span(f"{title} ")) for key, title in hints]
-    while width is not None and len(shown) > 2 and sum(map(width_of, shown)) > width:
-        del shown[-2]
-    return tuple(span for hint in shown for span in hint)
+    """Format keys with their titles; if not all of them fit, the last one, which goes back, is kept."""
+    visible_hints = [(Span(f" {key} ", "key"), Span(f"{title} ")) for key, title in hints]
+    while width is not None and len(visible_hints) > 2 and sum(map(width_of, visible_hints)) > width:
+        del visible_hints[-2]
+    return tuple(span for hint in visible_hints for span in hint)
 
 
 def _spans(hint: KeyHint) -> Line:

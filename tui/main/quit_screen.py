@@ -10,10 +10,10 @@ from textual.binding import Binding, BindingType
 
 from tui.dialogs.answer import Answer
 from tui.dialogs.question import Question, QuestionScreen
-from tui.state.context import Context
+from tui.state.shared import SharedState
 from tui.widgets.containers import Stack
 
-Leaving = Literal["stay", "run", "stop"]
+QuitChoice = Literal["stay", "run", "stop"]
 
 _ANSWERS = (
     ("y", "Leave, and continue the run in the background", "run"),
@@ -22,10 +22,10 @@ _ANSWERS = (
 )
 
 
-class LeaveScreen(QuestionScreen[Leaving], inherit_bindings=False):
+class QuitScreen(QuestionScreen[QuitChoice], inherit_bindings=False):
     """Ends with "run" to leave the runs going, "stop" to cancel them first, or "stay"."""
 
-    DEFAULT_CSS = "LeaveScreen #buttons { align-horizontal: left; }"
+    DEFAULT_CSS = "QuitScreen #buttons { align-horizontal: left; }"
 
     AUTO_FOCUS: ClassVar[str | None] = "#run"
 
@@ -37,13 +37,13 @@ class LeaveScreen(QuestionScreen[Leaving], inherit_bindings=False):
         Binding("shift+tab,up", "app.focus_previous", "Previous answer", id="leave.before"),
     ]
 
-    def __init__(self, context: Context, running: Sequence[str]) -> None:
+    def __init__(self, shared: SharedState, running: Sequence[str]) -> None:
         text = (
             f"A run is in progress in {', '.join(running)}. It has its own process and can continue without the "
             "console; start `gondolier` again, from any terminal, to follow it. If you cancel it, it finishes the "
             "current steps, starts no others and reports what is incomplete."
         )
-        super().__init__(context, Question("Leave the console?", [(text, "text")], ""))
+        super().__init__(shared, Question("Leave the console?", [(text, "text")], ""))
 
     def compose_body(self) -> ComposeResult:
         with Stack(id="buttons"):

@@ -7,17 +7,17 @@ from dataclasses import replace
 
 from core.api.objects import ClusterRef, Kind, Right, Rights
 from tui.state.console_actions import Offer
-from tui.state.context import Context
+from tui.state.shared import SharedState
 
 _RIGHTS_LIMIT = 50
 """Permissions in one request, at most: for more marked objects, the server decides when the action runs."""
 
 
-class Knowledge:
-    """Updates the shared context; unknown permissions forbid nothing, because the server has the last word."""
+class Discovery:
+    """Updates the shared context; unknown permissions forbid nothing, because the server decides."""
 
-    def __init__(self, context: Context) -> None:
-        self._context = context
+    def __init__(self, shared: SharedState) -> None:
+        self._shared = shared
         self._requested: set[tuple[ClusterRef, Right]] = set()
 
     async def read_clusters(self) -> None:
@@ -26,8 +26,8 @@ class Knowledge:
         Raises:
             Trouble: the backend cannot answer.
         """
-        self._context.clusters = [
-            cluster for cluster in await self._context.ask().live.clusters() if not cluster.context
+        self._shared.clusters = [
+            cluster for cluster in await self._shared.backend().live.clusters() if not cluster.context
         ]
 
     async def read_guards(self) -> bool:
@@ -36,10 +36,10 @@ class Knowledge:
         Raises:
             Trouble: the backend cannot answer.
         """
-        guards = self._context.ask().guards
+        guards = self._shared.backend().guards
         read_only, rails = await guards.read_only(), await guards.guardrails()
-        before = self._context.permissions
-        self._context.permissions = replace(before, read_only=read_only, guardrails=rails)
+        before = self._shared.permissions
+        self._shared.permissions = replace(before, read_only=read_only, guardrails=rails)
         return (read_only, rails) != (before.read_only, before.guardrails)
 
     async def toggle_read_only(self, environment: str) -> bool:
@@ -48,8 +48,8 @@ class Knowledge:
         Raises:
             Trouble: the setting cannot be saved.
         """
-        read_only = environment not in self._context.permissions.read_only
-        await self._context.ask().live.set_read_only(environment, read_only)
+        read_only = environment not in self._shared.permissions.read_only
+        await self._shared.backend().live.set_read_only(environment, read_only)
         await self.read_guards()
         return read_only
 
@@ -63,9 +63,11 @@ class Knowledge:
         if not missing:
             return False
         self._requested.update(missing)
-        found = await self._context.ask().tables.rights(missing)
-        known = self._context.permissions.rights.answers
-        self._context.permissions = replace(self._context.permissions, rights=Rights({**known, **found.answers}))
+        new_rights = await self._shared.backend().tables.rights(missing)
+        old_answers = self._shared.permissions.rights.answers
+        self._shared.permissions = replace(
+            self._shared.permissions, rights=Rights({**old_answers, **new_rights.answers})
+        )
         return True
 
     def unknown_rights(self, offered: Sequence[Offer]) -> Sequence[tuple[ClusterRef, Right]]:
@@ -77,12 +79,12 @@ class Knowledge:
         self._requested.clear()
 
     def forget_cluster(self, cluster: ClusterRef) -> None:
-        """Drop all that was learned from a cluster, because its name stands for another one now."""
+        """Drop all that was learned from a cluster, because its name now refers to another one."""
         self._requested = {request for request in self._requested if request[0] != cluster}
-        answers = {key: answer for key, answer in self._context.permissions.rights.answers.items() if key[0] != cluster}
-        self._context.permissions = replace(self._context.permissions, rights=Rights(answers))
-        self._context.kinds.pop(cluster, None)
-        self._context.usages.pop(cluster, None)
+        answers = {key: answer for key, answer in self._shared.permissions.rights.answers.items() if key[0] != cluster}
+        self._shared.permissions = replace(self._shared.permissions, rights=Rights(answers))
+        self._shared.kinds.pop(cluster, None)
+        self._shared.usages.pop(cluster, None)
 
     async def kinds(self, cluster: ClusterRef) -> Sequence[Kind]:
         """The kinds of objects that a cluster serves, queried once.
@@ -90,9 +92,9 @@ class Knowledge:
         Raises:
             Trouble: the backend cannot answer.
         """
-        if cluster not in self._context.kinds:
-            self._context.kinds[cluster] = await self._context.ask().tables.kinds(cluster)
-        return self._context.kinds[cluster]
+        if cluster not in self._shared.kinds:
+            self._shared.kinds[cluster] = await self._shared.backend().tables.kinds(cluster)
+        return self._shared.kinds[cluster]
 
 
 def _needed_rights(offered: Sequence[Offer]) -> Iterable[tuple[ClusterRef, Right]]:

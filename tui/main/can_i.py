@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from core.api.live.access import AccessRule, AccessRules
 from core.api.objects import ClusterRef, Kind, Right
 from tui.main.base_screen import BaseScreen
-from tui.state.command_line import CommandError
+from tui.state.command_parser import CommandError
 from tui.widgets.messages import Notice
 
 USAGE = "write `:can-i`, `:can-i NAMESPACE`, or with an action `:can-i NAMESPACE delete pods`"
@@ -32,7 +32,7 @@ def _show_rules(screen: BaseScreen, cluster: ClusterRef, namespace: str) -> None
     from tui.dialogs.text import TextScreen
 
     async def read() -> str:
-        return rules_text(await screen.shared.ask().live.access_rules(cluster, namespace))
+        return rules_text(await screen.shared.backend().live.access_rules(cluster, namespace))
 
     title = f"what you may do in {namespace} of {cluster}"
     screen.app.push_screen(TextScreen(screen.shared, title, read, "describe"))
@@ -40,9 +40,9 @@ def _show_rules(screen: BaseScreen, cluster: ClusterRef, namespace: str) -> None
 
 async def _answer(screen: BaseScreen, cluster: ClusterRef, namespace: str, verb: str, resource: str) -> None:
     plural, _, part = resource.partition("/")
-    kind = _find_kind(await screen.knowledge.kinds(cluster), plural)
+    kind = _find_kind(await screen.discovery.kinds(cluster), plural)
     right = Right(verb, kind.resource, kind.group, part, namespace if kind.namespaced else "")
-    answers = (await screen.shared.ask().live.rights([(cluster, right)])).answers
+    answers = (await screen.shared.backend().live.rights([(cluster, right)])).answers
     if (cluster, right) not in answers:
         screen.show_notice(Notice(f"{cluster} did not say whether you may {verb} {resource}"))
         return
@@ -52,19 +52,19 @@ async def _answer(screen: BaseScreen, cluster: ClusterRef, namespace: str, verb:
 
 
 def _find_kind(kinds: Sequence[Kind], name: str) -> Kind:
-    wanted = name.lower()
+    lower_name = name.lower()
     for kind in kinds:
-        if wanted in kind.names:
+        if lower_name in kind.names:
             return kind
     raise CommandError(f"the cluster has no kind {name}; {USAGE}")
 
 
-def rules_text(found: AccessRules) -> str:
+def rules_text(access: AccessRules) -> str:
     """The rules as lines: the resource, then its verbs."""
-    width = max((len(rule.resource) for rule in found.rules), default=0)
-    lines = [f"{rule.resource.ljust(width)}  {_verbs(rule)}" for rule in found.rules] or ["nothing"]
-    if found.incomplete:
-        lines = [f"More may be allowed: {found.incomplete}", "", *lines]
+    width = max((len(rule.resource) for rule in access.rules), default=0)
+    lines = [f"{rule.resource.ljust(width)}  {_verbs(rule)}" for rule in access.rules] or ["nothing"]
+    if access.incomplete:
+        lines = [f"More may be allowed: {access.incomplete}", "", *lines]
     return "\n".join(lines)
 
 

@@ -9,18 +9,18 @@ from textual.binding import Binding, BindingType
 
 from core.model.catalogue.entry import Entry as CatalogueEntry
 from core.model.schema.declaration import Declaration
-from tui.documents.document_form import Entry
+from tui.documents.addition_form import KEYS, AdditionForm
+from tui.documents.document_form import FormEntry
 from tui.documents.document_lines import form_heading
 from tui.documents.form_page import FormPage
-from tui.documents.order_form import KEYS, OrderForm
-from tui.state.context import Context, describe_error
+from tui.state.shared import SharedState, describe_error
 from tui.widgets.background_work import start_worker
 from tui.widgets.text import Line
 
 NextStep = Literal["added", "plan"]
 
 
-class OrderScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=False):
+class AdditionScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=False):
     """Ends with the name of the added component and the next step, or with None if nothing was added."""
 
     NAME = "order"
@@ -29,16 +29,16 @@ class OrderScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=False)
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,q", "close", "Back", id="order.close"),
         Binding("enter", "edit", "Edit the field", id="order.edit"),
-        Binding("space,right", "turn(1)", "Next choice", id="order.turn"),
-        Binding("left", "turn(-1)", "Previous choice", id="order.turn-back"),
+        Binding("space,right", "cycle(1)", "Next choice", id="order.turn"),
+        Binding("left", "cycle(-1)", "Previous choice", id="order.turn-back"),
         Binding("n", "problem", "Next error", id="order.problem"),
         Binding("S,ctrl+s", "add('added')", "Add to the draft", id="order.add"),
         Binding("D", "add('plan')", "Add and show the plan", id="order.plan"),
     ]
 
-    def __init__(self, context: Context, entry: CatalogueEntry, environment: str, declared: Declaration) -> None:
-        super().__init__(context)
-        self.form = OrderForm(entry, declared)
+    def __init__(self, shared: SharedState, entry: CatalogueEntry, environment: str, declared: Declaration) -> None:
+        super().__init__(shared)
+        self.form = AdditionForm(entry, declared)
         self._environment = environment
 
     def on_mount(self) -> None:
@@ -53,18 +53,18 @@ class OrderScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=False)
         title = f"{self.form.entry.title} for {self._environment}"
         return form_heading(title, self.form.errors, False, self.shared.glyphs)
 
-    def value(self, entry: Entry) -> str:
+    def value(self, entry: FormEntry) -> str:
         return self.form.value(entry)
 
-    def problem(self, entry: Entry) -> str:
+    def problem(self, entry: FormEntry) -> str:
         return self.form.problem(entry)
 
-    def put(self, entry: Entry, text: str) -> None:
+    def put(self, entry: FormEntry, text: str) -> None:
         self.form.put(entry, text)
         self._changed()
 
-    def turn(self, entry: Entry, step: int) -> None:
-        self.form.turn(entry, step)
+    def cycle(self, entry: FormEntry, step: int) -> None:
+        self.form.cycle(entry, step)
         self._changed()
 
     # Leaving
@@ -78,7 +78,7 @@ class OrderScreen(FormPage[tuple[str, NextStep] | None], inherit_bindings=False)
     async def _add(self, next_step: NextStep) -> None:
         order = self.form.order
         try:
-            await self.shared.ask().catalogue.add(self._environment, order)
+            await self.shared.backend().catalogue.add(self._environment, order)
         except Exception as error:
             self.show_notice(describe_error(error))
             return

@@ -29,25 +29,25 @@ def gateway_text(view: GatewayView, now: float) -> str:
     lines += [
         "",
         "Frontends:",
-        *_columns(_PROXY_HEAD, [cells for proxy in view.proxies for cells in _proxy_cells(proxy)]),
+        *_columns(_PROXY_HEADER, [cells for proxy in view.proxies for cells in _proxy_cells(proxy)]),
     ]
     published = [
         (port.service, f"{port.port}/{port.protocol}", str(port.public_port or ""), port.state, port.message)
         for port in view.publications
     ]
-    return "\n".join([*lines, "", "Published:", *_columns(_PUBLISHED_HEAD, published)])
+    return "\n".join([*lines, "", "Published:", *_columns(_PUBLISHED_HEADER, published)])
 
 
 def etcd_text(view: EtcdView) -> str:
     """The state of the etcd cluster, its alarms and its members."""
-    head = ("MEMBER", "ROLE", "ENDPOINT", "VERSION", "DB", "IN USE", "RAFT", "LATENCY", "PROBLEM")
+    header = ("MEMBER", "ROLE", "ENDPOINT", "VERSION", "DB", "IN USE", "RAFT", "LATENCY", "PROBLEM")
     lines = [
         f"Members:          {len(view.members)}, quorum {view.quorum}, tolerates the loss of {view.tolerates}",
         f"Alarms:           {', '.join(view.alarms) or 'none'}",
         *_remedies(view.alarms),
         f"Updated:          {_clock(view.taken)}",
         "",
-        *_columns(head, [_member_cells(member) for member in view.members]),
+        *_columns(header, [_member_cells(member) for member in view.members]),
     ]
     return "\n".join(lines)
 
@@ -79,13 +79,13 @@ def _remedies(alarms: Sequence[str]) -> list[str]:
     return [f"  {line}" for kind in kinds for line in _REMEDIES.get(kind, ())]
 
 
-_PUBLISHED_HEAD = ("SERVICE", "PORT", "PUBLIC", "STATE", "MESSAGE")
-_PROXY_HEAD = ("FRONTEND", "BIND", "SERVICE", "STATUS", "SESSIONS", "RATE", "IN", "OUT")
+_PUBLISHED_HEADER = ("SERVICE", "PORT", "PUBLIC", "STATE", "MESSAGE")
+_PROXY_HEADER = ("FRONTEND", "BIND", "SERVICE", "STATUS", "SESSIONS", "RATE", "IN", "OUT")
 
 
 def _proxy_cells(proxy: ProxyView) -> list[Cells]:
     sessions = f"{proxy.sessions} (peak {proxy.sessions_max}, limit {proxy.sessions_limit})"
-    head = (
+    frontend = (
         proxy.name, proxy.bind, proxy.service, proxy.status, sessions, f"{proxy.rate}/s (peak {proxy.rate_max})",
         memory_text(proxy.bytes_in), memory_text(proxy.bytes_out),
     )  # fmt: skip
@@ -97,7 +97,7 @@ def _proxy_cells(proxy: ProxyView) -> list[Cells]:
         )
         for server in proxy.servers
     ]  # fmt: skip
-    return [head, *servers]
+    return [frontend, *servers]
 
 
 def _member_cells(member: MemberView) -> Cells:
@@ -110,13 +110,15 @@ def _member_cells(member: MemberView) -> Cells:
     )  # fmt: skip
 
 
-def _columns(head: Cells, rows: Sequence[Cells]) -> list[str]:
+def _columns(header: Cells, rows: Sequence[Cells]) -> list[str]:
     """Text lines of a table, without its empty columns."""
     if not rows:
         return ["  none"]
-    columns = [column for column in range(len(head)) if any(row[column] for row in rows)]
-    widths = {column: max(len(row[column]) for row in (head, *rows)) for column in columns}
-    return ["  " + "  ".join(row[column].ljust(widths[column]) for column in columns).rstrip() for row in (head, *rows)]
+    columns = [column for column in range(len(header)) if any(row[column] for row in rows)]
+    widths = {column: max(len(row[column]) for row in (header, *rows)) for column in columns}
+    return [
+        "  " + "  ".join(row[column].ljust(widths[column]) for column in columns).rstrip() for row in (header, *rows)
+    ]
 
 
 def _clock(moment: float) -> str:

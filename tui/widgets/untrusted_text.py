@@ -1,4 +1,4 @@
-"""Keeps text of others harmless in what Textual draws itself: titles, the palette, input fields."""
+"""Sanitizes untrusted text in what Textual draws itself: titles, the palette, input fields."""
 
 from __future__ import annotations
 

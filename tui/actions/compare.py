@@ -31,7 +31,7 @@ async def compare(screen: MainView, offer: Offer) -> None:
     clusters = {str(cluster): cluster for cluster in screen.shared.all_clusters if cluster != first.cluster}
     chosen = await _choose(screen, first, list(clusters))
     if chosen == _APPLIED:
-        _show(screen, first, lambda status: screen.shared.ask().comparison.applied(first))
+        _show(screen, first, lambda status: screen.shared.backend().comparison.applied(first))
     elif chosen == _OTHER:
         screen.show_notice(Notice(f"mark two {first.kind.resource} with space, then press V again", "unknown"))
     elif chosen:
@@ -43,9 +43,9 @@ async def compare_namespaces(screen: MainView, left: NamespaceRef, right: Namesp
     pair = await screen.app.push_screen_wait(NamespacesScreen(screen.shared, left, right))
     if pair is None:
         return
-    found = [target for target in (pair.left, pair.right) if target is not None]
+    targets = [target for target in (pair.left, pair.right) if target is not None]
     clusters, names = (
-        tuple(dict.fromkeys(parts)) for parts in zip(*((t.cluster, t.namespace) for t in found), strict=True)
+        tuple(dict.fromkeys(parts)) for parts in zip(*((t.cluster, t.namespace) for t in targets), strict=True)
     )
     query = TableQuery(clusters, pair.kind.id, names)
     await screen.open_objects(ObjectView(query, str(pair.target), name=pair.target.name))
@@ -57,7 +57,7 @@ async def _compare(screen: MainView, left: Target, right: Target) -> None:
         return
 
     async def read(status: bool) -> ObjectComparison:
-        return await screen.shared.ask().comparison.objects(left, right, status=status)
+        return await screen.shared.backend().comparison.objects(left, right, status=status)
 
     _show(screen, left, read)
 
