@@ -40,9 +40,9 @@ def create_cluster(world: World, token: str, members: list[Member]) -> EtcdClust
     return etcd_cluster
 
 
-def register_restored_cluster(world: World, machine: Machine, data: str) -> None:
+def register_restored_cluster(world: World, machine: Machine, data_directory: str) -> None:
     """Create the cluster of a restored data directory, unless another of its members was started before."""
-    identity, content = read_identity(machine, data), machine.files.read(f"{data}/{DATABASE}")
+    identity, content = read_identity(machine, data_directory), machine.files.read(f"{data_directory}/{DATABASE}")
     if identity is None or not content or key_of(identity.cluster) in world.etcd_clusters:
         return
     restored = msgspec.msgpack.decode(content, type=Restored)
@@ -73,17 +73,17 @@ def has_data(world: World, cluster: int) -> bool:
     return any(identity is not None and identity.cluster == cluster for identity in identities)
 
 
-def read_identity(machine: Machine, data: str = DATA) -> Identity | None:
+def read_identity(machine: Machine, data_directory: str = DATA) -> Identity | None:
     """The cluster and member that a machine's data belongs to, None without data."""
-    content = machine.files.read(f"{data}/{_LOG}")
+    content = machine.files.read(f"{data_directory}/{_LOG}")
     return Identity.read(content) if content else None
 
 
-def write_identity(machine: Machine, data: str, identity: Identity, database: bytes = b"") -> None:
+def write_identity(machine: Machine, data_directory: str, identity: Identity, database: bytes = b"") -> None:
     """Create a data directory; `database` is the input of `register_restored_cluster`."""
-    machine.files.mkdir(data, 0o700)
-    machine.files.write(f"{data}/{_LOG}", identity.write(), 0o600)
-    machine.files.write(f"{data}/{DATABASE}", database, 0o600)
+    machine.files.mkdir(data_directory, 0o700)
+    machine.files.write(f"{data_directory}/{_LOG}", identity.write(), 0o600)
+    machine.files.write(f"{data_directory}/{DATABASE}", database, 0o600)
 
 
 def cluster_at(world: World, machine: Machine) -> EtcdCluster | None:

@@ -47,11 +47,11 @@ async def crictl(call: Call) -> int:
             for container in (runtime.containers() if runtime else [])
             if _has_labels(container.labels, selector)
         ]
-        listed = [
+        entries = [
             {"id": container.id, "state": "CONTAINER_RUNNING", "labels": dict(container.labels)}
             for container in selected
         ]
-        call.out(json.dumps({"containers": listed}, indent=2) + "\n")
+        call.out(json.dumps({"containers": entries}, indent=2) + "\n")
         return 0
     if words[:1] == ("stop",):
         for name in _ids(words[1:]):

@@ -116,10 +116,10 @@ class Lifecycle:
         seconds, status = lifetime(program_of(container), once=False, init=False)
         if seconds == FOREVER:
             return
-        left = (
+        remaining = (
             container.last.started + max(_MIN_RUN_SECONDS, seconds) * self._machine.world.pace - self._machine.clock()
         )
-        work = self._exit_after(container, max(0.0, left), status)
+        work = self._exit_after(container, max(0.0, remaining), status)
         self._tasks[container.id] = self._machine.spawn(work, f"container {container.name}")
 
     async def _exit_after(self, container: Container, seconds: float, status: int) -> None:

@@ -155,7 +155,7 @@ def _is_reachable(etcd_cluster: EtcdCluster, peers: set[str]) -> bool:
 
 
 def _check_initial_cluster(configuration: Configuration, etcd_cluster: EtcdCluster) -> None:
-    """The initial cluster's members must be the actual ones (membership/cluster.go, ValidateClusterAndAssignIDs)."""
+    """The initial cluster must equal the current members (membership/cluster.go, ValidateClusterAndAssignIDs)."""
     peer_urls = [peer for member in etcd_cluster.members.values() for peer in member.peers]
     problem = ""
     if len(peer_urls) != len(configuration.initial_cluster):

@@ -61,8 +61,8 @@ class GatewayAgent:
             self._tls()
         except ssl.SSLError as error:
             raise ProgramFailed(f"ssl.SSLError: {error}") from error
-        present = self._machine.files.read(self._settings.haproxy_config) or b""
-        if not present.startswith(_FIRST_LINE.encode()):
+        current = self._machine.files.read(self._settings.haproxy_config) or b""
+        if not current.startswith(_FIRST_LINE.encode()):
             self._write(self._settings.haproxy_config, self._rules.render_haproxy([], self._settings))
         self._tasks = [self._machine.spawn(self._work(), "gateway agent")]
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from aiohttp import ClientSession
 
-Item = dict[str, Any]
+Object = dict[str, Any]
 
 _WATCH_SECONDS = 300
 _FIRST_PAUSE = 0.1
@@ -42,7 +42,7 @@ class WatchedCollection:
     `error` says why the API is unreachable, empty while it is watched; `synced` is set after the first list.
     """
 
-    def __init__(self, path: str, project: Callable[[Item], Any], changed: Callable[[], None]) -> None:
+    def __init__(self, path: str, project: Callable[[Object], Any], changed: Callable[[], None]) -> None:
         self.path = path
         self.objects: dict[tuple[str, str], Any] = {}
         self.synced = False
@@ -75,7 +75,7 @@ class WatchedCollection:
             document = json.loads(await response.read())
             if response.status != 200:
                 raise ValueError(f"{self.path}: {response.status} {document.get('message', response.reason)}")
-        self.objects = {_key(item): self._project(item) for item in document["items"] or ()}
+        self.objects = {_key(obj): self._project(obj) for obj in document["items"] or ()}
         self._version = document["metadata"]["resourceVersion"]
         self.synced = True
         self._changed()
@@ -90,17 +90,17 @@ class WatchedCollection:
             async for line in response.content:
                 self._handle_event(json.loads(line))
 
-    def _handle_event(self, event: Item) -> None:
-        kind, item = event["type"], event["object"]
+    def _handle_event(self, event: Object) -> None:
+        kind, obj = event["type"], event["object"]
         if kind == "ERROR":
-            raise ValueError(f"{self.path}: {item.get('code')} {item.get('message', '')}")
-        self._version = item["metadata"]["resourceVersion"]
+            raise ValueError(f"{self.path}: {obj.get('code')} {obj.get('message', '')}")
+        self._version = obj["metadata"]["resourceVersion"]
         if kind == "BOOKMARK":
             return
-        before = self.objects.pop(_key(item), None)
-        after = None if kind == "DELETED" else self._project(item)
+        before = self.objects.pop(_key(obj), None)
+        after = None if kind == "DELETED" else self._project(obj)
         if after is not None:
-            self.objects[_key(item)] = after
+            self.objects[_key(obj)] = after
         if before != after:
             self._changed()
 
@@ -110,5 +110,5 @@ class WatchedCollection:
             self._changed()
 
 
-def _key(item: Item) -> tuple[str, str]:
-    return item["metadata"]["namespace"], item["metadata"]["name"]
+def _key(obj: Object) -> tuple[str, str]:
+    return obj["metadata"]["namespace"], obj["metadata"]["name"]

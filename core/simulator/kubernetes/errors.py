@@ -85,11 +85,13 @@ def bad_request(message: str) -> ApiError:
 def invalid(kind: str, group: str, name: str, causes: Sequence[tuple[str, str]]) -> ApiError:
     """The object is invalid; `causes` are pairs of a field and its error."""
     messages = [f"{field}: {text}" for field, text in causes]
-    listed = messages[0] if len(messages) == 1 else f"[{', '.join(messages)}]"
-    about = {key: value for key, value in {"name": name, "group": group, "kind": kind}.items() if value}
+    summary = messages[0] if len(messages) == 1 else f"[{', '.join(messages)}]"
+    identity = {key: value for key, value in {"name": name, "group": group, "kind": kind}.items() if value}
     listed_causes = [{"reason": _cause(text), "message": text, "field": field} for field, text in causes]
     title = f"{kind}.{group}" if group else kind
-    return ApiError(422, "Invalid", f'{title} "{name}" is invalid: {listed}', details=about | {"causes": listed_causes})
+    return ApiError(
+        422, "Invalid", f'{title} "{name}" is invalid: {summary}', details=identity | {"causes": listed_causes}
+    )
 
 
 def forbidden(resource: str, name: str, reason: str) -> ApiError:

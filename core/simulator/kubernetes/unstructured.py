@@ -108,13 +108,13 @@ def has_condition(obj: Object, kind: str) -> bool:
 
 def with_condition(conditions: Iterable[Object], new: Object, now: float) -> list[Object]:
     """The conditions with one replaced or added; its `lastTransitionTime` changes only with its status."""
-    listed = list(conditions)
-    old = next((existing for existing in listed if existing["type"] == new["type"]), None)
+    current = list(conditions)
+    old = next((existing for existing in current if existing["type"] == new["type"]), None)
     since = old["lastTransitionTime"] if old and old["status"] == new["status"] else format_time(now)
     new = new | {"lastTransitionTime": since}
     if old is None:
-        return [*listed, new]
-    return [new if existing is old else existing for existing in listed]
+        return [*current, new]
+    return [new if existing is old else existing for existing in current]
 
 
 def format_time(seconds: float) -> str:

@@ -79,36 +79,36 @@ async def test_the_simulator_supports_all_commands_of_the_product(link: Connecti
 def test_the_list_of_commands_is_complete() -> None:
     """A new command of the product must be added here and to the simulator."""
     sent = re.compile(r"(?:connection|voter|link)\.(?:run|feed|stream)\(")
-    rooms = ("cluster", "environment", "workloads", "machines")
-    files = [path for room in rooms for path in sorted((PRODUCT / room).rglob("*.py"))]
-    found = {str(path.relative_to(PRODUCT)): len(sent.findall(path.read_text())) for path in files}
-    assert {path: count for path, count in found.items() if count} == {
-        # Simulated machines have no bundles.
-        "cluster/bundled_images.py": 3,
-        "machines/bundle/repository.py": 1,
-        "cluster/calico.py": 1,
-        "cluster/departure.py": 1,
-        "cluster/etcd.py": 3,
-        "cluster/conditions.py": 1,
-        "cluster/network.py": 3,
-        "cluster/registration.py": 2,
-        "cluster/rescue.py": 1,
-        "cluster/restoring.py": 8,
-        "cluster/retire.py": 1,
-        "cluster/snapshots.py": 1,
-        "cluster/steps.py": 1,
-        "cluster/supplies.py": 2,
-        "cluster/voters.py": 1,
-        "environment/volume_backups/holding.py": 3,
-        "environment/volume_backups/steps.py": 1,
-        # A simulated kubelet that is stopped has no containers to inspect.
-        "environment/volume_backups/users.py": 5,
+    packages = ("cluster", "environment", "workloads", "machines")
+    files = [path for package in packages for path in sorted((PRODUCT / package).rglob("*.py"))]
+    counts = {str(path.relative_to(PRODUCT)): len(sent.findall(path.read_text())) for path in files}
+    assert {path: count for path, count in counts.items() if count} == {
+        "cluster/daemons/etcd.py": 3,
+        "cluster/daemons/network.py": 3,
+        "cluster/etcd/quorum_recovery.py": 1,
+        "cluster/etcd/snapshots.py": 1,
+        "cluster/etcd/voters.py": 1,
+        "cluster/health/conditions.py": 1,
+        "cluster/nodes/calico.py": 1,
+        "cluster/nodes/cleanup.py": 1,
+        "cluster/nodes/prefetch.py": 2,
+        "cluster/nodes/registration.py": 2,
+        "cluster/nodes/removal.py": 1,
+        "cluster/plan/restore.py": 8,
+        "cluster/plan/steps.py": 1,
+        "environment/backups/volumes/freezing.py": 3,
+        "environment/backups/volumes/restore_steps.py": 1,
+        "workloads/docker/engine_socket.py": 1,
+        "machines/directory_trees.py": 1,
         "machines/facts.py": 1,
         "machines/kernel.py": 2,
         "machines/packages.py": 1,
-        "machines/trees.py": 1,
         "machines/unit_actions.py": 2,
-        "workloads/docker/engine_socket.py": 1,
+        # Simulated machines have no bundles.
+        "cluster/nodes/bundled_images.py": 3,
+        "machines/bundle/repository.py": 1,
+        # A simulated kubelet that is stopped has no containers to inspect.
+        "environment/backups/volumes/consumers.py": 5,
     }
 
 

@@ -16,9 +16,9 @@ async def put(request: web.Request) -> web.Response:
 
 async def get(request: web.Request) -> web.Response:
     """Return a path of a container as an archive."""
-    data, stat = pack(engine(request), container(request), request.query["path"])
+    archive, stat = pack(engine(request), container(request), request.query["path"])
     headers = {"X-Docker-Container-Path-Stat": stat}
-    return web.Response(body=data, headers=headers, content_type="application/x-tar")
+    return web.Response(body=archive, headers=headers, content_type="application/x-tar")
 
 
 ROUTES = [("PUT", "/containers/{id}/archive", put), ("GET", "/containers/{id}/archive", get)]

@@ -152,6 +152,6 @@ def _forbidden(user: User, access: AccessRequest) -> ApiError:
     subject = f'{resource} "{access.name}"' if access.name else resource
     scope = f'in the namespace "{access.namespace}"' if access.namespace else "at the cluster scope"
     denial = f'cannot {access.verb} resource "{access.target}" in API group "{access.group}" {scope}'
-    about = {"name": access.name, "group": access.group, "kind": access.resource}
-    details = {key: value for key, value in about.items() if value}
+    identity = {"name": access.name, "group": access.group, "kind": access.resource}
+    details = {key: value for key, value in identity.items() if value}
     return ApiError(403, "Forbidden", f'{subject} is forbidden: User "{user.name}" {denial}', details=details)

@@ -26,11 +26,11 @@ _PROTECTION = {CLAIMS: "kubernetes.io/pvc-protection", VOLUMES: "kubernetes.io/p
 
 def protect(resource: str, obj: Object, *, in_use: bool) -> list[Change]:
     """Add the finalizer to a claim or volume, or remove it from a deleted one that is no longer in use."""
-    finalizer, present = _PROTECTION[resource], obj["metadata"].get("finalizers") or []
-    if not is_terminating(obj) and finalizer not in present:
-        return [Update(resource, with_fields(obj, {"metadata": {"finalizers": [*present, finalizer]}}))]
-    if is_terminating(obj) and finalizer in present and not in_use:
-        others = [name for name in present if name != finalizer]
+    finalizer, finalizers = _PROTECTION[resource], obj["metadata"].get("finalizers") or []
+    if not is_terminating(obj) and finalizer not in finalizers:
+        return [Update(resource, with_fields(obj, {"metadata": {"finalizers": [*finalizers, finalizer]}}))]
+    if is_terminating(obj) and finalizer in finalizers and not in_use:
+        others = [name for name in finalizers if name != finalizer]
         return [Update(resource, with_fields(obj, {"metadata": {"finalizers": others}}))]
     return []
 

@@ -30,11 +30,11 @@ def reconcile(service: Object, existing: Object | None, pods: Sequence[PodRow]) 
 
 
 def _build_subset(service: Object, ports: Ports, group: Sequence[Backend]) -> Object:
-    listed = [{"name": name, "port": number, "protocol": protocol} for name, number, protocol in ports]
+    port_specs = [{"name": name, "port": number, "protocol": protocol} for name, number, protocol in ports]
     parts = {
         "addresses": [_build_address(service, backend) for backend in group if backend.ready],
         "notReadyAddresses": [_build_address(service, backend) for backend in group if not backend.ready],
-        "ports": [{key: value for key, value in port.items() if value} for port in listed],
+        "ports": [{key: value for key, value in port.items() if value} for port in port_specs],
     }
     return {name: part for name, part in parts.items() if part}
 

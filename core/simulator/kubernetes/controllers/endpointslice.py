@@ -59,8 +59,8 @@ def _build_contents(service: Object, pods: Sequence[PodRow]) -> Iterator[Object]
 
 
 def _build_content(service: Object, ports: Ports, group: Sequence[Backend]) -> Object:
-    listed = [{"name": name, "port": number, "protocol": protocol} for name, number, protocol in ports]
-    return {"endpoints": [_build_endpoint(service, backend) for backend in group], "ports": listed}
+    port_specs = [{"name": name, "port": number, "protocol": protocol} for name, number, protocol in ports]
+    return {"endpoints": [_build_endpoint(service, backend) for backend in group], "ports": port_specs}
 
 
 def _build_endpoint(service: Object, backend: Backend) -> Object:

@@ -114,11 +114,11 @@ def _update_taints(node: Object, silent: bool, now: float) -> Iterator[Change]:
 def _evict_pods(node: Object, pods: Sequence[PodRow], time_scale: float, now: float) -> Iterator[Change]:
     taints = [taint for taint in node["spec"].get("taints") or () if taint["effect"] == "NoExecute"]
     for pod in pods if taints else ():
-        left = min(_toleration_left(pod, taint, time_scale, now) for taint in taints)
-        if pod.terminating or left == _FOREVER:
+        remaining = min(_toleration_left(pod, taint, time_scale, now) for taint in taints)
+        if pod.terminating or remaining == _FOREVER:
             continue
-        if left > 0:
-            yield RequeueAfter(left)
+        if remaining > 0:
+            yield RequeueAfter(remaining)
             continue
         yield Emit(pod.reference(), "TaintManagerEviction", f"Marking for deletion Pod {'/'.join(pod.key)}")
         yield Delete("pods", pod.key, pod.uid)

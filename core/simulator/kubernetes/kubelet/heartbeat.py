@@ -64,5 +64,5 @@ class Heartbeat:
 
     def _record_event(self, reason: str, message: str) -> None:
         # A kubelet knows its Node's name, not its uid.
-        about = {"kind": "Node", "name": self.facts.name, "uid": self.facts.name}
-        self.recorder.record(about, reason, message)
+        involved_object = {"kind": "Node", "name": self.facts.name, "uid": self.facts.name}
+        self.recorder.record(involved_object, reason, message)

@@ -164,8 +164,8 @@ def _open_log(run: PodRun, container_run: ContainerRun, pod: Object, *, previous
         return RunLog(_seed(run, container_run, end.attempt), log_style, end.started, end.finished, _final_line(end))
     if current:
         return RunLog(_seed(run, container_run, container_run.attempt), log_style, container_run.started)
-    why = "trying and failing to pull image" if container_run.reason in _PULLING else container_run.reason
-    raise bad_request(f'container "{container_run.name}" in pod "{run.key[1]}" is waiting to start: {why}')
+    reason = "trying and failing to pull image" if container_run.reason in _PULLING else container_run.reason
+    raise bad_request(f'container "{container_run.name}" in pod "{run.key[1]}" is waiting to start: {reason}')
 
 
 def _seed(run: PodRun, container_run: ContainerRun, attempt: int) -> str:

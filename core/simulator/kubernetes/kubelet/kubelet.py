@@ -285,9 +285,9 @@ class Kubelet:
 
     def _record_events(self, pod: Object, events: list[PodEvent]) -> None:
         for event in events:
-            about = reference("pods", pod)
-            about |= {"fieldPath": f"spec.containers{{{event.container}}}"} if event.container else {}
-            self._recorder.record(about, event.reason, event.message, event.type)
+            involved_object = reference("pods", pod)
+            involved_object |= {"fieldPath": f"spec.containers{{{event.container}}}"} if event.container else {}
+            self._recorder.record(involved_object, event.reason, event.message, event.type)
 
     def _describe_container(self, run: PodRun, container: ContainerRun) -> RunningContainer:
         pod = self.fleet.objects.get("pods", *run.key)

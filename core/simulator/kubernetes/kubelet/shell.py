@@ -123,8 +123,8 @@ async def serve(context: ContainerContext, command: Sequence[str], streams: Stre
 
 def _no_program(name: str, note: str = "") -> ApiError:
     """The error of runc and containerd, as the kubelet passes it on."""
-    why = f'exec failed: unable to start container process: exec: "{name}": executable file not found in $PATH'
-    text = f"failed to exec in container: failed to start exec: OCI runtime exec failed: {why}: unknown{note}"
+    reason = f'exec failed: unable to start container process: exec: "{name}": executable file not found in $PATH'
+    text = f"failed to exec in container: failed to start exec: OCI runtime exec failed: {reason}: unknown{note}"
     return ApiError(500, "InternalError", f"Internal error occurred: error executing command in container: {text}")
 
 

@@ -70,9 +70,9 @@ def _conflict(owners: Iterable[tuple[str, set[Path]]]) -> ApiError:
         for manager, paths in owners
         for path in sorted(paths)
     ]
-    listed = "\n".join(f"- {cause['message']}: {cause['field']}" for cause in causes)
+    summary = "\n".join(f"- {cause['message']}: {cause['field']}" for cause in causes)
     count = f"{len(causes)} conflict{'s' if len(causes) > 1 else ''}"
-    return ApiError(409, "Conflict", f"Apply failed with {count}: {listed}", details={"causes": causes})
+    return ApiError(409, "Conflict", f"Apply failed with {count}: {summary}", details={"causes": causes})
 
 
 def _abandoned_paths(former: Fields, applied_fields: Fields, others: list[Object]) -> list[Path]:

@@ -67,15 +67,15 @@ def contains_path(fields: Fields, path: Path) -> bool:
 
 def without(fields: Fields, paths: set[Path], at: Path = ()) -> Fields:
     """Remove leaves from a set, and parents that become empty."""
-    result: Fields = {}
+    remaining: Fields = {}
     for name, inner in fields.items():
         path = (*at, name)
         if inner:
             if rest := without(inner, paths, path):
-                result[name] = rest
+                remaining[name] = rest
         elif path not in paths:
-            result[name] = inner
-    return result
+            remaining[name] = inner
+    return remaining
 
 
 def _of_map(value: Object, name: str) -> Fields:

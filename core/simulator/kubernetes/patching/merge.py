@@ -15,13 +15,13 @@ def merge_patch(target: Any, patch: Any) -> Any:
     """Apply a merge patch: null removes a field, lists and plain values are replaced."""
     if not isinstance(patch, dict):
         return patch
-    result = dict(target) if isinstance(target, dict) else {}
+    merged = dict(target) if isinstance(target, dict) else {}
     for key, value in patch.items():
         if value is None:
-            result.pop(key, None)
+            merged.pop(key, None)
         else:
-            result[key] = merge_patch(result.get(key), value)
-    return result
+            merged[key] = merge_patch(merged.get(key), value)
+    return merged
 
 
 def apply_json_patch(target: Object, operations: Any) -> Any:

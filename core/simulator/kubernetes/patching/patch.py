@@ -32,10 +32,10 @@ def apply_patch(kind: Kind, live: Object, media: str, body: bytes) -> Object:
         patch = msgspec.json.decode(body)
     except (msgspec.MsgspecError, RecursionError) as error:
         raise bad_request(f"error decoding patch: {error}") from None
-    result = _applied(live, media, patch)
-    if not isinstance(result, dict):
+    patched = _applied(live, media, patch)
+    if not isinstance(patched, dict):
         raise bad_request(f"the patch leaves no object of kind {kind.name}")
-    return result
+    return patched
 
 
 def _applied(live: Object, media: str, patch: Any) -> Any:

@@ -123,8 +123,8 @@ BINDING = (NAME, TableColumn("Role", _role), AGE, _subjects("User"), _subjects("
 
 
 def _request(request: Object) -> str:
-    listed = request.get("status", {}).get("conditions") or ()
-    words = [entry["type"] for entry in listed if entry["type"] in ("Approved", "Denied", "Failed")] or ["Pending"]
+    conditions = request.get("status", {}).get("conditions") or ()
+    words = [entry["type"] for entry in conditions if entry["type"] in ("Approved", "Denied", "Failed")] or ["Pending"]
     return ",".join([*words, *(["Issued"] if request.get("status", {}).get("certificate") else [])])
 
 

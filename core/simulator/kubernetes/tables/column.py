@@ -135,8 +135,8 @@ def containers_of(obj: Object) -> list[Object]:
 
 def condition(obj: Object, kind: str) -> Object | None:
     """The condition of this type in a status, None if there is none."""
-    listed = (obj.get("status") or {}).get("conditions") or ()
-    return next((candidate for candidate in listed if candidate.get("type") == kind), None)
+    conditions = (obj.get("status") or {}).get("conditions") or ()
+    return next((candidate for candidate in conditions if candidate.get("type") == kind), None)
 
 
 NAME = TableColumn("Name", metadata("name"))

@@ -44,8 +44,8 @@ def choice_errors(spec: Object, field: str, allowed: tuple[str, ...], path: str)
     value = spec.get(field)
     if value in (None, "", *allowed):
         return []
-    listed = ", ".join(f'"{choice}"' for choice in allowed)
-    return [(f"{path}.{field}", UNSUPPORTED.format(value, listed))]
+    supported = ", ".join(f'"{choice}"' for choice in allowed)
+    return [(f"{path}.{field}", UNSUPPORTED.format(value, supported))]
 
 
 def port_errors(value: object, field: str) -> list[Cause]:

@@ -86,8 +86,8 @@ def check_options(options: Object) -> None:
     """Validate DeleteOptions. ApiError 400 or 422."""
     policy, grace = options.get("propagationPolicy") or "", options.get("gracePeriodSeconds", 0)
     if policy not in _POLICIES:
-        listed = ", ".join(f'"{supported}"' for supported in (*_POLICIES[1:], "nil"))
-        cause = f'Unsupported value: "{policy}": supported values: {listed}'
+        policies = ", ".join(f'"{supported}"' for supported in (*_POLICIES[1:], "nil"))
+        cause = f'Unsupported value: "{policy}": supported values: {policies}'
         raise invalid("DeleteOptions", "meta.k8s.io", "", [("propagationPolicy", cause)])
     if not isinstance(grace, int) or not isinstance(options.get("preconditions") or {}, dict):
         raise bad_request("DeleteOptions cannot be read: gracePeriodSeconds is a number, preconditions an object")

@@ -39,8 +39,8 @@ def groups(backend: Backend) -> Object:
         versions = versions_by_group.setdefault(kind.group, [])
         if kind.version not in versions:
             versions.append(kind.version)
-    listed = [_group(name, versions) for name, versions in versions_by_group.items() if name]
-    return {"kind": "APIGroupList", "apiVersion": "v1", "groups": listed}
+    api_groups = [_group(name, versions) for name, versions in versions_by_group.items() if name]
+    return {"kind": "APIGroupList", "apiVersion": "v1", "groups": api_groups}
 
 
 def group(backend: Backend, name: str) -> Object:
@@ -56,9 +56,9 @@ def resources(backend: Backend, group: str, version: str) -> Object:
     kinds = [kind for kind in _kinds(backend) if (kind.group, kind.version) == (group, version)]
     if not kinds:
         raise no_such_path()
-    listed = [resource for kind in kinds for resource in _resource(kind)]
+    api_resources = [resource for kind in kinds for resource in _resource(kind)]
     envelope = {"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": kinds[0].api_version}
-    return envelope | {"resources": listed}
+    return envelope | {"resources": api_resources}
 
 
 def _kinds(backend: Backend) -> list[Kind]:
@@ -66,8 +66,8 @@ def _kinds(backend: Backend) -> list[Kind]:
 
 
 def _group(name: str, versions: list[str]) -> Object:
-    listed = [{"groupVersion": f"{name}/{version}", "version": version} for version in versions]
-    return {"name": name, "versions": listed, "preferredVersion": listed[0]}
+    group_versions = [{"groupVersion": f"{name}/{version}", "version": version} for version in versions]
+    return {"name": name, "versions": group_versions, "preferredVersion": group_versions[0]}
 
 
 def _resource(kind: Kind) -> list[Object]:

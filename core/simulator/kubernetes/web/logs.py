@@ -87,11 +87,11 @@ def _since(seconds: int | None, text: str) -> datetime | None:
 
 async def _format_log(pieces: AsyncIterator[bytes], options: LogOptions) -> AsyncIterator[bytes]:
     """Truncate the log to the limit, and remove the timestamps unless requested."""
-    left = options.limit
+    remaining = options.limit
     async for piece in pieces:
         text = piece if options.timestamps else _without_times(piece)
-        yield text if left is None else text[:left]
-        if left is not None and (left := left - len(text)) <= 0:
+        yield text if remaining is None else text[:remaining]
+        if remaining is not None and (remaining := remaining - len(text)) <= 0:
             return
 
 

@@ -30,11 +30,11 @@ def document_v3(backend: Backend, path: str) -> web.Response:
     """The OpenAPI v3 index, or the document of a group. ApiError 404 if the path is unknown."""
     groups = {f"apis/{kind.api_version}" if kind.group else "api/v1" for kind in backend.objects.kinds}
     if not path:
-        listed = {
+        paths = {
             name: {"serverRelativeURL": f"/openapi/v3/{name}?hash={backend.settings.version}"}
             for name in sorted(groups)
         }
-        return json_response({"paths": listed})
+        return json_response({"paths": paths})
     if path not in groups:
         raise no_such_path()
     info = {"title": _TITLE, "version": f"v{backend.settings.version}"}

@@ -68,9 +68,9 @@ class _Watch:
     def _since(self, text: str) -> int:
         if not text.isdecimal():
             raise ApiError(400, "BadRequest", f"Invalid value: {text!r}: strconv.ParseUint: invalid syntax")
-        version, present = int(text), self._backend.objects.version
-        if version > present:
-            message = f"Too large resource version: {version}, current: {present}"
+        version, current = int(text), self._backend.objects.version
+        if version > current:
+            message = f"Too large resource version: {version}, current: {current}"
             raise ApiError(504, "Timeout", message, headers={"Retry-After": "1"})
         return version
 

@@ -42,20 +42,20 @@ async def create(backend: Backend, request: web.Request, kind: Kind, target: Tar
 
 def create_object(backend: Backend, kind: Kind, target: Target, obj: Object, *, dry_run: bool) -> Object:
     """Validate, admit and store a new object."""
-    fresh = check_schema(kind, obj)
-    metadata = {key: value for key, value in fresh["metadata"].items() if key not in _SERVER_FIELDS}
+    new = check_schema(kind, obj)
+    metadata = {key: value for key, value in new["metadata"].items() if key not in _SERVER_FIELDS}
     if metadata.pop("resourceVersion", ""):
         raise bad_request("resourceVersion should not be set on objects to be created")
     if kind.namespaced:
         metadata["namespace"] = target.namespace
-    fresh["metadata"] = metadata
+    new["metadata"] = metadata
     if kind.status:
-        fresh.pop(STATUS, None)
-    fresh = with_defaults(kind, fresh)
-    validate(kind, fresh)
-    admit(backend, kind, fresh, None)
+        new.pop(STATUS, None)
+    new = with_defaults(kind, new)
+    validate(kind, new)
+    admit(backend, kind, new, None)
     with backend.objects.dry_run(dry_run):
-        return _encrypted(backend, kind, backend.objects.create(kind.resource, fresh))
+        return _encrypted(backend, kind, backend.objects.create(kind.resource, new))
 
 
 async def replace(backend: Backend, request: web.Request, kind: Kind, target: Target) -> web.StreamResponse:
@@ -74,9 +74,9 @@ async def patch(backend: Backend, request: web.Request, kind: Kind, target: Targ
     if request.content_type == APPLY_PATCH:
         return _apply(backend, request, kind, target, parse_object(sent, lenient=True))
     live = _live(backend, target)
-    fresh = apply_patch(kind, live, request.content_type, sent)
-    check_identity(kind, target, fresh)
-    return object_response(request, kind, _save(backend, kind, target, fresh, live, dry_run=dry_run))
+    patched = apply_patch(kind, live, request.content_type, sent)
+    check_identity(kind, target, patched)
+    return object_response(request, kind, _save(backend, kind, target, patched, live, dry_run=dry_run))
 
 
 def _apply(backend: Backend, request: web.Request, kind: Kind, target: Target, manifest: Object) -> web.StreamResponse:
@@ -93,19 +93,19 @@ def _apply(backend: Backend, request: web.Request, kind: Kind, target: Target, m
     live = backend.objects.get(target.resource, target.namespace, target.name)
     if live is None and target.subresource:
         raise not_found(target.resource, target.name)
-    fresh = apply_manifest(live, applied, manager=manager, force=flag(request.query, "force"), at=now())
+    merged = apply_manifest(live, applied, manager=manager, force=flag(request.query, "force"), at=now())
     if live is None:
         # The version is dropped for a new object (k8s.io/apiserver, registry/generic/registry/store.go, Update).
-        fresh["metadata"].pop("resourceVersion", None)
-        created = create_object(backend, kind, target, fresh, dry_run=dry_run)
+        merged["metadata"].pop("resourceVersion", None)
+        created = create_object(backend, kind, target, merged, dry_run=dry_run)
         return object_response(request, kind, created, 201)
-    return object_response(request, kind, _save(backend, kind, target, fresh, live, dry_run=dry_run))
+    return object_response(request, kind, _save(backend, kind, target, merged, live, dry_run=dry_run))
 
 
 def _save(backend: Backend, kind: Kind, target: Target, obj: Object, live: Object, *, dry_run: bool) -> Object:
     _check_name(target, obj)
-    fresh = check_schema(kind, obj)
-    metadata = fresh["metadata"]
+    updated = check_schema(kind, obj)
+    metadata = updated["metadata"]
     if kind.namespaced:
         metadata["namespace"] = target.namespace
     expected = metadata.get("resourceVersion", "")
@@ -113,13 +113,13 @@ def _save(backend: Backend, kind: Kind, target: Target, obj: Object, live: Objec
         raise modified(target.resource, target.name)
     with backend.objects.dry_run(dry_run):
         if target.subresource == STATUS:
-            status = fresh.get(STATUS) or {}
+            status = updated.get(STATUS) or {}
             return backend.objects.update_status(target.resource, target.namespace, target.name, status)
         identity = {key: live["metadata"][key] for key in _SERVER_FIELDS if key in live["metadata"]}
-        fresh = with_defaults(kind, fresh | {"metadata": metadata | identity})
-        admit(backend, kind, fresh, live)
-        validate(kind, fresh, live)
-        saved = backend.objects.update(target.resource, fresh | {"metadata": metadata}, expected=expected)
+        updated = with_defaults(kind, updated | {"metadata": metadata | identity})
+        admit(backend, kind, updated, live)
+        validate(kind, updated, live)
+        saved = backend.objects.update(target.resource, updated | {"metadata": metadata}, expected=expected)
         return _encrypted(backend, kind, saved, unchanged=saved == live)
 
 

@@ -107,8 +107,8 @@ def _delete_old_jobs(cron: Object, jobs: Sequence[Object]) -> Iterator[Change]:
 
 def _update_status(cron: Object, jobs: Sequence[Object], last: str | None) -> Iterator[Change]:
     old: Object = cron.get("status") or {}
-    listed = [reference(JOBS, job) for job in jobs if not is_finished(job)]
-    status: Object = {"active": listed} if listed else {}
+    active = [reference(JOBS, job) for job in jobs if not is_finished(job)]
+    status: Object = {"active": active} if active else {}
     if last:
         status["lastScheduleTime"] = last
     ends = [job["status"]["completionTime"] for job in jobs if "completionTime" in (job.get("status") or {})]
