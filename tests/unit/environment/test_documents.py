@@ -110,12 +110,10 @@ async def test_only_what_was_never_deployed_is_renamed(documents: Documents, sto
         await documents.rename("shop", "other")
 
 
-async def test_everybody_s_drafts_get_the_new_name(
-    documents: Documents, store: Store, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("LOGNAME", "ada")
+async def test_everybody_s_drafts_get_the_new_name(documents: Documents, store: Store) -> None:
+    store.caller = "ada"
     text = await drafted(documents)
-    monkeypatch.setenv("LOGNAME", "bob")
+    store.caller = "bob"
     await documents.save(text.replace("count: 2", "count: 4"))
     await documents.rename("lab", "shop")
     assert [(draft.author, "count: 4" in draft.document) for draft in store.drafts.list("shop")] == [
@@ -227,12 +225,10 @@ async def test_addresses_and_names_are_taken(documents: Documents, address: str)
     assert await documents.problems(INVENTORY.format(address=address, key=HOST_KEY)) == ()
 
 
-async def test_nobody_s_draft_stands_for_another_s(
-    documents: Documents, store: Store, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("LOGNAME", "ada")
+async def test_nobody_s_draft_stands_for_another_s(documents: Documents, store: Store) -> None:
+    store.caller = "ada"
     text = await drafted(documents)
-    monkeypatch.setenv("LOGNAME", "bob")
+    store.caller = "bob"
     state = await documents.state("lab")
     assert (state.draft, state.own, state.author) == (text, False, "ada"), "nothing else is there to be shown"
     assert state.notes == ("the draft of lab belongs to ada",)
@@ -240,17 +236,17 @@ async def test_nobody_s_draft_stands_for_another_s(
         await documents.discard("lab")
 
     deploy(store, "lab")
-    monkeypatch.setenv("LOGNAME", "ada")
+    store.caller = "ada"
     await documents.save(text.replace("count: 2", "count: 4"))
-    monkeypatch.setenv("LOGNAME", "bob")
+    store.caller = "bob"
     state = await documents.state("lab")
     assert (state.draft, state.text, state.stale) == (None, text, False)
     assert [(foreign_draft.author, foreign_draft.base, foreign_draft.ancestor) for foreign_draft in state.others] == [
         ("ada", 1, text)
     ]
     assert state.notes == ("ada also has a draft of lab, based on version 1: a deployment uses the deployed version",)
-    wanted, wanted_text, draft = Backend(store).records.document_to_deploy("lab")
-    assert (wanted.clusters()[0].workers.count, wanted_text, draft) == (2, text, None)
+    declared, declared_text, draft = Backend(store).records.document_to_deploy("lab")
+    assert (declared.clusters()[0].workers.count, declared_text, draft) == (2, text, None)
 
 
 async def test_a_plan_and_a_deployment_say_whose_draft_they_leave_out(
