@@ -10,7 +10,7 @@ import time
 
 from tests.manual.pages import ROOT
 from tests.tui.driving import Driven, settled
-from tests.tui.test_snapshots import SCENES, console, scenery
+from tests.tui.test_snapshots import SCENES, console, sample_backend
 from tui.app import GondolierApp
 
 IMAGES = ROOT / "docs/images"
@@ -33,7 +33,7 @@ def screenshot(app: GondolierApp) -> str:
 
 async def draw(scene: str) -> str:
     """Play a scene; the caller provides an empty home and the time zone UTC."""
-    backend = scenery()
+    backend = sample_backend()
     app = console(backend)
     async with app.run_test(size=SIZES[scene]) as pilot:
         await settled(pilot, app, backend)

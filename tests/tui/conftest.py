@@ -11,6 +11,7 @@ import pytest
 from tests.tui.driving import Driven, drained, settled
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import NOON, landscape
+from tests.tui.fakes.live_data import listings
 from tui.app import GondolierApp
 from tui.state.shared import SharedState
 from tui.state.tree import LineKey
@@ -55,3 +56,10 @@ def console(fake: FakeBackend) -> Open:
             yield Driven(app, pilot, fake)
 
     return opened
+
+
+@pytest.fixture
+def live_objects(fake: FakeBackend) -> None:
+    """Give the lab's cluster live objects of several kinds."""
+    fake.live.listings = listings()
+    fake.live.kind_list = [listing.shape.kind for listing in fake.live.listings.values()]

@@ -28,7 +28,7 @@ from tui.widgets.text import plain
 
 _DEADLINE = 45.0
 _NAMES = {"\r": "enter", "\x1b": "escape", "\t": "tab", "\x7f": "backspace", "\x10": "ctrl+p"}
-_LOOK = 0.005
+_POLL_INTERVAL = 0.005
 """Seconds between two checks of a condition while nothing happens."""
 
 
@@ -67,7 +67,7 @@ class Driven:
         line = self.main.environments.selected
         return line.key if line else ()
 
-    def stands_on(self, key: LineKey) -> bool:
+    def is_selected(self, key: LineKey) -> bool:
         """Whether the cursor is on this line."""
         return self.selected == key
 
@@ -116,7 +116,7 @@ async def until(pilot: Pilot[None], holds: Callable[[], bool]) -> None:
         while not holds():
             await drained()
             if not holds():
-                await asyncio.sleep(_LOOK)
+                await asyncio.sleep(_POLL_INTERVAL)
 
 
 async def drained(min_sleep: float = 0, max_sleep: float = _DEADLINE) -> None:
@@ -150,8 +150,8 @@ def _laid_out(app: App[object]) -> bool:
     if not app.screen_stack:
         return False
     screen = app.screen
-    more = screen._layout_required or screen._scroll_required or screen._recompose_required or screen._callbacks
-    waits = bool(more) and bool(screen._update_timer._active.is_set())
+    pending = screen._layout_required or screen._scroll_required or screen._recompose_required or screen._callbacks
+    waits = bool(pending) and bool(screen._update_timer._active.is_set())
     if waits:
         screen._on_timer_update()
     return waits

@@ -30,7 +30,7 @@ def scaling(node: NodeStatus) -> EnvironmentStatus:
     """The lab while this node joins the cluster."""
     waiting = ConditionStatus("WorkersReady", "False", "Joining", f"{node.name}: learner in etcd, kubelet waits for it")
     cluster = alpha()
-    conditions = tuple(waiting if one.type == waiting.type else one for one in cluster.conditions[1:])
+    conditions = tuple(waiting if condition.type == waiting.type else condition for condition in cluster.conditions[1:])
     ready = ConditionStatus("Ready", "False", "Scaling", "6 of 7 conditions hold")
     grown = replace(cluster, workers=4, nodes=(*cluster.nodes, node), conditions=(ready, *conditions))
     calm = replace(jobs(), conditions=(ConditionStatus("Available", "True", "Rolled", "1 of 1 replica is available"),))

@@ -24,16 +24,16 @@ def screen_text(app: App[None]) -> str:
 
 def screen_styles(app: App[None]) -> str:
     """The styles on the screen: a letter for each cell, followed by a legend."""
-    known: dict[str, str] = {}
+    letters: dict[str, str] = {}
     lines: list[str] = []
     for strip in app.screen._compositor.render_strips():
         line = ""
         for segment in strip:
-            words = _words(segment.style or Style.null())
-            letter = known.setdefault(words, _LETTERS[len(known) % len(_LETTERS)])
+            description = _words(segment.style or Style.null())
+            letter = letters.setdefault(description, _LETTERS[len(letters) % len(_LETTERS)])
             line += letter * segment.cell_length
         lines.append(line)
-    legend = [f"{letter} {words}" for words, letter in known.items()]
+    legend = [f"{letter} {description}" for description, letter in letters.items()]
     return "\n".join([*lines, "", *legend, ""])
 
 
@@ -44,10 +44,10 @@ def difference(name: str, drawn: str) -> str:
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(drawn, encoding="utf-8")
         return ""
-    wanted = path.read_text(encoding="utf-8") if path.is_file() else ""
-    if wanted == drawn:
+    expected = path.read_text(encoding="utf-8") if path.is_file() else ""
+    if expected == drawn:
         return ""
-    pairs = zip(wanted.splitlines() + [""] * 200, drawn.splitlines(), strict=False)
+    pairs = zip(expected.splitlines() + [""] * 200, drawn.splitlines(), strict=False)
     number, (before, now) = next((at, pair) for at, pair in enumerate(pairs, 1) if pair[0] != pair[1])
     return f"{path.name}:{number}\n  was {before!r}\n  is  {now!r}"
 

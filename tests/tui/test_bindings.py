@@ -9,6 +9,7 @@ from textual.dom import DOMNode
 from core.actions import ACTIONS
 from tests.tui.conftest import Open
 from tests.tui.fakes.backend import FakeBackend
+from tui import textual_internals
 from tui.keymap import classes_with_bindings
 from tui.state.console_actions import CONSOLE_ACTIONS, KEYED_ACTIONS
 
@@ -38,10 +39,10 @@ def test_no_binding_uses_a_reserved_key() -> None:
     assert not keys & _TAKEN
 
 
-async def test_screens_have_no_bindings_from_textual(console: Open) -> None:
+async def test_the_app_and_the_main_screen_have_no_bindings_from_textual(console: Open) -> None:
     async with console() as driven:
         for node in (driven.app, driven.main, driven.main.environments):
-            for bindings in node._bindings.key_to_bindings.values():
+            for bindings in textual_internals.bindings_of(node).key_to_bindings.values():
                 assert all(binding.id for binding in bindings)
 
 

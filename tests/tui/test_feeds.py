@@ -24,11 +24,11 @@ async def until(holds: Callable[[], bool]) -> None:
 
 
 async def test_a_failed_connection_is_reported_and_retried() -> None:
-    fake, board, told = landscape(), Board(), list[str]()
+    fake, board, notices = landscape(), Board(), list[str]()
     fake.failures["connect"] = Trouble("no database", where="/data", fix="make it readable")
-    feeds = Feeds(fake.connect, SharedState(clock=lambda: NOON), board, lambda: None, told.append)
+    feeds = Feeds(fake.connect, SharedState(clock=lambda: NOON), board, lambda: None, notices.append)
     task = asyncio.create_task(feeds.run())
-    await until(lambda: told == ["/data: no database – make it readable"])
+    await until(lambda: notices == ["/data: no database – make it readable"])
     fake.failures.clear()
     feeds.retry()
     await until(lambda: len(board) == 3)
@@ -36,28 +36,28 @@ async def test_a_failed_connection_is_reported_and_retried() -> None:
 
 
 async def test_a_recurring_error_of_the_list_is_reported_once() -> None:
-    fake, told = landscape(), list[str]()
+    fake, notices = landscape(), list[str]()
     fake.failures["environments"] = Trouble("locked")
-    feeds = Feeds(fake.connect, SharedState(), Board(), lambda: None, told.append)
+    feeds = Feeds(fake.connect, SharedState(), Board(), lambda: None, notices.append)
     task = asyncio.create_task(feeds.run())
     await until(lambda: len(fake.called("environments")) == 1)
     feeds.retry()
     await until(lambda: len(fake.called("environments")) == 2)
-    assert told == ["locked"]
+    assert notices == ["locked"]
     task.cancel()
 
 
 async def test_each_listing_updates_the_screen_because_ages_grow() -> None:
-    fake, shown = landscape(), list[int]()
+    fake, listings_at_update = landscape(), list[int]()
 
     def changed() -> None:
-        shown.append(len(fake.called("environments")))
+        listings_at_update.append(len(fake.called("environments")))
 
     feeds = Feeds(fake.connect, SharedState(), Board(), changed, lambda _: None)
     task = asyncio.create_task(feeds.run())
-    await until(lambda: 1 in shown)
+    await until(lambda: 1 in listings_at_update)
     feeds.retry()
-    await until(lambda: 2 in shown)
+    await until(lambda: 2 in listings_at_update)
     task.cancel()
 
 
@@ -89,7 +89,7 @@ async def test_a_watch_cancelled_elsewhere_is_retried() -> None:
     task = asyncio.create_task(feeds.run())
     await until(lambda: len(board) == 3 and all(branch.stale_since is not None for branch in board))
     feeds.retry()
-    assert closing.called("refresh"), "what is listened to is looked at anew as well"
+    assert closing.called("refresh"), "running watches are refreshed as well"
     await until(lambda: all(branch.live and branch.stale_since is None for branch in board))
     task.cancel()
 
@@ -101,18 +101,18 @@ async def numbers(count: int, error: Exception | None = None) -> AsyncIterator[i
         raise error
 
 
-async def test_batches_keep_all_items_in_order_without_blocking_the_loop() -> None:
-    found = [batch async for batch in batches(numbers(2500), interval=0)]
-    assert [number for batch in found for number in batch] == list(range(2500))
-    assert max(len(batch) for batch in found) <= BATCH_LIMIT
+async def test_batches_keep_all_items_in_order_and_stay_within_the_limit() -> None:
+    all_batches = [batch async for batch in batches(numbers(2500), interval=0)]
+    assert [number for batch in all_batches for number in batch] == list(range(2500))
+    assert max(len(batch) for batch in all_batches) <= BATCH_LIMIT
 
 
 async def test_batches_deliver_all_items_before_the_error_of_the_source() -> None:
-    seen: list[int] = []
+    received: list[int] = []
     with pytest.raises(Trouble, match="broken"):
         async for batch in batches(numbers(3, Trouble("broken")), interval=0):
-            seen += batch
-    assert seen == [0, 1, 2]
+            received += batch
+    assert received == [0, 1, 2]
 
 
 async def test_a_source_that_is_faster_than_the_screen_waits() -> None:
@@ -152,5 +152,5 @@ async def test_an_abandoned_source_is_closed_immediately() -> None:
 def test_the_fake_implements_every_method_of_the_backend() -> None:
     from core.api.backend import ConsoleApi
 
-    wanted = {name for name in vars(ConsoleApi) if not name.startswith("_")}
-    assert wanted <= set(dir(FakeBackend()))
+    expected = {name for name in vars(ConsoleApi) if not name.startswith("_")}
+    assert expected <= set(dir(FakeBackend()))

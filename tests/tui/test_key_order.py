@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import pytest
+from textual.events import Key
 
 from core.support.errors import Trouble
 from tests.tui.conftest import Open
 from tests.tui.driving import burst
 from tests.tui.fakes.backend import FakeBackend
-from tests.tui.fakes.live_data import listings
 from tui.dialogs.choose import ChooseScreen
 from tui.dialogs.text import TextScreen
 from tui.logs.logs_screen import LogScreen
@@ -16,11 +16,7 @@ from tui.main.help_screen import HelpScreen
 from tui.runs.journal_screen import JournalScreen
 from tui.widgets.prompt_line import PromptLine
 
-
-@pytest.fixture
-def fake(fake: FakeBackend) -> FakeBackend:
-    fake.live.listings = listings()
-    return fake
+pytestmark = pytest.mark.usefixtures("live_objects")
 
 
 async def test_a_letter_behind_the_end_of_a_filter_is_a_key(console: Open) -> None:
@@ -107,3 +103,13 @@ async def test_a_letter_without_a_position_says_why_nothing_happens(console: Ope
     async with console() as driven:
         await burst(driven, "中")
         assert driven.notice == "中 is not a key of any action; ? lists the keys"
+
+
+async def test_letters_typed_before_the_prompt_opens_go_to_the_prompt(console: Open) -> None:
+    async with console() as driven:
+        for character in ":journal":
+            key = {":": "colon"}.get(character, character)
+            driven.app.post_message(Key(key, character))
+        driven.app.post_message(Key("enter", "\r"))
+        await driven.until(lambda: isinstance(driven.app.screen, JournalScreen))
+        assert driven.notice == ""

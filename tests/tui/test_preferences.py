@@ -66,19 +66,19 @@ async def test_conflicting_and_unknown_keys_are_reported_at_the_start(tmp_path: 
 
 async def test_a_user_theme_is_reloaded_when_its_file_changes(tmp_path: Path) -> None:
     path = write(tmp_path / "config.toml", 'theme = "mine"\n')
-    own = write(tmp_path / "themes" / "mine.toml", MINE)
+    theme_file = write(tmp_path / "themes" / "mine.toml", MINE)
     fake = landscape()
     app = console(path, fake)
     async with app.run_test(size=(80, 24)) as pilot:
         await settled(pilot, app, fake)
         driven = Driven(app, pilot, fake)
         assert app.theme == "mine"
-        own.write_text(MINE.replace("#4fd1c5", "#123456"))
-        os.utime(own, (NOON, NOON))
+        theme_file.write_text(MINE.replace("#4fd1c5", "#123456"))
+        os.utime(theme_file, (NOON, NOON))
         app._reload_themes()
         await driven.until(lambda: app.get_css_variables()["tone-title"] == "#123456")
-        own.write_text("name = 1")
-        os.utime(own, (NOON + 1, NOON + 1))
+        theme_file.write_text("name = 1")
+        os.utime(theme_file, (NOON + 1, NOON + 1))
         app._reload_themes()
         await driven.until(lambda: "mine.toml: the theme has invalid fields" in driven.notice)
         assert app.theme == "mine"
@@ -95,6 +95,7 @@ async def test_invalid_files_are_reported_together(tmp_path: Path) -> None:
         assert app.theme == "lagoon"
         assert "keys must map an id to keys" in driven.notice
         assert "unknown theme 'pink' – choose one of ansi, " in driven.notice
+        assert "broken.toml" in driven.notice
 
 
 async def test_themes_are_previewed_saved_and_restored_by_escape(tmp_path: Path) -> None:
@@ -106,8 +107,8 @@ async def test_themes_are_previewed_saved_and_restored_by_escape(tmp_path: Path)
         driven = Driven(app, pilot, fake)
         await driven.press("f8")
         await driven.until(lambda: isinstance(app.screen, ChooseScreen))
-        words = text_of(app.screen.query_one(LineView))
-        assert {"ansi", "colour-blind", "daylight", "high-contrast", "lagoon", "midnight"} <= set(words.split())
+        text = text_of(app.screen.query_one(LineView))
+        assert {"ansi", "colour-blind", "daylight", "high-contrast", "lagoon", "midnight"} <= set(text.split())
         await driven.press("down")
         await driven.until(lambda: app.theme == "midnight")
         await driven.press("escape")
@@ -141,7 +142,7 @@ def test_preferences_are_read_or_reported(tmp_path: Path) -> None:
     assert config_file({}).name == "config.toml"
 
 
-def test_a_theme_is_kept_beside_everything_else_that_the_file_says(tmp_path: Path) -> None:
+def test_saving_a_theme_changes_nothing_else_in_the_file(tmp_path: Path) -> None:
     text = '# mine\nmirrors = []   # none\n\ntheme = "ansi"  # for the train\n\n[keys]\n"a.b" = "f2"\n'
     real = write(tmp_path / "config.toml", text)
     real.chmod(0o600)
@@ -157,7 +158,7 @@ def test_a_theme_is_kept_beside_everything_else_that_the_file_says(tmp_path: Pat
     assert real.read_text() == 'theme = "daylight"\n\n[keys]\n'
 
 
-def test_a_kept_theme_leaves_the_line_ends_as_they_are(tmp_path: Path) -> None:
+def test_saving_a_theme_keeps_the_line_endings(tmp_path: Path) -> None:
     path = tmp_path / "config.toml"
     path.write_bytes(b'\xef\xbb\xbftheme = "ansi"\r\nmirrors = []\r\n')
     save_theme(path, "midnight")
@@ -174,43 +175,43 @@ def test_a_file_that_cannot_be_read_is_left_as_it_is(tmp_path: Path) -> None:
 
 
 @pytest.fixture(scope="module")
-def known() -> list[KeyBinding]:
+def all_bindings() -> list[KeyBinding]:
     return bindings()
 
 
-def test_keys_may_repeat_in_widgets_that_are_never_active_together(known: list[KeyBinding]) -> None:
-    assert find_keymap_errors({"journal.copy": "y"}, known) == []
-    assert find_keymap_errors({"log.wrap": "ctrl+w", "app.command": "semicolon"}, known) == []
+def test_keys_may_repeat_in_widgets_that_are_never_active_together(all_bindings: list[KeyBinding]) -> None:
+    assert find_keymap_errors({"journal.copy": "y"}, all_bindings) == []
+    assert find_keymap_errors({"log.wrap": "ctrl+w", "app.command": "semicolon"}, all_bindings) == []
 
 
 @pytest.mark.parametrize(
     "key", ["ctrl-x", "Ctrl+X", "F12", "esc", "return", "strg+x", "shift+j", "ctrl+X", "ctrl+", ""]
 )
-def test_an_invalid_key_is_reported_with_the_valid_syntax(known: list[KeyBinding], key: str) -> None:
-    (trouble,) = find_keymap_errors({"app.journal": key}, known)
+def test_an_invalid_key_is_reported_with_the_valid_syntax(all_bindings: list[KeyBinding], key: str) -> None:
+    (trouble,) = find_keymap_errors({"app.journal": key}, all_bindings)
     assert trouble.startswith(f'keys: app.journal: "{key}" is not a valid key: write it as "f12"')
 
 
-def test_default_keys_are_valid_and_may_be_written_as_characters(known: list[KeyBinding]) -> None:
-    same = {one.id: ",".join(one.keys) for one in known}
-    assert [trouble for trouble in find_keymap_errors(same, known) if "is not a valid key" in trouble] == []
-    assert "colon is Journal" in find_keymap_errors({"app.journal": ":"}, known)[0]
-    assert find_keymap_errors({"app.journal": "§, ctrl+f5"}, known) == []
+def test_default_keys_are_valid_and_may_be_written_as_characters(all_bindings: list[KeyBinding]) -> None:
+    same = {binding.id: ",".join(binding.keys) for binding in all_bindings}
+    assert [trouble for trouble in find_keymap_errors(same, all_bindings) if "is not a valid key" in trouble] == []
+    assert "colon is Journal" in find_keymap_errors({"app.journal": ":"}, all_bindings)[0]
+    assert find_keymap_errors({"app.journal": "§, ctrl+f5"}, all_bindings) == []
 
 
-def test_inherited_keys_conflict_too(known: list[KeyBinding]) -> None:
-    what = "Mark or unmark (table.mark) and One line down (list.down)"
-    assert find_keymap_errors({"table.mark": "j"}, known) == [f"keys: j is {what}: choose another key"]
+def test_inherited_keys_conflict_too(all_bindings: list[KeyBinding]) -> None:
+    meanings = "Mark or unmark (table.mark) and One line down (list.down)"
+    assert find_keymap_errors({"table.mark": "j"}, all_bindings) == [f"keys: j is {meanings}: choose another key"]
 
 
-def test_actions_that_share_a_default_key_may_share_another_one(known: list[KeyBinding]) -> None:
-    assert find_keymap_errors({"action.scale-workers-up": "f9", "action.scale-pod-up": "f9"}, known) == []
+def test_actions_that_share_a_default_key_may_share_another_one(all_bindings: list[KeyBinding]) -> None:
+    assert find_keymap_errors({"action.scale-workers-up": "f9", "action.scale-pod-up": "f9"}, all_bindings) == []
 
 
 def test_only_changed_theme_files_are_read_again(tmp_path: Path) -> None:
-    own = UserThemes(tmp_path / "none")
-    assert own.load_changed() == ([], [])
+    user_themes = UserThemes(tmp_path / "none")
+    assert user_themes.load_changed() == ([], [])
     write(tmp_path / "mine.toml", MINE)
-    own = UserThemes(tmp_path)
-    assert [theme.name for theme in own.load_changed()[0]] == ["mine"]
-    assert own.load_changed() == ([], [])
+    user_themes = UserThemes(tmp_path)
+    assert [theme.name for theme in user_themes.load_changed()[0]] == ["mine"]
+    assert user_themes.load_changed() == ([], [])

@@ -43,36 +43,36 @@ def place(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     time.tzset()
 
 
-def scenery() -> FakeBackend:
+def sample_backend() -> FakeBackend:
     """The landscape with live objects, resource usage and a journal."""
     fake = landscape()
     fake.live.listings = listings()
     points = tuple(UsagePoint(NOON + n, 0.1 * n, 2**26 * n) for n in range(1, 9))
     fake.live.views["usage"] = Usage(True, nodes={"kube-2": points}, pods={"default/web-6c9f7d4b5-x2kqp": points})
-    held = JournalEntry(2, NOON, NOON + 9, "ada", "drain", "lab", "alpha", "Node kube-2", "failed", "", "held", "k")
-    done = replace(held, id=1, action="scale", subject="Deployment web", result="succeeded", text="3", error="")
-    fake.live.entries = [held, done]
+    drained = JournalEntry(2, NOON, NOON + 9, "ada", "drain", "lab", "alpha", "Node kube-2", "failed", "", "held", "k")
+    scaled = replace(drained, id=1, action="scale", subject="Deployment web", result="succeeded", text="3", error="")
+    fake.live.entries = [drained, scaled]
     fake.changes.found = Timeline((RESTART, ROLLOUT), DONE)
     return fake
 
 
-def on_screen(driven: Driven, words: str) -> Callable[[], bool]:
+def on_screen(driven: Driven, expected: str) -> Callable[[], bool]:
     """Whether the screen contains this text."""
-    return lambda: any(words in text_of(view) for view in driven.app.screen.query(LineView) if view.display)
+    return lambda: any(expected in text_of(view) for view in driven.app.screen.query(LineView) if view.display)
 
 
-def opened(key: str, words: str, *line: str) -> Scene:
+def opened(key: str, expected: str, *line: str) -> Scene:
     """A screen that a key opens on a line of the tree."""
 
     async def scene(driven: Driven) -> None:
         await driven.select(*(line or ("lab",)))
         await driven.press(key)
-        await driven.until(on_screen(driven, words))
+        await driven.until(on_screen(driven, expected))
 
     return scene
 
 
-def tabbed(key: str, words: str, *line: str, more: tuple[str, ...] = ()) -> Scene:
+def tabbed(key: str, expected: str, *line: str, later_keys: tuple[str, ...] = ()) -> Scene:
     """A tab with the focus."""
 
     async def scene(driven: Driven) -> None:
@@ -80,8 +80,8 @@ def tabbed(key: str, words: str, *line: str, more: tuple[str, ...] = ()) -> Scen
         await driven.press(key)
         if not driven.main.pane.has_focus_within:
             await driven.press("tab")
-        await driven.until(on_screen(driven, words))
-        await driven.press(*more)
+        await driven.until(on_screen(driven, expected))
+        await driven.press(*later_keys)
 
     return scene
 
@@ -91,7 +91,7 @@ async def form(driven: Driven) -> None:
 
 
 async def searched(driven: Driven) -> None:
-    await tabbed("4", "GET /cart", "lab", "alpha", "web", more=("slash", *"1182", "enter"))(driven)
+    await tabbed("4", "GET /cart", "lab", "alpha", "web", later_keys=("slash", *"1182", "enter"))(driven)
     await driven.until(on_screen(driven, "2 of 2"))
 
 
@@ -101,7 +101,7 @@ async def measured(driven: Driven) -> None:
     await driven.until(lambda: driven.main.query_one("#objects TableLines", TableLines).table.total == 4)
 
 
-async def asked(driven: Driven) -> None:
+async def delete_dialog(driven: Driven) -> None:
     await measured(driven)
     await driven.press("home", "delete")
     await driven.until(on_screen(driven, "Cancel"))
@@ -109,7 +109,7 @@ async def asked(driven: Driven) -> None:
 
 SCENES: dict[str, Scene] = {
     "objects": measured,
-    "delete": asked,
+    "delete": delete_dialog,
     "logs": searched,
     "endpoints": tabbed("2", "203.0.113.20", "lab", "alpha", "web"),
     "events": tabbed("5", "BackOff"),
@@ -123,11 +123,11 @@ SCENES: dict[str, Scene] = {
 }
 
 
-async def drawn(
+async def differing_scenes(
     app: GondolierApp, fake: FakeBackend, size: tuple[int, int], names: list[str], opened: tuple[int, int] | None = None
 ) -> list[str]:
     """The scenes that differ from their snapshots; with `opened`, each is opened in that size and then resized."""
-    found: list[str] = []
+    differences: list[str] = []
     async with app.run_test(size=opened or size) as pilot:
         await settled(pilot, app, fake)
         driven = Driven(app, pilot, fake)
@@ -135,13 +135,13 @@ async def drawn(
             await SCENES[name](driven)
             await pilot.pause()
             await driven.resize(*size)
-            found.append(difference(f"{name}-{size[0]}", screen_text(app)))
+            differences.append(difference(f"{name}-{size[0]}", screen_text(app)))
             await driven.resize(*(opened or size))
             while not isinstance(app.screen, MainScreen):
                 await driven.press("escape")
             for _ in range(4):
                 await driven.press("escape")
-    return [one for one in found if one]
+    return [report for report in differences if report]
 
 
 def console(fake: FakeBackend, theme: str = "lagoon", glyphs: Glyphs = UNICODE) -> GondolierApp:
@@ -151,13 +151,13 @@ def console(fake: FakeBackend, theme: str = "lagoon", glyphs: Glyphs = UNICODE) 
 
 @pytest.mark.parametrize("size", SIZES)
 async def test_every_screen_matches_its_snapshot(size: tuple[int, int]) -> None:
-    fake = scenery()
-    assert await drawn(console(fake), fake, size, list(SCENES)) == []
+    fake = sample_backend()
+    assert await differing_scenes(console(fake), fake, size, list(SCENES)) == []
 
 
 async def test_a_resized_screen_looks_like_one_opened_in_that_size() -> None:
-    fake = scenery()
-    assert await drawn(console(fake), fake, (160, 45), list(SCENES), opened=(120, 45)) == []
+    fake = sample_backend()
+    assert await differing_scenes(console(fake), fake, (160, 45), list(SCENES), opened=(120, 45)) == []
 
 
 @pytest.mark.parametrize("theme", ["lagoon", "daylight", "ansi"])
@@ -175,7 +175,7 @@ async def test_the_main_screen_in_several_themes(theme: str, size: tuple[int, in
 @pytest.mark.parametrize("size", SIZES)
 async def test_every_screen_in_ascii(size: tuple[int, int]) -> None:
     """No screen sends non-ASCII characters to an ASCII terminal."""
-    fake = scenery()
+    fake = sample_backend()
     app = console(fake, "ansi", ASCII)
     async with app.run_test(size=size) as pilot:
         await settled(pilot, app, fake)

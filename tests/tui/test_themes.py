@@ -89,7 +89,7 @@ def test_an_invalid_theme_reports_its_file_and_all_invalid_fields(tmp_path: Path
 
 
 @pytest.mark.parametrize(
-    ("line", "wrong", "said"),
+    ("line", "wrong", "message"),
     [
         ('primary = "#4fd1c5"', 'primary = "4fd1c5"', 'primary: "4fd1c5" is not a colour such as "#4fd1c5"'),
         ('title = "bold #4fd1c5"', 'title = "bold blau"', 'tones.title: "bold blau" is not a colour'),
@@ -106,7 +106,7 @@ def test_an_invalid_theme_reports_its_file_and_all_invalid_fields(tmp_path: Path
     ],
 )
 async def test_a_theme_that_cannot_be_painted_is_reported_and_the_console_opens(
-    line: str, wrong: str, said: str, tmp_path: Path
+    line: str, wrong: str, message: str, tmp_path: Path
 ) -> None:
     text = (DIRECTORY / "lagoon.toml").read_text(encoding="utf-8")
     (tmp_path / "themes").mkdir()
@@ -118,7 +118,7 @@ async def test_a_theme_that_cannot_be_painted_is_reported_and_the_console_opens(
     async with app.run_test() as pilot:
         await settled(pilot, app, fake)
         assert app.theme == "lagoon"
-        assert said in getattr(app.main.query_one("#notice"), "text", "")
+        assert message in getattr(app.main.query_one("#notice"), "text", "")
 
 
 VALUES = some.text(max_size=12) | some.sampled_from(

@@ -69,7 +69,7 @@ def test_the_widest_column_of_a_table_shrinks_first() -> None:
 
 
 @pytest.mark.parametrize(
-    ("environ", "encoding", "wanted"),
+    ("environ", "encoding", "expected"),
     [
         ({"TERM": "xterm-256color"}, "UTF-8", UNICODE),
         ({"TERM": "xterm-256color"}, "utf8", UNICODE),
@@ -83,8 +83,8 @@ def test_the_widest_column_of_a_table_shrinks_first() -> None:
         ({"TERM": "xterm", "GONDOLIER_ASCII": "0"}, "UTF-8", UNICODE),
     ],
 )
-def test_the_symbol_set_depends_on_the_terminal(environ: dict[str, str], encoding: str, wanted: object) -> None:
-    assert glyphs_for(environ, encoding) is wanted
+def test_the_symbol_set_depends_on_the_terminal(environ: dict[str, str], encoding: str, expected: object) -> None:
+    assert glyphs_for(environ, encoding) is expected
 
 
 def test_every_state_has_a_distinct_symbol_of_one_cell() -> None:
@@ -98,9 +98,11 @@ def test_text_is_folded_to_ascii_without_control_characters() -> None:
     assert UNICODE.fold("a\x1b[31mb\x07c") == "ab c"
 
 
-@pytest.mark.parametrize(("seconds", "words"), [(-3, "0 s"), (59, "59 s"), (190, "3 min"), (7300, "2 h"), (2e5, "2 d")])
-def test_ages_use_their_largest_unit(seconds: float, words: str) -> None:
-    assert age(seconds) == words
+@pytest.mark.parametrize(
+    ("seconds", "content"), [(-3, "0 s"), (59, "59 s"), (190, "3 min"), (7300, "2 h"), (2e5, "2 d")]
+)
+def test_ages_use_their_largest_unit(seconds: float, content: str) -> None:
+    assert age(seconds) == content
 
 
 # Header and keys
@@ -111,12 +113,12 @@ def test_the_header_counts_environments_and_faults() -> None:
     board.reload([lab(), shop("shop-prod", "deploy failure"), shop("shop-test", "new")])
     board.receive(lab())
     board.mark_stale("shop-test", "no answer", NOON)
-    words = plain(header_line(board, line_named("alpha"), 160, UNICODE))
-    assert "lab ▸ alpha" in words
-    assert "3 environments  3 clusters" in words
-    assert "▲ 2 degraded" in words
-    assert "◌ 1 stale" in words
-    assert words.rstrip().endswith("SIMULATED")
+    content = plain(header_line(board, line_named("alpha"), 160, UNICODE))
+    assert "lab ▸ alpha" in content
+    assert "3 environments  3 clusters" in content
+    assert "▲ 2 degraded" in content
+    assert "◌ 1 stale" in content
+    assert content.rstrip().endswith("SIMULATED")
 
 
 def test_the_header_fits_a_narrow_terminal() -> None:
@@ -129,6 +131,7 @@ def test_only_simulated_environments_have_a_badge() -> None:
     board = Board()
     board.reload([shop("shop", "ready")])
     assert "SIMULATED" not in plain(header_line(board, line_named("shop", Branch(shop("shop", "ready"))), 160, UNICODE))
+    assert "SIMULATED" in plain(header_line(board, line_named("lab"), 160, UNICODE))
 
 
 def test_offers_come_from_the_registry_with_their_refusals() -> None:
@@ -144,38 +147,38 @@ def test_offers_come_from_the_registry_with_their_refusals() -> None:
 @pytest.mark.parametrize("name", ["lab", "alpha", "workers", "gateways", "web"])
 def test_displayed_command_lines_exist(name: str) -> None:
     for offer in offers(line_named(name)):
-        words = offer.command.split() if not offer.is_live else []
-        assert not words or (words[0] == "gondolier" and words[1] in command_line.commands), offer.command
+        arguments = offer.command.split() if not offer.is_live else []
+        assert not arguments or (arguments[0] == "gondolier" and arguments[1] in command_line.commands), offer.command
 
 
 def test_unavailable_actions_are_in_parentheses_on_the_key_line() -> None:
     hints = key_hints(offers(line_named("alpha", Branch(lab(workers=5), live=True))))
-    words = "".join(plain(line) for _, line in key_line(hints, 160, UNICODE))
-    assert " (+) Add a worker " in words
-    assert " - Remove a worker " in words
+    content = "".join(plain(line) for _, line in key_line(hints, 160, UNICODE))
+    assert " (+) Add a worker " in content
+    assert " - Remove a worker " in content
 
 
 def test_a_narrow_key_line_keeps_help_and_quit() -> None:
     hints = key_hints(offers(line_named("alpha", Branch(lab(workers=5), live=True))))
-    shown = key_line(hints, 60, UNICODE)
-    assert sum(width_of(line) for _, line in shown) <= 60
-    assert [hint.key for hint, _ in shown[-2:]] == ["?", "q"]
-    assert all(hint.refusal is None for hint, _ in shown)
+    visible_hints = key_line(hints, 60, UNICODE)
+    assert sum(width_of(line) for _, line in visible_hints) <= 60
+    assert [hint.key for hint, _ in visible_hints[-2:]] == ["?", "q"]
+    assert all(hint.refusal is None for hint, _ in visible_hints)
 
 
 @pytest.mark.parametrize("name", ["lab", "alpha", "kube-2"])
 def test_while_something_runs_the_key_that_cancels_it_comes_first(name: str) -> None:
-    own = (("m", "Machines or report"), ("n", "Next failure"), ("f", "Failures only"), ("r", "Run again"))
+    widget_keys = (("m", "Machines or report"), ("n", "Next failure"), ("f", "Failures only"), ("r", "Run again"))
     for status, first in (("deploying", "K"), ("ready", "m")):
-        hints = key_hints(offers(line_named(name, Branch(lab(status), live=True))), own)
-        shown = [hint.key for hint, _ in key_line(hints, 80, UNICODE)]
-        assert shown[0] == first
-        assert shown.count("K") == (status == "deploying")
+        hints = key_hints(offers(line_named(name, Branch(lab(status), live=True))), widget_keys)
+        visible_hints = [hint.key for hint, _ in key_line(hints, 80, UNICODE)]
+        assert visible_hints[0] == first
+        assert visible_hints.count("K") == (status == "deploying")
 
 
 def test_a_machines_own_keys_precede_those_of_its_group() -> None:
-    shown = key_line(key_hints(offers(line_named("kube-2"))), 80, UNICODE)
-    assert [hint.key for hint, _ in shown][:3] == ["l", "s", "d"]
+    visible_hints = key_line(key_hints(offers(line_named("kube-2"))), 80, UNICODE)
+    assert [hint.key for hint, _ in visible_hints][:3] == ["l", "s", "d"]
 
 
 def test_a_cordoned_machine_is_labelled_and_counted() -> None:
@@ -194,9 +197,9 @@ def test_conditions_are_readable_in_forty_columns() -> None:
 
 
 def test_unchecked_parts_are_not_reported_as_missing() -> None:
-    words = text(overview_lines(line_named("web", Branch(lab())), None, 80, NOON, UNICODE))
-    assert "2 declared" in words
-    assert "of 2 ready" not in words
+    content = text(overview_lines(line_named("web", Branch(lab())), None, 80, NOON, UNICODE))
+    assert "2 declared" in content
+    assert "of 2 ready" not in content
 
 
 def test_describe_subjects_lists_the_lines_for_an_action() -> None:
@@ -209,26 +212,29 @@ def test_describe_subjects_lists_the_lines_for_an_action() -> None:
 
 
 def test_the_overview_shows_every_condition_in_full() -> None:
-    words = text(overview_lines(line_named("queue"), ENDPOINTS, 110, NOON, UNICODE))
-    row = next(row for row in words.splitlines() if "Available" in row)
+    content = text(overview_lines(line_named("queue"), ENDPOINTS, 110, NOON, UNICODE))
+    row = next(row for row in content.splitlines() if "Available" in row)
     assert row.split() == ["▲", "Available", "False", "Crashing", "queue-0", "restarts:", "OOMKilled"]
+    cluster = " ".join(text(overview_lines(line_named("alpha"), ENDPOINTS, 110, NOON, UNICODE)).split())
+    for condition in lab().components[0].conditions:
+        assert f"{condition.type} {condition.status} {condition.reason} {condition.message}" in cluster
 
 
 def test_the_overview_of_a_cluster_shows_its_facts() -> None:
-    words = text(overview_lines(line_named("alpha"), ENDPOINTS, 110, NOON, UNICODE))
-    assert "3 voters, tolerates the loss of 1" in words
-    assert "https://10.7.0.11:6443" in words
-    assert "1 (maximum 2)" in words
+    content = text(overview_lines(line_named("alpha"), ENDPOINTS, 110, NOON, UNICODE))
+    assert "3 voters, tolerates the loss of 1" in content
+    assert "https://10.7.0.11:6443" in content
+    assert "1 (maximum 2)" in content
 
 
 def test_the_overview_of_a_docker_host_mentions_no_cluster() -> None:
     machine = NodeStatus("box", "docker-host", True, "10.7.0.31")
     host = replace(web(), name="box", kind="DockerStandaloneHost", cluster="", workload="", nodes=(machine,))
     branch = Branch(replace(lab(), components=(host,)), live=True)
-    words = text(overview_lines(line_named("box", branch), None, 110, NOON, UNICODE))
-    assert "10.7.0.31" in words
-    assert "2 of 2 run" in words
-    assert not [word for word in ("workers", "gateways", "Kubernetes", "6443") if word in words]
+    content = text(overview_lines(line_named("box", branch), None, 110, NOON, UNICODE))
+    assert "10.7.0.31" in content
+    assert "2 of 2 run" in content
+    assert not [word for word in ("workers", "gateways", "Kubernetes", "6443") if word in content]
 
 
 def test_the_overview_of_a_machine_shows_its_etcd_role() -> None:
@@ -237,14 +243,14 @@ def test_the_overview_of_a_machine_shows_its_etcd_role() -> None:
 
 def test_the_overview_of_an_environment_repeats_no_condition() -> None:
     environment = lab()
-    alpha = next(one for one in environment.components if one.name == "alpha")
+    alpha = next(component for component in environment.components if component.name == "alpha")
     ready, broken, *others = alpha.conditions
     failed = replace(broken, status="False", message="kube-2 is down")
     summary = replace(ready, status="False", message="EtcdHealthy: kube-2 is down")
 
     def words(*conditions: ConditionStatus) -> str:
-        found = replace(environment, components=(replace(alpha, conditions=conditions),))
-        return text(overview_lines(line_named("lab", Branch(found, live=True)), None, 110, NOON, UNICODE))
+        changed = replace(environment, components=(replace(alpha, conditions=conditions),))
+        return text(overview_lines(line_named("lab", Branch(changed, live=True)), None, 110, NOON, UNICODE))
 
     assert f"all {len(alpha.conditions) - 1} conditions hold" in words(*alpha.conditions)
     assert words(summary, failed, *others).count("kube-2 is down") == 1
@@ -252,9 +258,9 @@ def test_the_overview_of_an_environment_repeats_no_condition() -> None:
 
 def test_a_lost_environment_shows_age_and_reason() -> None:
     branch = Branch(lab(), live=True, stale_since=NOON - 60, trouble="no route to 10.7.0.11")
-    words = text(overview_lines(line_named("lab", branch), None, 110, NOON, UNICODE))
-    assert "◌ stale 1 min" in words
-    assert "no route to 10.7.0.11" in words
+    content = text(overview_lines(line_named("lab", branch), None, 110, NOON, UNICODE))
+    assert "◌ stale 1 min" in content
+    assert "no route to 10.7.0.11" in content
 
 
 def test_an_unavailable_component_is_reported() -> None:
@@ -276,21 +282,21 @@ def test_an_empty_console_explains_how_to_start() -> None:
 
 
 def test_a_cluster_lists_its_pods_endpoints_with_the_widest_scope_first() -> None:
-    found = endpoints_of(line_named("alpha"), ENDPOINTS)
-    assert [(one.component, one.scope) for one in found] == [
+    endpoints = endpoints_of(line_named("alpha"), ENDPOINTS)
+    assert [(endpoint.component, endpoint.scope) for endpoint in endpoints] == [
         ("queue", "cloud"),
         ("queue", "internal"),
         ("web", "public"),
         ("web", "cloud"),
         ("web", "internal"),
     ]
-    assert {one.component for one in endpoints_of(line_named("web"), ENDPOINTS)} == {"web"}
+    assert {endpoint.component for endpoint in endpoints_of(line_named("web"), ENDPOINTS)} == {"web"}
 
 
 def test_a_narrow_table_omits_columns_before_it_truncates_addresses() -> None:
-    words = text(endpoint_lines(line_named("alpha"), ENDPOINTS, 64, UNICODE))
-    assert "203.0.113.20" in words
-    assert "port scope" not in words
+    content = text(endpoint_lines(line_named("alpha"), ENDPOINTS, 64, UNICODE))
+    assert "203.0.113.20" in content
+    assert "port scope" not in content
     assert "protocol" in text(endpoint_lines(line_named("alpha"), ENDPOINTS, 110, UNICODE))
 
 

@@ -10,7 +10,8 @@ from textual.binding import Binding, BindingType
 from textual.events import Click
 from textual.message import Message
 
-from tui.state.tree import LineKey, TreeLine, tree_row
+from tui.state.tree import LineKey, TreeLine
+from tui.state.tree_row import tree_row
 from tui.widgets.glyphs import Glyphs
 from tui.widgets.line_list import LineList
 from tui.widgets.text import Line, Span

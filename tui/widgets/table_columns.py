@@ -115,11 +115,6 @@ def table_text(table: Table[Any], now: float) -> str:
     return "".join("\t".join(map(clean_cell, row)) + "\n" for row in rows)
 
 
-def details(table: Table[R], row: R, now: float) -> Mapping[str, str]:
-    """All values of a row by column title, including hidden columns."""
-    return {column.title: column.text(row, now) for column in table.columns}
-
-
 def _shrink(widths: dict[int, int], floors: Mapping[int, int], excess: int) -> int:
     """Shrink the columns with a minimum width, the one with the most spare cells first; returns the excess left."""
     while excess > 0 and floors:

@@ -26,16 +26,16 @@ from tests.tui.actions.places import (
     Change,
     Place,
     bare,
-    closed,
     drafted,
     empty,
     forbidden,
     largest,
     never_deployed,
-    nothing,
+    read_only,
     row,
     running,
     smallest,
+    unchanged,
 )
 from tui.dialogs.ask import AskScreen
 from tui.dialogs.choose import ChooseScreen
@@ -60,9 +60,9 @@ Call = tuple[object, ...]
 class Refused:
     """A place where the action is refused after this change, with a part of the reason."""
 
-    words: str
+    reason: str
     place: Place
-    before: Change = nothing
+    before: Change = unchanged
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,7 +78,7 @@ class Case:
     reaches: Call
     answer: tuple[str, ...] = ()
     refused: Refused | None = None
-    before: Change = nothing
+    before: Change = unchanged
 
 
 YES = ("y",)
@@ -145,8 +145,8 @@ DECLARED = (
 CONSOLE = (
     Case("logs", POD, MainScreen, ("logs", ("lab/alpha", "id=web")), (),
          Refused("has no logs", POD, never_deployed)),
-    Case("edit-environment", LAB, DocumentScreen, ("state", "lab"), (), Refused(_READ_ONLY, LAB, closed)),
-    Case("catalogue", LAB, CatalogueScreen, ("catalogue",), (), Refused(_READ_ONLY, LAB, closed)),
+    Case("edit-environment", LAB, DocumentScreen, ("state", "lab"), (), Refused(_READ_ONLY, LAB, read_only)),
+    Case("catalogue", LAB, CatalogueScreen, ("catalogue",), (), Refused(_READ_ONLY, LAB, read_only)),
     Case("document", LAB, TextScreen, ("state", "lab")),
     Case("runs", LAB, RunsScreen, ("deployments", "lab")),
     Case("draft", LAB, TextScreen, ("state", "lab"), (), Refused("has no draft", LAB), drafted),
@@ -174,7 +174,7 @@ LIVE = (
     Case("attach", REPLICA, MainScreen, ("attach", _REPLICA), (), _OVER),
     Case("debug", REPLICA, AskScreen, ("debug", _REPLICA, "busybox:1.37", "general", ""), ("enter",), _OVER),
     Case("debug-node", NODE, AskScreen, ("debug", "Node kube-2", "busybox:1.37", "general", "default"), ("enter",),
-         Refused(_READ_ONLY, NODE, closed)),
+         Refused(_READ_ONLY, NODE, read_only)),
     Case("forward", WEB, AskScreen, ("forward", _WEB, 80, 0), (*"80", "enter"), _no_right(WEB)),
     Case("show-node", REPLICA, MainScreen, ("listing", "nodes"), (), Refused("waiting is not scheduled", _WAITING)),
     Case("show-owner", REPLICA, MainScreen, ("owners", _REPLICA), (), Refused("alone has no owner", _ALONE)),
@@ -190,7 +190,7 @@ LIVE = (
     Case("copy-from", REPLICA, AskScreen, _perform("copy-from", _REPLICA, remote="/from", local="here"),
          (*"/from", "down", *"here", "enter"), _OVER),
     Case("edit", WEB, MainScreen, ("replace", _WEB, "replicas: 2\n", "replicas: 3\n"), (),
-         Refused(_READ_ONLY, WEB, closed)),
+         Refused(_READ_ONLY, WEB, read_only)),
     Case("copy-to", REPLICA, AskScreen, _perform("copy-to", _REPLICA, local="here", remote="/to"),
          (*"here", "down", *"/to", "enter"), _OVER),
     Case("scale-up", WEB, MainScreen, _perform("scale-up", _WEB), (), _CONTROLLED),
@@ -201,13 +201,13 @@ LIVE = (
     Case("hold", WEB, ConfirmScreen, _perform("hold", _WEB), YES,
          Refused("the rollout of a DaemonSet cannot be paused", row("daemonsets", "agent"))),
     Case("suspend", CRONJOB, ConfirmScreen, _perform("suspend", "CronJob default/nightly"), YES,
-         Refused(_READ_ONLY, CRONJOB, closed)),
+         Refused(_READ_ONLY, CRONJOB, read_only)),
     Case("trigger", CRONJOB, ConfirmScreen, _perform("trigger", "CronJob default/nightly"), YES,
-         Refused(_READ_ONLY, CRONJOB, closed)),
+         Refused(_READ_ONLY, CRONJOB, read_only)),
     Case("reconcile", FLUX, ConfirmScreen, _perform("reconcile", "Kustomization default/apps"), YES,
          Refused("paused is suspended: resume it first", row("kustomizations", "paused"))),
     Case("sync", APPLICATION, AskScreen, _perform("sync", "Application default/shop", mode="sync", prune=False),
-         ("enter",), Refused(_READ_ONLY, APPLICATION, closed)),
+         ("enter",), Refused(_READ_ONLY, APPLICATION, read_only)),
     Case("release", RELEASES, ReleaseScreen, ("release", "Release default/web"), (),
          Refused(_TWO, row("releases", "web", several=True))),
     Case("release-objects", RELEASES, MainScreen, ("listing", "release-objects"), (),
@@ -216,7 +216,7 @@ LIVE = (
          ("backspace", "3", "enter"), Refused("once has only one revision", row("releases", "once"))),
     Case("uninstall", RELEASES, AskScreen,
          _perform("uninstall", "Release default/web", **{"keep-history": False}), TAKE,
-         Refused(_READ_ONLY, RELEASES, closed)),
+         Refused(_READ_ONLY, RELEASES, read_only)),
     Case("set-image", WEB, AskScreen, _perform("set-image", _WEB, container="site", image="nginx:1.29-alpine"),
          ("down", "end", *"-alpine", "enter"), _CONTROLLED),
     Case("recreate", REPLICA, ConfirmScreen, _perform("recreate", _REPLICA), YES,
@@ -228,7 +228,7 @@ LIVE = (
          Refused("kube-2 is not cordoned", NODE)),
     Case("drain", NODE, AskScreen, _perform("drain", "Node kube-2", grace=None, timeout=300, force=False,
          **{"delete-emptydir-data": False}), TAKE,
-         Refused(_READ_ONLY, NODE, closed)),
+         Refused(_READ_ONLY, NODE, read_only)),
     Case("delete", WEB, AskScreen, _perform("delete", _WEB, grace=None, force=False, propagation="Background"), TAKE,
          Refused("kube-2 is a machine of lab/alpha", NODE)),
 )  # fmt: skip

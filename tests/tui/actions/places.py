@@ -86,13 +86,13 @@ PLACES: Mapping[Subject, Place] = {
 """A place for each subject."""
 
 
-def furnish(fake: FakeBackend) -> None:
+def add_all_subjects(fake: FakeBackend) -> None:
     """Add a Docker host, and rows of each kind for allowed and for refused actions."""
     lab = fake.statuses["lab"]
     fake.statuses["lab"] = replace(lab, components=(*lab.components, _host()))
     _put(fake, replace(alpha(), pools=(PoolStatus("gpu", 0, 2),)))
     nightly, agent, service = (
-        _plain(*one) for one in (("CronJob", "nightly"), ("DaemonSet", "agent"), ("Service", "web"))
+        _plain(*kind_and_name) for kind_and_name in (("CronJob", "nightly"), ("DaemonSet", "agent"), ("Service", "web"))
     )
     lacking = [pod("alone", owner=""), pod("ended", phase="Succeeded"), pod("waiting", phase="Pending", node="")]
     fake.live.listings = {
@@ -132,15 +132,15 @@ def _suspended() -> LiveRow:
 
 
 def _secrets() -> FakeListing:
-    found = LiveRow(SECRETS.key, ALPHA, SECRET, AnyRow(Metadata(name="keys", namespace="default")))
+    secret = LiveRow(SECRETS.key, ALPHA, SECRET, AnyRow(Metadata(name="keys", namespace="default")))
     query = TableQuery((ALPHA,), SECRET.resource)
-    return FakeListing(query, server_shape(SECRET, ()), {found.key: found}, [SourceState(ALPHA, "", synced=True)])
+    return FakeListing(query, server_shape(SECRET, ()), {secret.key: secret}, [SourceState(ALPHA, "", synced=True)])
 
 
 # Changes before the action
 
 
-def nothing(fake: FakeBackend) -> None:
+def unchanged(fake: FakeBackend) -> None:
     """No change."""
 
 
@@ -181,7 +181,7 @@ def empty(fake: FakeBackend) -> None:
     _put(fake, replace(_host(), replicas=0, instances=()))
 
 
-def closed(fake: FakeBackend) -> None:
+def read_only(fake: FakeBackend) -> None:
     """Make the lab read-only."""
     fake.live.read_only_list = {"lab"}
 
@@ -189,11 +189,15 @@ def closed(fake: FakeBackend) -> None:
 def forbidden(fake: FakeBackend) -> None:
     """The cluster denies all permissions."""
     needs = {need for action in LIVE_ACTIONS for need in action.needs}
-    rows: Iterable[LiveRow] = (one for table in fake.live.listings.values() for one in table.rows.values())
-    fake.live.answers = {(ALPHA, need.of(one.target)): "you may not do this" for one in rows for need in needs}
+    rows: Iterable[LiveRow] = (
+        live_object for table in fake.live.listings.values() for live_object in table.rows.values()
+    )
+    fake.live.answers = {
+        (ALPHA, need.of(live_object.target)): "you may not do this" for live_object in rows for need in needs
+    }
 
 
 def _put(fake: FakeBackend, component: ComponentStatus) -> None:
     lab = fake.statuses["lab"]
-    parts = (component if one.name == component.name else one for one in lab.components)
+    parts = (component if existing.name == component.name else existing for existing in lab.components)
     fake.statuses["lab"] = replace(lab, components=tuple(parts))

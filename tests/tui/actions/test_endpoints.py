@@ -29,6 +29,10 @@ async def test_endpoints_are_listed_with_port_scope_and_protocol(console: Open) 
         await open_endpoints(driven, "lab", "alpha", "web")
         assert "broker" not in driven.content
         assert "not checked" in driven.content
+        await driven.press("z", "w")
+        await driven.until(lambda: "PORT SCOPE" in driven.content)
+        row = next(line for line in driven.content.splitlines() if "203.0.113.20" in line)
+        assert row.split()[-5:] == ["checked", "public", "80", "TCP", "simulated"]
         await driven.select("lab")
         await driven.until(lambda: "broker" in driven.content)
 
@@ -69,7 +73,10 @@ async def test_an_endpoint_can_be_copied_opened_and_forwarded(
 @pytest.mark.parametrize("workload", ["Deployment", "ReplicationController", "Pod"])
 async def test_a_port_forward_targets_the_workload_of_the_pod(console: Open, fake: FakeBackend, workload: str) -> None:
     declared = fake.statuses["lab"]
-    parts = [replace(one, workload=workload) if one.name == "web" else one for one in declared.components]
+    parts = [
+        replace(component, workload=workload) if component.name == "web" else component
+        for component in declared.components
+    ]
     fake.statuses["lab"] = replace(declared, components=tuple(parts))
     async with console() as driven:
         await open_endpoints(driven, "lab", "alpha", "web")
@@ -89,9 +96,9 @@ async def test_the_reachability_check_connects_to_the_endpoint() -> None:
     server = await asyncio.start_server(lambda reader, writer: writer.close(), "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
     endpoint = EndpointStatus("web", "site", "127.0.0.1", port, "public", "public", 80, "tcp")
-    found = await reachability(endpoint)
-    assert found.reachable
-    assert found.text.startswith("answers in")
+    reached = await reachability(endpoint)
+    assert reached.reachable
+    assert reached.text.startswith("answers in")
     server.close()
     await server.wait_closed()
     refused = await reachability(endpoint)

@@ -1,6 +1,6 @@
 """Every action: offered for its subjects, with the right dialog, backend call and refusal.
 
-The table of cases is in `action_cases`; these tests fail for an action without one.
+The table of cases is in `cases.py`; these tests fail for an action without one.
 """
 
 from __future__ import annotations
@@ -19,16 +19,18 @@ from core.api.logs import LogQuery
 from core.api.objects import ClusterRef, Target
 from core.api.tables import TableQuery
 from tests.tui.actions.cases import CASES, Call, Case
-from tests.tui.actions.places import PLACES, Change, Place, furnish
-from tests.tui.actions.test_live_acting import ETCD, editor
+from tests.tui.actions.helpers import ETCD
+from tests.tui.actions.places import PLACES, Change, Place, add_all_subjects
+from tests.tui.actions.test_live_operations import fake_editor
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven, text_of
 from tests.tui.fakes.backend import FakeBackend
-from tests.tui.objects.test_objects import tab
+from tests.tui.objects.tables import objects_tab
 from tui.dialogs.ask import AskScreen
 from tui.dialogs.confirm import ConfirmScreen
 from tui.main.help_screen import HelpScreen
 from tui.main.main_screen import MainScreen
+from tui.main.palette import ActionsProvider
 from tui.state.console_actions import ALL_ACTIONS, find_offer
 from tui.widgets.line_view import LineView
 
@@ -41,20 +43,20 @@ ACTIONS = {action.id: action for action in ALL_ACTIONS}
 @pytest.fixture
 def fake(fake: FakeBackend) -> FakeBackend:
     """The lab with all subjects of actions."""
-    furnish(fake)
+    add_all_subjects(fake)
     fake.live.texts["yaml"] = "replicas: 2\n"
     fake.live.views["etcd"] = ETCD
     return fake
 
 
-async def go(driven: Driven, place: Place) -> None:
+async def go_to(driven: Driven, place: Place) -> None:
     """Select a line of the tree, or focus a table and select a row."""
     await driven.select(*place.line)
     if not place.resource:
         return
     await driven.main.prompt.commands.run(place.resource)
-    await driven.until(lambda: driven.main.pane.tab == "objects" and bool(tab(driven).lines.table.total))
-    lines = tab(driven).lines
+    await driven.until(lambda: driven.main.pane.tab == "objects" and bool(objects_tab(driven).lines.table.total))
+    lines = objects_tab(driven).lines
     await driven.until(lambda: lines.has_focus)
     if place.several:
         await driven.press("home", "space", "space")
@@ -65,7 +67,7 @@ async def go(driven: Driven, place: Place) -> None:
     await driven.pilot.pause()
 
 
-async def ask(driven: Driven, action: Action) -> None:
+async def invoke(driven: Driven, action: Action) -> None:
     """Press the key of an action, or choose it in the palette if it has none."""
     if action.key is not None:
         await driven.press(action.key)
@@ -85,15 +87,15 @@ def plain(part: object) -> object:
             return part.resource
         case LogQuery():
             named = (*part.clusters, *part.targets, part.labels, "previous" if part.previous else "")
-            return tuple(str(one) for one in named if one)
+            return tuple(str(element) for element in named if element)
         case ChangesQuery():
             return str(part.target)
         case tuple():
-            return tuple(plain(one) for one in part)
+            return tuple(plain(element) for element in part)
     return part
 
 
-def reached(fake: FakeBackend) -> list[Call]:
+def backend_calls(fake: FakeBackend) -> list[Call]:
     """All calls of the backend so far."""
     subjects = (fake.releases, fake.changes, fake.debugging, fake.comparison, fake.incidents)
     parts = (fake, fake.documents, fake.runs, fake.live, *subjects)
@@ -102,7 +104,7 @@ def reached(fake: FakeBackend) -> list[Call]:
 
 def count(fake: FakeBackend, case: Case) -> int:
     """The number of backend calls that match the case."""
-    return reached(fake).count(case.reaches)
+    return backend_calls(fake).count(case.reaches)
 
 
 def hint(action: Action) -> str:
@@ -111,7 +113,7 @@ def hint(action: Action) -> str:
     return f"({key}) {action.title.partition(':')[0]}"
 
 
-def refusable(action: Action) -> bool:
+def is_refusable(action: Action) -> bool:
     """Whether the action can be refused at all."""
     one_at_a_time = "object" in action.subjects or not action.kinds
     live = one_at_a_time and "environment" not in action.subjects and not action.bulk
@@ -121,7 +123,7 @@ def refusable(action: Action) -> bool:
 def test_every_action_has_a_case_and_every_subject_has_a_place() -> None:
     assert [case.action for case in CASES] == list(ACTIONS)
     assert {subject for action in ALL_ACTIONS for subject in action.subjects} == set(PLACES)
-    assert [case.action for case in CASES if (case.refused is not None) != refusable(ACTIONS[case.action])] == [
+    assert [case.action for case in CASES if (case.refused is not None) != is_refusable(ACTIONS[case.action])] == [
         "inside"
     ]
 
@@ -129,24 +131,24 @@ def test_every_action_has_a_case_and_every_subject_has_a_place() -> None:
 async def test_every_action_is_offered_on_each_of_its_subjects(console: Open) -> None:
     async with console(WIDE) as driven:
         for subject, place in PLACES.items():
-            await go(driven, place)
-            assert lacking(driven, subject) == [], place
+            await go_to(driven, place)
+            assert missing_actions(driven, subject) == [], place
 
 
 async def test_ssh_to_a_docker_host_uses_its_machine(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
-        await go(driven, PLACES["host"])
+        await go_to(driven, PLACES["host"])
         await driven.press("s")
-        await driven.until(lambda: ("ssh", "lab", "docker-1") in reached(fake))
-    nowhere = [replace(one, nodes=()) for one in fake.statuses["lab"].components]
+        await driven.until(lambda: ("ssh", "lab", "docker-1") in backend_calls(fake))
+    nowhere = [replace(component, nodes=()) for component in fake.statuses["lab"].components]
     fake.statuses["lab"] = replace(fake.statuses["lab"], components=tuple(nowhere))
     async with console() as driven:
-        await go(driven, PLACES["host"])
+        await go_to(driven, PLACES["host"])
         await driven.press("s")
         await driven.until(lambda: "docker has no known machine: deploy it first" in driven.notice)
 
 
-def lacking(driven: Driven, subject: Subject) -> list[str]:
+def missing_actions(driven: Driven, subject: Subject) -> list[str]:
     """The actions for this subject that are not offered on the selection."""
     offers = driven.main.actions.offers
     return [action.id for action in ALL_ACTIONS if subject in action.subjects and find_offer(offers, action.id) is None]
@@ -156,16 +158,16 @@ def lacking(driven: Driven, subject: Subject) -> list[str]:
 async def test_an_action_opens_its_dialog_and_calls_the_backend(
     console: Open, fake: FakeBackend, monkeypatch: pytest.MonkeyPatch, case: Case
 ) -> None:
-    editor(monkeypatch, "replicas: 3\n")
+    fake_editor(monkeypatch, "replicas: 3\n")
     case.before(fake)
     action = ACTIONS[case.action]
     async with console() as driven:
-        await go(driven, case.place)
+        await go_to(driven, case.place)
         offer = find_offer(driven.main.actions.offers, case.action)
         assert offer is not None
         assert offer.refusal is None
         before = count(fake, case)
-        await ask(driven, action)
+        await invoke(driven, action)
         await driven.until(lambda: type(driven.app.screen) is case.opens)
         if case.opens in (AskScreen, ConfirmScreen):
             await driven.until(lambda: driven.app.screen.focused is not None)
@@ -193,27 +195,30 @@ async def test_a_refused_action_is_dimmed_and_shows_the_reason(
     before: Change = first.before
     before(fake)
     async with console(WIDE) as driven:
-        await go(driven, first.place)
+        await go_to(driven, first.place)
         for case in cases:
             assert case.refused is not None
-            done = count(fake, case)
-            await refused(driven, ACTIONS[case.action], case.refused.words)
-            assert count(fake, case) == done
+            calls_before = count(fake, case)
+            await assert_refused(driven, ACTIONS[case.action], case.refused.reason)
+            assert count(fake, case) == calls_before
 
 
-async def refused(driven: Driven, action: Action, words: str) -> None:
+async def assert_refused(driven: Driven, action: Action, expected_reason: str) -> None:
     """The key is dimmed and reports the reason; without a key, the action is in the help but not in the palette."""
     if action.key is None:
+        hits = [hit async for hit in ActionsProvider(driven.main).discover()]
+        assert hits
+        assert not any(str(hit.text).startswith(f"{action.title}: ") for hit in hits)
         await driven.press("question_mark")
         await driven.until(lambda: isinstance(driven.app.screen, HelpScreen))
-        told = " ".join(text_of(driven.app.screen.query_one(LineView)).split())
-        _, found, reason = told.partition(f"(ctrl+p) {action.title}: not available, ")
-        assert found
-        assert words in reason.partition(" (ctrl+p) ")[0]
+        help_text = " ".join(text_of(driven.app.screen.query_one(LineView)).split())
+        _, separator, reason = help_text.partition(f"(ctrl+p) {action.title}: not available, ")
+        assert separator
+        assert expected_reason in reason.partition(" (ctrl+p) ")[0]
         await driven.press("escape")
         await driven.until(lambda: isinstance(driven.app.screen, MainScreen))
         return
     await driven.until(lambda: hint(action) in driven.keys)
     await driven.press(action.key)
-    await driven.until(lambda: driven.notice.startswith(f"{action.title}: ") and words in driven.notice)
+    await driven.until(lambda: driven.notice.startswith(f"{action.title}: ") and expected_reason in driven.notice)
     assert isinstance(driven.app.screen, MainScreen)

@@ -13,7 +13,7 @@ from tests.tui.conftest import Open
 from tests.tui.driving import Driven, dialog
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import lab
-from tests.tui.test_runs import screen_text
+from tests.tui.screens import wait_for_text
 from tui.dialogs.ask import AskScreen
 from tui.main.main_screen import MainScreen
 from tui.runs.plan_screen import PlanScreen
@@ -26,20 +26,20 @@ LOSSES = (
 
 
 @pytest.fixture(autouse=True)
-def losing(fake: FakeBackend) -> None:
+def plan_with_losses(fake: FakeBackend) -> None:
     fake.runs.plan = Preview("lab", (PlanStep("x", "beta", "beta", "remove", "remove", "", (), losses=LOSSES),))
 
 
-async def asked(driven: Driven) -> str:
-    return await screen_text(driven, AskScreen, "#question", "cluster beta is removed")
+async def loss_question_text(driven: Driven) -> str:
+    return await wait_for_text(driven, AskScreen, "#question", "cluster beta is removed")
 
 
 async def test_a_deployment_from_the_plan_needs_every_name(console: Open, fake: FakeBackend) -> None:
     async with console((80, 24)) as driven:
         await driven.press("P")
-        await screen_text(driven, PlanScreen, "#plan", "lost for good: beta/default/ledger: its claim goes with it")
+        await wait_for_text(driven, PlanScreen, "#plan", "lost for good: beta/default/ledger: its claim goes with it")
         await driven.press("D")
-        assert "beta/default/ledger: its claim goes with it" in await asked(driven)
+        assert "beta/default/ledger: its claim goes with it" in await loss_question_text(driven)
         await driven.press(*"beta", "enter", "y", "enter")
         assert isinstance(driven.app.screen, AskScreen)
         assert not fake.called("deploy")
@@ -53,7 +53,7 @@ async def test_an_action_passes_the_names_on(console: Open, fake: FakeBackend) -
         await driven.press("-")
         await dialog(driven)
         await driven.press("y")
-        await asked(driven)
+        await loss_question_text(driven)
         await driven.press(*"beta", "enter", *"box", "enter")
         await driven.until(lambda: fake.called("act") == [("act", "lab", "alpha", "scale-workers-down", "beta", "box")])
 
@@ -64,7 +64,7 @@ async def test_without_the_names_nothing_starts(console: Open, fake: FakeBackend
         await driven.press("D")
         await dialog(driven)
         await driven.press("enter")
-        await asked(driven)
+        await loss_question_text(driven)
         await driven.press(key)
         await driven.until(lambda: isinstance(driven.app.screen, MainScreen))
         assert not fake.called("deploy")

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.tui.actions.places import furnish
+from tests.tui.actions.places import add_all_subjects
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven, burst, text_of
 from tests.tui.fakes.backend import FakeBackend
@@ -22,7 +22,7 @@ VALUES = {"keystore.p12": BINARY, "password": b"hunter2", "tls.crt": CERTIFICATE
 
 @pytest.fixture
 def fake(fake: FakeBackend) -> FakeBackend:
-    furnish(fake)
+    add_all_subjects(fake)
     fake.live.values = VALUES
     return fake
 
@@ -65,7 +65,7 @@ async def test_all_values_are_shown_in_quotes(console: Open) -> None:
 
 
 def test_a_newline_at_the_end_is_mentioned() -> None:
-    assert [describe_value(one) for one in (b"a", b"hunter2\n", b"\xff\n")] == [
+    assert [describe_value(secret) for secret in (b"a", b"hunter2\n", b"\xff\n")] == [
         "1 byte",
         "8 bytes, ends with a newline",
         "binary, 2 bytes",

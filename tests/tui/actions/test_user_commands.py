@@ -113,6 +113,8 @@ async def test_a_command_does_not_choose_among_marked_rows(fake: FakeBackend, tm
     async with on_a_pod(fake, tmp_path) as driven:
         await driven.press("space", "down", "space", "f9")
         await driven.until(lambda: "Wipe: one at a time, 2 are marked" in driven.notice)
+        assert driven.app.screen is driven.main
+        assert not fake.live.called("program")
 
 
 async def test_a_guardrail_asks_for_what_would_be_removed(

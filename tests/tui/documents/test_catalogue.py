@@ -7,12 +7,11 @@ from core.catalogue import entries
 from core.model.document import DocumentError, parse
 from core.model.problem import Problem
 from core.support.errors import Refusal
-from tests.tui.actions.test_live_acting import back
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.documents import SAMPLE
-from tests.tui.objects.test_objects import command
+from tests.tui.screens import run_command, wait_for_main_screen
 from tui.dialogs.choose import ChooseScreen
 from tui.documents.addition_form import AdditionForm
 from tui.documents.addition_screen import AdditionScreen
@@ -36,7 +35,7 @@ async def opened(driven: Driven) -> CatalogueScreen:
     return screen
 
 
-async def ordering(driven: Driven) -> AdditionScreen:
+async def opened_addition_form(driven: Driven) -> AdditionScreen:
     """Wait until the form is open."""
     await driven.until(lambda: isinstance(driven.app.screen, AdditionScreen))
     screen = driven.app.screen
@@ -45,7 +44,7 @@ async def ordering(driven: Driven) -> AdditionScreen:
     return screen
 
 
-def shown(driven: Driven, id: str) -> str:
+def view_text(driven: Driven, id: str) -> str:
     return text_of(driven.app.screen.query_one(f"#{id}", LineView))
 
 
@@ -58,37 +57,45 @@ async def test_the_catalogue_is_filtered_by_words_category_and_tag(console: Open
     async with console() as driven:
         await driven.press("A")
         screen = await opened(driven)
-        assert "Catalogue for lab   20 applications" in shown(driven, "catalogue-heading")
+        assert "Catalogue for lab   20 applications" in view_text(driven, "catalogue-heading")
         await driven.press("slash", *"dashboards", "enter")
-        await driven.until(lambda: "1 application   /dashboards" in shown(driven, "catalogue-heading"))
-        assert "Grafana" in shown(driven, "catalogue-details")
+        await driven.until(lambda: "1 application   /dashboards" in view_text(driven, "catalogue-heading"))
+        assert "Grafana" in view_text(driven, "catalogue-details")
         await driven.press("slash", "escape", "c")
         await driven.until(lambda: isinstance(driven.app.screen, ChooseScreen))
         await driven.press("down", "enter")
         await driven.until(lambda: driven.app.screen is screen)
         assert len({row.category for row in screen.rows}) == 1
+        await driven.press("c")
+        await driven.until(lambda: isinstance(driven.app.screen, ChooseScreen))
+        await driven.press("enter")
+        await driven.until(lambda: "20 applications" in view_text(driven, "catalogue-heading"))
         await driven.press("t")
         await driven.until(lambda: isinstance(driven.app.screen, ChooseScreen))
         await driven.press("down", "enter")
-        await driven.until(lambda: driven.app.screen is screen and "tag " in shown(driven, "catalogue-heading"))
+        await driven.until(lambda: driven.app.screen is screen and "tag " in view_text(driven, "catalogue-heading"))
+        tag, count = tags(entries())[0]
+        assert [tag in row.entry.tags for row in screen.rows if row.entry] == [True] * count
 
 
 async def test_an_application_is_configured_and_added_to_the_draft(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
-        await command(driven, "catalogue grafana")
+        await run_command(driven, "catalogue grafana")
         await opened(driven)
         await driven.press("enter")
-        screen = await ordering(driven)
+        screen = await opened_addition_form(driven)
         go_to(screen, "replicas")
         await driven.press("enter", "backspace", "x")
-        await driven.until(lambda: "found x; allowed: a whole number from 0 to 10000" in shown(driven, "order-about"))
-        assert "1 error" in shown(driven, "order-heading")
+        await driven.until(
+            lambda: "found x; allowed: a whole number from 0 to 10000" in view_text(driven, "order-about")
+        )
+        assert "1 error" in view_text(driven, "order-heading")
         await driven.press("enter", "S")
         assert not fake.orders
         await driven.press("enter", "backspace", "2", "enter")
         go_to(screen, "user")
         await driven.press("enter", *"ada", "enter", "S")
-        await back(driven)
+        await wait_for_main_screen(driven)
         (order,) = fake.orders
         assert (order.name, order.cluster, order.host, order.replicas) == ("grafana", "alpha", None, 2)
         assert order.parameters == {"user": "ada"}
@@ -97,13 +104,13 @@ async def test_an_application_is_configured_and_added_to_the_draft(console: Open
 
 async def test_an_added_application_is_planned_and_deployed(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
-        await command(driven, "catalogue redis")
+        await run_command(driven, "catalogue redis")
         await opened(driven)
         await driven.press("enter")
-        await ordering(driven)
+        await opened_addition_form(driven)
         await driven.press("D")
         await driven.until(lambda: isinstance(driven.app.screen, PlanScreen))
-        await driven.until(lambda: "kube-5" in shown(driven, "plan"))
+        await driven.until(lambda: "kube-5" in view_text(driven, "plan"))
         await driven.press("D")
         await driven.until(lambda: fake.called("deploy") == [("deploy", "lab")])
 
@@ -111,12 +118,13 @@ async def test_an_added_application_is_planned_and_deployed(console: Open, fake:
 async def test_the_form_stays_open_after_a_refusal(console: Open, fake: FakeBackend) -> None:
     fake.failures["add"] = Refusal("redis is 2 pods, which need a cluster")
     async with console() as driven:
-        await command(driven, "catalogue redis")
+        await run_command(driven, "catalogue redis")
         await opened(driven)
         await driven.press("enter")
-        screen = await ordering(driven)
+        screen = await opened_addition_form(driven)
         await driven.press("S")
         await driven.until(lambda: "2 pods, which need a cluster" in text_of(screen.query_one("NoticeLine", LineView)))
+        assert driven.app.screen is screen
         await driven.press("escape", "escape")
         await driven.until(lambda: isinstance(driven.app.screen, CatalogueScreen))
 
@@ -126,15 +134,17 @@ async def test_unreadable_entries_are_reported_and_read_only_environments_refuse
 ) -> None:
     fake.catalogue_trouble_list.append("mine.yaml: title: Field required")
     async with console() as driven:
-        await command(driven, "catalogue")
+        await run_command(driven, "catalogue")
         screen = await opened(driven)
         notice = screen.query_one("NoticeLine", LineView)
         await driven.until(lambda: "skipped: mine.yaml: title: Field required" in text_of(notice))
         driven.main.shared.permissions = type(driven.main.shared.permissions)(read_only=frozenset({"lab"}))
         await driven.press("enter")
         await driven.until(lambda: "environment lab is read-only" in text_of(notice))
+        assert driven.app.screen is screen
+        assert not fake.called("add")
         await driven.press("escape", "escape")
-        await back(driven)
+        await wait_for_main_screen(driven)
 
 
 # Without an app
@@ -145,7 +155,7 @@ def form(entry: str, text: str = WITH_HOST) -> AdditionForm:
 
 
 def line(form: AdditionForm, title: str) -> FormEntry:
-    return next(one for one in form.lines if one.title == title)
+    return next(field for field in form.lines if field.title == title)
 
 
 def test_entries_are_listed_under_their_categories() -> None:
@@ -158,11 +168,11 @@ def test_entries_are_listed_under_their_categories() -> None:
 
 
 def test_the_details_list_parameters_and_included_applications() -> None:
-    words = "\n".join(map(plain, row_details(CatalogueRow("", entry_of("grafana")), 90, ASCII)))
-    assert "grafana/grafana:" in words
-    assert "AGPL-3.0" in words
-    assert "influxdb, unless the parameter influxdb names an existing one" in words
-    assert "User: name of the administrator" in words
+    text = "\n".join(map(plain, row_details(CatalogueRow("", entry_of("grafana")), 90, ASCII)))
+    assert "grafana/grafana:" in text
+    assert "AGPL-3.0" in text
+    assert "influxdb, unless the parameter influxdb names an existing one" in text
+    assert "User: name of the administrator" in text
     pods = "\n".join(map(plain, row_details(CatalogueRow("", entry_of("guestbook")), 90, UNICODE)))
     assert "replica" in pods.partition("Includes")[2]
     assert plain(row_details(CatalogueRow("Databases"), 90, UNICODE)[0]) == "Databases"
@@ -172,8 +182,8 @@ def test_a_docker_host_runs_one_replica_and_has_its_own_names() -> None:
     filled = form("redis")
     assert line(filled, "to").choices == ("alpha", "box")
     filled.cycle(line(filled, "to"), 1)
-    assert [one.title for one in filled.lines][:2] == ["name", "to"]
-    assert all(one.title != "replicas" for one in filled.lines)
+    assert [field.title for field in filled.lines][:2] == ["name", "to"]
+    assert all(field.title != "replicas" for field in filled.lines)
     assert (filled.order.cluster, filled.order.host) == (None, "box")
     filled.put(line(filled, "name"), "alpha")
     assert not filled.problem(line(filled, "name"))

@@ -57,11 +57,11 @@ async def test_values_are_typed_until_the_choices_of_the_cloud_are_loaded(consol
         await driven.until(lambda: "1 vCPU  2,048 MiB  20 GiB of disk" in about(screen))
         await driven.press("enter")
         await driven.until(lambda: isinstance(driven.app.screen, PickScreen))
-        words = "\n".join(text_of(view) for view in driven.app.screen.query(LineView))
-        assert "m1.tiny" in words
-        assert "too small: 512 MiB of memory of 1024, 1 GiB of disk of 10" in words
-        assert "6 of 10, 4 free" in words
-        assert "20 of 20, 0 free" in words
+        text = "\n".join(text_of(view) for view in driven.app.screen.query(LineView))
+        assert "m1.tiny" in text
+        assert "too small: 512 MiB of memory of 1024, 1 GiB of disk of 10" in text
+        assert "6 of 10, 4 free" in text
+        assert "20 of 20, 0 free" in text
         await driven.press("down", "enter")
         await driven.until(lambda: "flavor: m1.big" in screen.text)
 

@@ -12,12 +12,12 @@ from hypothesis import strategies as st
 
 from core.model.document import DocumentError, parse
 from core.support.errors import Trouble
-from tests.tui.actions.test_live_acting import back, editor, form
+from tests.tui.actions.helpers import fake_editor
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven, dialog, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.documents import SAMPLE
-from tests.tui.objects.test_objects import command
+from tests.tui.screens import form_text, run_command, wait_for_main_screen
 from tests.unit.model.samples import EXAMPLE
 from tui.dialogs.choose import ChooseScreen
 from tui.dialogs.text import TextScreen
@@ -60,14 +60,14 @@ async def test_a_field_is_validated_while_typing_and_saved(console: Open, fake: 
         await driven.press("backspace", "4", "enter")
         await driven.until(lambda: "no errors" in text_of(screen.query_one("#form-heading", LineView)))
         await driven.press("S")
-        await back(driven)
+        await wait_for_main_screen(driven)
         _, text, base = fake.documents.called("save")[0]
         assert parse(str(text)).clusters()[0].workers.count == 4
         assert base == 1
         assert "draft saved" in driven.notice
 
 
-async def test_an_invalid_document_is_not_saved(console: Open, fake: FakeBackend) -> None:
+async def test_the_form_stays_open_if_an_invalid_document_is_refused(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         await driven.press("e")
         screen = await opened(driven)
@@ -122,7 +122,7 @@ async def test_leaving_with_unsaved_changes_asks_for_confirmation(console: Open,
         await driven.press("escape")
         await dialog(driven)
         await driven.press("y")
-        await back(driven)
+        await wait_for_main_screen(driven)
         assert not fake.documents.called("save")
 
 
@@ -130,20 +130,20 @@ async def test_the_editor_shows_errors_until_they_are_corrected(
     console: Open, fake: FakeBackend, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     good = SAMPLE.replace("count: 2", "count: 3")
-    seen = editor(monkeypatch, SAMPLE.replace("count: 2", "count: 9"), good)
+    opened_texts = fake_editor(monkeypatch, SAMPLE.replace("count: 2", "count: 9"), good)
     async with console() as driven:
         await driven.press("e")
         screen = await opened(driven)
         await driven.press("e")
         await driven.until(lambda: screen.text == good)
-        assert "# gondolier: document:4: components[0].workers.count: found 9" in seen[1]
+        assert "# gondolier: document:4: components[0].workers.count: found 9" in opened_texts[1]
         await driven.until(lambda: not screen.problems)
 
 
 async def test_a_new_environment_starts_with_an_example(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
-        await command(driven, "new")
-        await form(driven)
+        await run_command(driven, "new")
+        await form_text(driven)
         await driven.press("end", "backspace", "backspace", "backspace", *"shop", "enter")
         screen = await opened(driven)
         assert "environment: shop" in screen.text
@@ -153,44 +153,43 @@ async def test_a_new_environment_starts_with_an_example(console: Open, fake: Fak
 
 
 async def test_an_environment_is_imported_from_a_file(console: Open, fake: FakeBackend) -> None:
+    text = fake.documents.files["lab.yaml"] = SAMPLE.replace("count: 2", "count: 4")
     async with console() as driven:
-        await command(driven, "import lab.yaml")
-        await opened(driven)
+        await run_command(driven, "import lab.yaml")
+        assert (await opened(driven)).text == text
         assert fake.documents.called("read") == [("read", Path("lab.yaml"))]
 
 
 async def test_a_file_that_the_form_cannot_show_is_edited_in_the_editor(console: Open, fake: FakeBackend) -> None:
-    written = SAMPLE + "environment: shop\n"
-    fake.documents.files["my lab.yaml"] = written
+    file_text = SAMPLE + "environment: shop\n"
+    fake.documents.files["my lab.yaml"] = file_text
     async with console() as driven:
-        await command(driven, "import my lab.yaml")
+        await run_command(driven, "import my lab.yaml")
         await driven.until(lambda: isinstance(driven.app.screen, DocumentScreen))
         screen = driven.app.screen
         assert isinstance(screen, DocumentScreen)
         go_to(screen, "environment")
         await driven.press("delete")
         await driven.until(lambda: "press e to correct it in your editor" in screen.query_one(NoticeLine).text)
-        assert screen.text == written
+        assert screen.text == file_text
 
 
 @pytest.mark.parametrize(
     ("action", "call"),
     [("rename", ("rename", "lab", "labz")), ("clone", ("clone", "lab", "lab-2z")), ("export", ("export", "lab"))],
 )
-async def test_names_and_files_are_requested(
+async def test_rename_clone_and_export_ask_for_a_name(
     console: Open, fake: FakeBackend, action: str, call: tuple[str, ...]
 ) -> None:
     fake.statuses["lab"] = replace(fake.statuses["lab"], status="new", deployed=False)
     async with console() as driven:
         driven.main.action_act(f"{action}-environment")
-        await form(driven)
+        await form_text(driven)
         await driven.press("end", "z", "enter")
-        await driven.until(lambda: [one[: len(call)] for one in fake.documents.called(action)] == [call])
+        await driven.until(lambda: [recorded[: len(call)] for recorded in fake.documents.called(action)] == [call])
 
 
 async def test_the_changes_of_a_draft_are_shown_and_discarded(console: Open, fake: FakeBackend) -> None:
-    from dataclasses import replace
-
     fake.statuses["lab"] = replace(fake.statuses["lab"], draft=True)
     fake.documents.draft(SAMPLE.replace("count: 2", "count: 4"))
     async with console() as driven:
@@ -199,7 +198,7 @@ async def test_the_changes_of_a_draft_are_shown_and_discarded(console: Open, fak
         view = driven.app.screen.query_one("#text", LineView)
         await driven.until(lambda: "workers: {count: 4, max: 5}" in text_of(view))
         await driven.press("escape")
-        await back(driven)
+        await wait_for_main_screen(driven)
         driven.main.action_act("drop-draft")
         await dialog(driven)
         await driven.press("y")
@@ -221,7 +220,7 @@ async def test_an_unreadable_document_is_reported(console: Open, fake: FakeBacke
 
 
 def entry(form: DocumentForm, title: str) -> FormEntry:
-    return next(one for one in form.entries if one.title == title)
+    return next(candidate for candidate in form.entries if candidate.title == title)
 
 
 def test_a_form_shows_the_values_of_its_document() -> None:
@@ -266,19 +265,19 @@ TYPED = [
 @pytest.mark.parametrize(("title", "typed", "meant"), TYPED)
 def test_typed_values_are_parsed_like_a_document_and_displayed_unchanged(title: str, typed: str, meant: Any) -> None:
     form = DocumentForm(EXAMPLE)
-    field = [one for one in form.entries if one.title == title][-1]
+    field = [candidate for candidate in form.entries if candidate.title == title][-1]
     form.set(field, typed)
     assert form.at(field.path) == meant
-    shown = form.value(field)
-    assert "\n" not in shown
-    form.set(field, shown)
+    displayed = form.value(field)
+    assert "\n" not in displayed
+    form.set(field, displayed)
     assert form.at(field.path) == meant
 
 
 @given(st.integers(0), st.text(max_size=12) | st.text("{}[]:,-'\"& *!|>é1.\n", max_size=12))
-def test_any_typed_value_is_stored_or_reported_as_a_problem(number: int, typed: str) -> None:
+def test_any_typed_value_leaves_a_valid_document_or_one_with_problems(number: int, typed: str) -> None:
     form = DocumentForm(EXAMPLE)
-    entries = [one for one in form.entries if one.is_typed]
+    entries = [candidate for candidate in form.entries if candidate.is_typed]
     form.set(entries[number % len(entries)], typed)
     try:
         parse(form.text)
@@ -290,8 +289,8 @@ def test_raw_objects_accept_the_same_values_as_kubectl() -> None:
     form = DocumentForm(SAMPLE)
     form.add(entry(form, "components"), "KubernetesManifest")
     form.set(entry(form, "manifests"), "[{kind: Widget, spec: {mode: 0400, on: no}, data: {a: no}}]")
-    found = form.at(entry(form, "manifests").path)
-    assert found == [{"kind": "Widget", "spec": {"mode": 256, "on": False}, "data": {"a": "no"}}]
+    manifests = form.at(entry(form, "manifests").path)
+    assert manifests == [{"kind": "Widget", "spec": {"mode": 256, "on": False}, "data": {"a": "no"}}]
 
 
 @pytest.mark.parametrize("text", [f"{SAMPLE}\n\t- x", f"{SAMPLE}environment: other\n", "environment: !name lab\n"])
@@ -302,7 +301,10 @@ def test_a_text_that_the_form_cannot_show_completely_is_never_overwritten(text: 
 
 
 def test_an_empty_form_shows_the_required_fields() -> None:
-    assert [one.title for one in DocumentForm("").visible_entries(show_all=False)] == ["environment", "components"]
+    assert [candidate.title for candidate in DocumentForm("").visible_entries(show_all=False)] == [
+        "environment",
+        "components",
+    ]
     assert len(DocumentForm("}{").entries) > 2
 
 
@@ -311,9 +313,9 @@ def test_lines_show_value_default_and_problem() -> None:
     count = entry(form, "count")
     problems = problems_by_path([])
     assert problem_of(count, problems) == ""
-    words = plain(entry_line(count, "9", "found 9", 100, UNICODE))
-    assert words.startswith("✖")
-    assert "9" in words
+    text = plain(entry_line(count, "9", "found 9", 100, UNICODE))
+    assert text.startswith("✖")
+    assert "9" in text
     assert "kube-#" in plain(entry_line(entry(form, "node_pattern"), "", "", 100, UNICODE))
     assert "required" in plain(entry_line(entry(form, "environment"), "", "", 100, UNICODE))
     assert len(about_lines(count, "found 9", 80, UNICODE)) == 2
@@ -329,6 +331,6 @@ def test_each_field_describes_its_values_and_its_default() -> None:
     form = DocumentForm(f"environment: lab\nprovider: {{kind: inventory, machines: {machines}}}\n")
     assert [entry.path for entry in form.entries if not entry.help] == []
     for number, login in enumerate((("22", "root"), ("", ""))):
-        here = ("provider", "machines", number)
-        said = {entry.title: entry.default for entry in form.entries if entry.path[:3] == here}
-        assert (said["port"], said["user"]) == login
+        machine_path = ("provider", "machines", number)
+        defaults = {entry.title: entry.default for entry in form.entries if entry.path[:3] == machine_path}
+        assert (defaults["port"], defaults["user"]) == login

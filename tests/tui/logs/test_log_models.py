@@ -9,9 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from core.api.logs import LogQuery as Wanted
-from core.api.logs import LogSource
-from tests.tui.fakes.data import ALPHA, K8, LOG, NOON, X2, record
+from core.api.logs import LogQuery, LogSource
+from tests.tui.fakes.data import ALPHA, LOG, NOON, X2, record
 from tui.logs.buffer import LogBuffer, LogEntry
 from tui.logs.feed import SINCE, LogFeed
 from tui.logs.heading import LogStatus, log_heading, no_heading
@@ -31,23 +30,23 @@ def lines(*texts: str) -> list[LogEntry]:
     return [LogEntry("web-1", NOON, text) for text in texts]
 
 
-def filled(*texts: str, limit: int = 1000) -> LogBuffer:
+def buffer_with(*texts: str, limit: int = 1000) -> LogBuffer:
     buffer = LogBuffer(limit)
     buffer.extend(lines(*texts))
     return buffer
 
 
-def found(query: str, *texts: str) -> list[int]:
-    asked = parse_query(query)
-    assert asked is not None
-    return asked.matching_lines(texts, 0)
+def matching_lines(query: str, *texts: str) -> list[int]:
+    parsed = parse_query(query)
+    assert parsed is not None
+    return parsed.matching_lines(texts, 0)
 
 
 # Buffer
 
 
 def test_the_buffer_keeps_the_newest_lines_with_their_numbers() -> None:
-    buffer = filled("a", "b", "c", limit=3)
+    buffer = buffer_with("a", "b", "c", limit=3)
     assert buffer.extend(lines("d", "e")) == 2
     assert (buffer.first, buffer.end, buffer.dropped, len(buffer)) == (2, 5, 2, 3)
     assert buffer[3] == LogEntry("web-1", NOON, "d")
@@ -69,7 +68,7 @@ def test_the_buffer_also_limits_the_length_of_its_lines() -> None:
 
 
 @pytest.mark.parametrize(
-    ("query", "wanted"),
+    ("query", "expected"),
     [
         ("timeout", [0, 1]),
         ("Timeout", [1]),
@@ -88,7 +87,7 @@ def test_the_buffer_also_limits_the_length_of_its_lines() -> None:
         ("!.status>=500", [0, 1, 3, 4]),
     ],
 )
-def test_queries(query: str, wanted: list[int]) -> None:
+def test_a_query_finds_the_matching_lines(query: str, expected: list[int]) -> None:
     texts = (
         "a timeout",
         "Timeout again",
@@ -96,7 +95,7 @@ def test_queries(query: str, wanted: list[int]) -> None:
         '{"level": "info", "status": "200", "user": {"id": "ada"}}',
         "user=eve msg=hello",
     )
-    assert found(query, *texts) == wanted
+    assert matching_lines(query, *texts) == expected
 
 
 @pytest.mark.parametrize("query", ["/[/", ".status>many", ".a~["])
@@ -111,7 +110,7 @@ def test_an_empty_text_is_no_query() -> None:
 
 
 def test_a_search_follows_added_and_dropped_lines() -> None:
-    buffer = filled("x", "hit", "y", "hit", limit=4)
+    buffer = buffer_with("x", "hit", "y", "hit", limit=4)
     search = LogSearch(buffer)
     search.search_for(parse_query("hit"))
     assert search.matches == [1, 3]
@@ -123,7 +122,7 @@ def test_a_search_follows_added_and_dropped_lines() -> None:
 
 
 def test_filters_combine_and_limit_the_search() -> None:
-    buffer = filled("probe timeout", "timeout a", "b", "timeout c")
+    buffer = buffer_with("probe timeout", "timeout a", "b", "timeout c")
     search = LogSearch(buffer)
     for text in ("!probe", "timeout"):
         search.search_for(parse_query(text))
@@ -145,13 +144,13 @@ def test_filters_combine_and_limit_the_search() -> None:
 
 
 def rows(buffer: LogBuffer, width: int = 0, find_lines: LineFinder | None = None) -> LogRows:
-    made = LogRows(buffer)
-    made.arrange(find_lines, (lambda text: count_rows(text, width)) if width else None)
-    return made
+    log_rows = LogRows(buffer)
+    log_rows.arrange(find_lines, (lambda text: count_rows(text, width)) if width else None)
+    return log_rows
 
 
 def test_a_row_is_a_line_or_a_part_of_a_wrapped_line() -> None:
-    buffer = filled("short", "x" * 25, "end")
+    buffer = buffer_with("short", "x" * 25, "end")
     assert rows(buffer).count == 3
     wrapped = rows(buffer, 10)
     assert wrapped.count == 5
@@ -174,8 +173,8 @@ def test_updated_rows_equal_newly_built_ones(batches: list[list[int]], width: in
     for batch in batches:
         before = grown.count
         dropped = buffer.extend(lines(*("x" * length for length in batch)))
-        came, gone = grown.appended(len(batch), dropped)
-        assert grown.count == before + came - gone
+        added, removed = grown.appended(len(batch), dropped)
+        assert grown.count == before + added - removed
     fresh = rows(buffer, width, even if narrowed else None)
     assert [grown.at(row) for row in range(grown.count)] == [fresh.at(row) for row in range(fresh.count)]
 
@@ -183,12 +182,12 @@ def test_updated_rows_equal_newly_built_ones(batches: list[list[int]], width: in
 # Formatting
 
 
-def shown(entry: LogEntry, style: LineStyle | None = None, width: int = 80, part: int = 0) -> Line:
+def format_row(entry: LogEntry, style: LineStyle | None = None, width: int = 80, part: int = 0) -> Line:
     return log_row(entry, style or LineStyle(), UNICODE, part=part, marked=False, width=width, now=NOON + 90)
 
 
 def test_severity_sets_the_tone_of_text_json_and_klog_lines() -> None:
-    tones = [shown(LogEntry("a", NOON, text))[-1].tone for text in (
+    tones = [format_row(LogEntry("a", NOON, text))[-1].tone for text in (
         "ERROR boom", "warn: slow", "no errors here", "E0923 12:00:00.1 main.go] x", "debug x", '{"level":"fatal"}',
         '{"msg":"an error"}',
     )]  # fmt: skip
@@ -201,7 +200,7 @@ def logged(text: str) -> LogEntry:
 
 
 @pytest.mark.parametrize(
-    ("written", "text"),
+    ("raw", "text"),
     [
         ("\x1b[31mred\x1b[0m\tand\x07\x1b]0;title\x07bell", "red and bell"),
         ("progress 10%\rprogress 100%\r", "progress 100%"),
@@ -210,8 +209,8 @@ def logged(text: str) -> LogEntry:
         ("cafe\u0301", "café"),
     ],
 )
-def test_a_line_is_kept_as_a_terminal_shows_it(written: str, text: str) -> None:
-    assert logged(written).text == text
+def test_a_line_is_kept_as_a_terminal_shows_it(raw: str, text: str) -> None:
+    assert logged(raw).text == text
 
 
 def test_an_ascii_terminal_shows_and_highlights_replacements() -> None:
@@ -244,8 +243,8 @@ def test_short_names_of_sources_keep_the_distinguishing_parts() -> None:
 def test_the_rows_of_a_wrapped_line_add_up_to_the_line(text: str, width: int) -> None:
     style = LineStyle(wrap=True)
     entry = logged(text)
-    clean, room = entry.text, style.text_width(width)
-    parts = [shown(entry, style, width, part) for part in range(count_rows(clean, room))]
+    clean, text_width = entry.text, style.text_width(width)
+    parts = [format_row(entry, style, width, part) for part in range(count_rows(clean, text_width))]
     assert "".join(plain(part)[style.prefix_width :] for part in parts) == clean
     assert max(width_of(part) for part in parts) <= width
 
@@ -269,7 +268,7 @@ def test_search_matches_take_priority_over_other_highlights() -> None:
     assert query.places is not None
     assert term.places is not None
     style.highlights = [(query.places, "match"), (term.places, "term-a")]
-    line = shown(LogEntry("a", NOON, "WARN timeout order=1"), style)
+    line = format_row(LogEntry("a", NOON, "WARN timeout order=1"), style)
     assert [(span.text, span.tone) for span in line if span.tone in ("match", "term-a")] == [
         ("timeout", "match"),
         ("order", "term-a"),
@@ -278,18 +277,20 @@ def test_search_matches_take_priority_over_other_highlights() -> None:
 
 def test_all_time_formats() -> None:
     entry = LogEntry("a", NOON, "x")
-    words = {times: plain(shown(entry, LineStyle(times=times))) for times in ("time", "date", "utc", "age", "none")}
-    assert words["utc"] == "  2026-09-23T10:40:00.000Z x"
-    assert words["age"] == "    1m x"
-    assert words["none"] == "  x"
-    assert plain(shown(LogEntry("a", 0, "x"), LineStyle(times="age"))) == "       x"
+    by_format = {
+        times: plain(format_row(entry, LineStyle(times=times))) for times in ("time", "date", "utc", "age", "none")
+    }
+    assert by_format["utc"] == "  2026-09-23T10:40:00.000Z x"
+    assert by_format["age"] == "    1m x"
+    assert by_format["none"] == "  x"
+    assert plain(format_row(LogEntry("a", 0, "x"), LineStyle(times="age"))) == "       x"
 
 
 @pytest.mark.parametrize("text", ["word " * 30, json.dumps({"msg": "word " * 30}), "\x1b[31m" + "字" * 90])
 def test_a_wrapped_line_shows_its_time_once_in_every_format(text: str) -> None:
     for times in TIMES:
         style = LineStyle(times=times, wrap=True)
-        first, second = (plain(shown(logged(text), style, 80, part)) for part in (0, 1))
+        first, second = (plain(format_row(logged(text), style, 80, part)) for part in (0, 1))
         time = time_text(NOON + 1, times, NOON + 90)
         assert first.startswith(f"  {time} ".rstrip())
         assert not second[: style.prefix_width].strip()
@@ -313,7 +314,6 @@ def test_records_become_lines_and_events_become_separators() -> None:
     assert entries[3] == LogEntry("web-6c9f7d4b5-k8wzn/site", NOON + 4, "restarted (exit 137, OOMKilled)", rule=True)
     assert entries[-1].text == "lost: no such container"
     assert len(names.pods) == 2
-    assert K8 != X2
 
 
 def test_names_include_the_cluster_if_there_are_several() -> None:
@@ -335,21 +335,21 @@ def test_a_lost_cluster_is_reported_until_it_returns_or_is_read_again() -> None:
 def test_a_separator_shows_source_and_time() -> None:
     entry = LogEntry("web-k8/site", NOON, "restarted (exit 1)", rule=True)
     style = LineStyle(times="utc", shown_names={"web-k8/site": "k8"})
-    assert plain(shown(entry, style)).rstrip("─") == "─── k8 restarted (exit 1) 2026-09-23T10:40:00.000Z "
-    assert plain(shown(entry, LineStyle(times="none"))).rstrip("─") == "─── web-k8/site restarted (exit 1) "
+    assert plain(format_row(entry, style)).rstrip("─") == "─── k8 restarted (exit 1) 2026-09-23T10:40:00.000Z "
+    assert plain(format_row(entry, LineStyle(times="none"))).rstrip("─") == "─── web-k8/site restarted (exit 1) "
     long = LogEntry("a", NOON, "lost: " + "x" * 100, rule=True)
-    parts = [plain(shown(long, LineStyle(wrap=True, times="none"), part=part)) for part in (0, 1, 2, 3)]
+    parts = [plain(format_row(long, LineStyle(wrap=True, times="none"), part=part)) for part in (0, 1, 2, 3)]
     assert "".join(part.strip("─ ") for part in parts) == "a lost: " + "x" * 100
 
 
 def test_a_feed_describes_its_selection() -> None:
-    feed, five = LogFeed("web", Wanted(tail=500)), SINCE[2]
+    feed, five = LogFeed("web", LogQuery(tail=500)), SINCE[2]
     assert feed.scope_text == "all containers"
     assert (
         feed.with_since(five).previous.with_part("site").scope_text == "container site   before the restart   since 5 m"
     )
     assert (feed.with_since(five).query.tail, feed.with_since(SINCE[0]).query.tail) == (None, 500)
-    assert [feed.with_since(one).since for one in SINCE] == list(SINCE)
+    assert [feed.with_since(option).since for option in SINCE] == list(SINCE)
 
 
 def test_the_heading_shows_the_state_of_the_log() -> None:

@@ -1,49 +1,26 @@
-"""The log view: following, searching, filtering, marking, saving and reloading."""
+"""The log view: following, searching, filtering and reloading."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 
-from core.api.logs import LogQuery, LogSource
+from core.api.logs import LogSource
 from core.api.objects import ClusterRef
 from core.api.status import ComponentStatus, InstanceStatus
 from core.support.errors import Unreachable
 from tests.tui.conftest import Open
-from tests.tui.driving import Driven, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import ALPHA, K8, NOON, X2, record
-from tests.tui.snapshots import screen_text
-from tui.dialogs.text import TextScreen
+from tests.tui.logs.helpers import WEB, log_of, open_logs, query_of
 from tui.logs.line_style import time_text
 from tui.logs.log_lines import LogLines
 from tui.logs.logs_screen import LogScreen
 from tui.main.main_screen import MainScreen
 from tui.state.live_targets import POD
-from tui.widgets.glyphs import ASCII, UNICODE, Glyphs
-from tui.widgets.line_view import LineView
 
-WEB = ("lab", "alpha", "web")
 SITE, DB = (LogSource(ClusterRef("lab", "box"), "", name, "") for name in ("site", "db"))
-
-
-def log_of(driven: Driven) -> LogLines:
-    return driven.main.query_one(LogLines)
-
-
-async def open_logs(driven: Driven, *line: str) -> None:
-    await driven.select(*line)
-    await driven.press("l")
-    await driven.until(lambda: driven.main.pane.tab == "logs" and "GET /cart" in driven.content)
-
-
-def query_of(fake: FakeBackend) -> LogQuery:
-    """The latest log query."""
-    query = fake.live.called("logs")[-1][1]
-    assert isinstance(query, LogQuery)
-    return query
 
 
 async def test_the_log_of_a_pod_follows_all_its_replicas(console: Open, fake: FakeBackend) -> None:
@@ -65,7 +42,8 @@ async def test_a_restart_appears_as_a_separator(console: Open) -> None:
 async def test_the_log_of_a_replica_requests_only_that_replica(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         await open_logs(driven, *WEB, "web-6c9f7d4b5-k8wzn")
-        target = query_of(fake).targets[0]
+        (target,) = query_of(fake).targets
+        assert not query_of(fake).labels
         assert (target.kind, target.name, target.namespace) == (POD, "web-6c9f7d4b5-k8wzn", "default")
 
 
@@ -205,8 +183,8 @@ async def test_display_settings_apply_to_the_next_log(console: Open) -> None:
         await driven.until(lambda: "date   raw JSON   wrapped" in driven.content)
         await driven.press("colon", *"logs id=web", "enter")
         await driven.until(lambda: isinstance(driven.app.screen, LogScreen))
-        look = driven.app.screen.query_one(LogLines).line_style
-        assert (look.times, look.json, look.wrap) == ("date", False, True)
+        style = driven.app.screen.query_one(LogLines).line_style
+        assert (style.times, style.json, style.wrap) == ("date", False, True)
 
 
 async def test_several_words_are_highlighted_in_different_tones(console: Open) -> None:
@@ -239,7 +217,7 @@ async def test_digits_switch_tabs_also_in_a_log(console: Open) -> None:
             await driven.until(lambda tab=tab: driven.main.pane.tab == tab)  # type: ignore[misc]
 
 
-async def test_a_cycles_through_all_containers(console: Open, fake: FakeBackend) -> None:
+async def test_one_key_cycles_through_all_containers(console: Open, fake: FakeBackend) -> None:
     fake.live.log_container_list = ["prepare", "site", "debug"]
     async with console() as driven:
         await open_logs(driven, *WEB)
@@ -273,8 +251,8 @@ async def test_logs_can_be_selected_by_labels_in_several_clusters(console: Open,
         await driven.press("colon", *"logs default,shop app=web @all /timeout", "enter")
         await driven.until(lambda: isinstance(driven.app.screen, LogScreen))
         await driven.until(lambda: bool(fake.live.called("logs")))
-        asked = query_of(fake)
-        assert (asked.clusters, asked.namespaces, asked.labels) == ((ALPHA, store), ("default", "shop"), "app=web")
+        query = query_of(fake)
+        assert (query.clusters, query.namespaces, query.labels) == ((ALPHA, store), ("default", "shop"), "app=web")
         log = driven.app.screen.query_one(LogLines)
         await driven.until(lambda: log.shown == 1)
         assert "timeout" in log.buffer[1].text
@@ -292,88 +270,6 @@ async def test_the_previous_run_of_one_container_can_be_read(console: Open, fake
         await driven.until(lambda: query_of(fake).container == "")
 
 
-async def test_json_is_summarized_and_a_single_line_expanded(console: Open) -> None:
-    async with console() as driven:
-        await open_logs(driven, *WEB)
-        assert "INFO listening on :80 port=80" in driven.content
-        await driven.press("f")
-        await driven.until(lambda: '{"level":"info"' in driven.content)
-        await driven.press("enter")
-        await driven.until(lambda: isinstance(driven.app.screen, TextScreen))
-        view = driven.app.screen.query_one("#text", LineView)
-        await driven.until(lambda: '  "msg": "listening on :80",' in text_of(view).splitlines())
-        await driven.press("escape")
-        await driven.until(lambda: isinstance(driven.app.screen, MainScreen))
-
-
-async def test_formats_of_times_and_names_can_be_switched(console: Open) -> None:
-    async with console() as driven:
-        await open_logs(driven, *WEB)
-        assert "x2kqp INFO" in driven.content
-        await driven.press("t", "t")
-        await driven.until(lambda: "2026-09-23T" in driven.content)
-        await driven.press("I")
-        await driven.until(lambda: "web-6c9f7d4b5-x2kqp/site INFO" in driven.content)
-        await driven.press("I", "t", "t")
-        await driven.until(lambda: "\n  INFO" in driven.content)
-
-
-async def test_long_lines_can_be_scrolled_or_wrapped(console: Open, fake: FakeBackend) -> None:
-    fake.live.records = [record(X2, 1, "GET /cart " + "x" * 200 + " tail")]
-    async with console() as driven:
-        await open_logs(driven, *WEB)
-        view = log_of(driven)
-        assert view.render_line(0).text.rstrip().endswith("…")
-        await driven.press(*["right"] * 11)
-        assert view.render_line(0).text.rstrip().endswith("tail")
-        await driven.press("w")
-        await driven.until(lambda: view.line_count > 2)
-        assert view.render_line(view.line_count - 1).text.rstrip().endswith("tail")
-
-
-async def test_the_view_scrolls_sideways_to_a_match(console: Open, fake: FakeBackend) -> None:
-    fake.live.records = [record(X2, 1, "GET /cart " + "x" * 200 + " tail of it"), record(X2, 2, "tail")]
-    async with console() as driven:
-        await open_logs(driven, *WEB)
-        view = log_of(driven)
-        await driven.press("slash", *"tail", "enter", "n")
-        await driven.until(lambda: "1 of 2" in driven.content)
-        assert "x tail of it" in view.render_line(0).text
-        await driven.press("n")
-        await driven.until(lambda: "2 of 2" in driven.content)
-        assert view.render_line(1).text.rstrip().endswith(" tail")
-
-
-@pytest.mark.parametrize("glyphs", [UNICODE, ASCII], ids=["unicode", "ascii"])
-async def test_the_ellipsis_is_in_the_last_visible_column(console: Open, fake: FakeBackend, glyphs: Glyphs) -> None:
-    fake.live.records = [record(X2, number, "GET /cart " + "x" * 200) for number in range(60)]
-    async with console(glyphs=glyphs) as driven:
-        await open_logs(driven, *WEB)
-        view = log_of(driven)
-        region = view.scrollable_content_region
-        rows = screen_text(driven.app).splitlines()[region.y : region.bottom]
-        assert {row[region.right - 2 : region.right] for row in rows} == {f"x{glyphs.ellipsis}"}
-
-
-async def test_marked_lines_are_copied_and_all_lines_saved(
-    console: Open, fake: FakeBackend, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path))
-    async with console() as driven:
-        await open_logs(driven, *WEB)
-        await driven.press("g", "m", "down", "m", "c")
-        await driven.until(lambda: driven.notice == "copied: 2 lines")
-        assert driven.app.clipboard.splitlines()[1].startswith("WARN  upstream timeout")
-        await driven.press("S")
-        await driven.until(lambda: driven.notice.startswith("saved: "))
-        lines = Path(driven.notice.removeprefix("saved: ")).read_text().splitlines()
-        assert len(lines) == 5
-        assert lines[0].endswith("web-6c9f7d4b5-x2kqp/site INFO  GET /cart 200 12ms")
-        assert lines[3] == "--- 2026-09-23T10:40:04.000Z web-6c9f7d4b5-k8wzn/site restarted (exit 137, OOMKilled)"
-        await driven.press("apostrophe")
-        assert log_of(driven).cursor_line in log_of(driven).marks
-
-
 async def test_a_log_that_ended_or_failed_can_be_read_again(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         await open_logs(driven, *WEB)
@@ -382,6 +278,9 @@ async def test_a_log_that_ended_or_failed_can_be_read_again(console: Open, fake:
         fake.live.failures["logs"] = Unreachable("the API is away", where="alpha")
         await driven.press("l")
         await driven.until(lambda: "✖ alpha: the API is away" in driven.content)
+        del fake.live.failures["logs"]
+        await driven.press("l")
+        await driven.until(lambda: "● following" in driven.content and "GET /cart" in driven.content)
 
 
 async def test_selecting_another_line_opens_its_log(console: Open, fake: FakeBackend) -> None:

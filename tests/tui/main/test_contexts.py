@@ -14,6 +14,8 @@ from tests.tui.conftest import Open
 from tests.tui.driving import text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.live_data import listings
+from tui.dialogs.ask import AskScreen
+from tui.documents.document_screen import DocumentScreen
 from tui.main.pane.tab_line import TabLine
 from tui.main.start_screen import StartScreen
 from tui.objects.objects_tab import ObjectsTab
@@ -71,7 +73,7 @@ async def test_a_namespace_in_the_tree_is_the_one_that_was_read(console: Open, k
         await driven.until(lambda: target_of(driven.main.line) == Target(PROD, NAMESPACE, "payments", uid="second"))
 
 
-async def test_tabs_of_a_context_are_called_what_they_open(console: Open, kubeconfig: FakeBackend) -> None:
+async def test_tabs_of_a_context_are_named_after_what_they_open(console: Open, kubeconfig: FakeBackend) -> None:
     async with console((160, 45)) as driven:
         line = driven.main.query_one(TabLine)
         await driven.until(lambda: "2 Services" in text_of(line) and "7 Changes" in text_of(line))
@@ -80,7 +82,9 @@ async def test_tabs_of_a_context_are_called_what_they_open(console: Open, kubeco
         assert driven.main.pane.tab == "objects"
 
 
-async def test_a_read_only_context_says_so_until_it_is_opened(console: Open, kubeconfig: FakeBackend) -> None:
+async def test_a_read_only_context_has_a_badge_until_it_is_made_writable(
+    console: Open, kubeconfig: FakeBackend
+) -> None:
     kubeconfig.live.read_only_list = {"@prod"}
     async with console((160, 45)) as driven:
         await driven.until(
@@ -97,7 +101,7 @@ async def test_a_user_of_one_namespace_sees_its_pods(console: Open, kubeconfig: 
         await driven.until(lambda: ("listing", TableQuery((PROD,), "pods", ("payments",))) in kubeconfig.live.calls)
 
 
-async def test_groups_of_the_settings(console: Open, kubeconfig: FakeBackend) -> None:
+async def test_contexts_are_grouped_as_the_settings_say(console: Open, kubeconfig: FakeBackend) -> None:
     async with console((160, 45)) as driven:
         driven.main.shared.contexts.groups = {"production": ("PROD*",)}
         driven.main.refresh_board()
@@ -118,10 +122,12 @@ async def test_a_context_that_is_added_appears(console: Open, kubeconfig: FakeBa
         await driven.until(lambda: "new" in driven.tree)
 
 
-async def test_a_kubeconfig_that_is_away_for_a_moment_harms_nothing(console: Open, kubeconfig: FakeBackend) -> None:
+async def test_a_kubeconfig_that_is_invalid_or_empty_for_a_moment_is_not_a_first_use(
+    console: Open, kubeconfig: FakeBackend
+) -> None:
     async with console((160, 45)) as driven:
         await driven.until(lambda: "payments" in driven.tree)
-        found, kubeconfig.contexts.found = kubeconfig.contexts.found, []
+        statuses, kubeconfig.contexts.found = kubeconfig.contexts.found, []
         kubeconfig.contexts.trouble_list = ["the kubeconfig is not valid YAML"]
         driven.main.feeds.retry()
         await driven.until(lambda: "not valid YAML" in driven.notice)
@@ -130,29 +136,29 @@ async def test_a_kubeconfig_that_is_away_for_a_moment_harms_nothing(console: Ope
         driven.main.feeds.retry()
         await driven.until(lambda: "payments" not in driven.tree and not driven.notice)
         assert driven.app.screen is driven.main
-        kubeconfig.contexts.found = found
+        kubeconfig.contexts.found = statuses
         driven.main.feeds.retry()
         await driven.until(lambda: "payments" in driven.tree)
 
 
-async def test_a_context_of_an_environment_stands_there_once(console: Open, fake: FakeBackend) -> None:
+async def test_a_context_of_an_environment_is_listed_only_once(console: Open, fake: FakeBackend) -> None:
     fake.contexts.found = [ContextStatus("admin@alpha", ClusterRef("lab", "alpha"), current=True)]
     async with console((160, 45)) as driven:
         await driven.until(lambda: driven.main.shared.contexts.loaded)
-        assert "admin@alpha" not in driven.tree
+        assert driven.tree.count("alpha") == 1
 
 
 @pytest.mark.parametrize("key", ["d", "c", "n"])
-async def test_three_ways_to_a_first_cluster(console: Open, fake: FakeBackend, key: str) -> None:
+async def test_the_first_screen_deploys_the_demo_or_opens_a_form(console: Open, fake: FakeBackend, key: str) -> None:
     fake.statuses.clear()
     async with console((80, 24)) as driven:
         await driven.until(lambda: isinstance(driven.app.screen, StartScreen))
         await driven.press(key)
         await driven.until(lambda: not isinstance(driven.app.screen, StartScreen))
         if key == "d":
-            await driven.until(lambda: bool(fake.called("deploy")))
+            await driven.until(lambda: fake.called("deploy") == [("deploy", "demo")])
         else:
-            await driven.until(lambda: driven.app.screen is not driven.main)
+            await driven.until(lambda: isinstance(driven.app.screen, DocumentScreen if key == "c" else AskScreen))
 
 
 async def test_guards_are_known_before_the_first_rows(
@@ -160,14 +166,14 @@ async def test_guards_are_known_before_the_first_rows(
 ) -> None:
     kubeconfig.live.read_only_list = {"@prod"}
     kubeconfig.live.rails = Guardrails((Guardrail(deny=True),))
-    known = []
+    guards_at_read = []
     read = ObjectsTab._read
 
     def note(tab: ObjectsTab) -> None:
-        known.append((tab.shared.permissions.read_only, tab.shared.permissions.guardrails))
+        guards_at_read.append((tab.shared.permissions.read_only, tab.shared.permissions.guardrails))
         read(tab)
 
     monkeypatch.setattr(ObjectsTab, "_read", note)
     async with console((160, 45)) as driven:
         await driven.until(lambda: "web-" in driven.content)
-    assert known[0] == (frozenset({"@prod"}), kubeconfig.live.rails)
+    assert guards_at_read[0] == (frozenset({"@prod"}), kubeconfig.live.rails)

@@ -13,7 +13,8 @@ from tui.main.pane.overview import overview_lines
 from tui.objects.object_view import default_view
 from tui.state.board import Board, Branch
 from tui.state.live_targets import clusters_of, target_of
-from tui.state.tree import PAGE, TreeLine, tree_lines, tree_row
+from tui.state.tree import PAGE, TreeLine, tree_lines
+from tui.state.tree_row import tree_row
 from tui.widgets.glyphs import ASCII, UNICODE
 from tui.widgets.text import plain, width_of
 
@@ -195,7 +196,7 @@ def test_rows_are_ascii_on_an_ascii_terminal() -> None:
 def test_an_unreachable_environment_shows_its_age_and_a_stale_mark_on_every_line() -> None:
     lines = lines_of(lab(), stale_since=NOON - 190)
     assert lines["lab"].note == "stale 3 min"
-    assert plain(tree_row(lines["kube-2"], 60, UNICODE)).strip().startswith("◌")
+    assert {plain(tree_row(line, 60, UNICODE)).strip(" ▾▸")[0] for line in lines.values()} == {"◌"}
 
 
 def test_staleness_counts_from_the_last_update_and_ends_with_the_next() -> None:
@@ -244,9 +245,9 @@ def test_unchecked_machines_are_unknown_and_not_counted() -> None:
     assert (lines["workers"].name, lines["workers"].note, lines["workers"].state) == ("workers 3", "", "unknown")
     assert (lines["kube-2"].state, lines["kube-2"].note) == ("unknown", "not checked yet")
     for name in ("lab", "kube-2"):
-        words = "\n".join(plain(line) for line in overview_lines(lines[name], [], 110, NOON, UNICODE))
-        assert "not checked yet" in words
-        assert "not ready" not in words
+        text = "\n".join(plain(line) for line in overview_lines(lines[name], [], 110, NOON, UNICODE))
+        assert "not checked yet" in text
+        assert "not ready" not in text
 
 
 def test_the_database_never_overwrites_live_state() -> None:
@@ -260,6 +261,7 @@ def test_the_database_never_overwrites_live_state() -> None:
 
 
 def test_a_replica_is_collapsed_at_first_and_contains_its_containers() -> None:
+    assert "site" not in lines_of(lab())
     replica = ("lab", "alpha", "web", "web-6c9f7d4b5-x2kqp")
     lines = tree_lines([Branch(lab(), live=True)], frozenset({replica}), "", NOON)
     container = next(line for line in lines if line.kind == "pod-container")
@@ -273,7 +275,7 @@ def test_a_replica_is_collapsed_at_first_and_contains_its_containers() -> None:
     assert (feed.title, feed.query.container) == ("site", "site")
 
 
-def test_machines_replicas_and_their_containers_stand_for_the_objects_that_were_read() -> None:
+def test_machines_replicas_and_their_containers_keep_the_uids_of_their_objects() -> None:
     cluster = replace(alpha(), nodes=(NodeStatus("kube-2", "worker", True, "10.7.0.2", uid="of the node"),))
     pod = replace(web(), instances=(replace(web().instances[0], uid="of the pod"),))
     branch = Branch(replace(lab(), components=(cluster, pod)), live=True)
@@ -298,7 +300,7 @@ def test_more_than_a_thousand_lines_are_shown_page_by_page() -> None:
     assert any(line.name.startswith("web") for line in tree_lines([branch], NOTHING, "", NOON))
 
 
-def test_an_environment_on_a_cluster_that_exists_shows_its_own_namespace() -> None:
+def test_an_environment_on_an_existing_cluster_shows_its_own_namespace() -> None:
     pod = replace(web(), cluster="", namespace="payments")
     status = EnvironmentStatus("shop", "ready", "kubeconfig", False, (pod,), deployed=True, taken=NOON)
     lines = {line.key[-1]: line for line in tree_lines([Branch(status, live=True)], NOTHING, "", NOON)}

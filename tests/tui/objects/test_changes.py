@@ -13,7 +13,7 @@ from tests.tui.conftest import Open
 from tests.tui.driving import Driven, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import ALPHA, NOON
-from tests.tui.objects.test_objects import command
+from tests.tui.screens import run_command
 from tui.dialogs.text import TextScreen
 from tui.logs.logs_screen import LogScreen
 from tui.main.main_screen import MainScreen
@@ -50,7 +50,7 @@ async def opened(driven: Driven, *keys: str) -> ChangesScreen:
     return page
 
 
-async def test_the_selection_says_what_is_shown(console: Open, fake: FakeBackend) -> None:
+async def test_the_selection_determines_the_query(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         await driven.select("lab", "alpha")
         page = await opened(driven, "f4")
@@ -64,12 +64,12 @@ async def test_the_selection_says_what_is_shown(console: Open, fake: FakeBackend
 async def test_the_command_takes_namespaces_clusters_and_a_period(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         await driven.until(lambda: len(driven.main.shared.clusters) == 2)
-        await command(driven, "changes shop pay @alpha @beta 2h /web")
+        await run_command(driven, "changes shop pay @alpha @beta 2h /web")
         await driven.until(lambda: isinstance(driven.app.screen, ChangesScreen))
         query = ChangesQuery((ALPHA, BETA), ("shop", "pay"), seconds=7200.0)
         await driven.until(lambda: fake.changes.calls == [("timeline", query)])
         await driven.press("escape")
-        await command(driven, "changes app=web")
+        await run_command(driven, "changes app=web")
         await driven.until(lambda: "cannot be selected by label" in driven.notice)
 
 

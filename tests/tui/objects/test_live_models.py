@@ -30,7 +30,7 @@ NAMES = ("lab/alpha", "shop-prod/store", "EU-live")
 
 
 @pytest.mark.parametrize(
-    ("text", "wanted"),
+    ("text", "expected"),
     [
         ("pods", Command("pods")),
         (":po kube-system", Command("po", namespaces=("kube-system",))),
@@ -50,8 +50,8 @@ NAMES = ("lab/alpha", "shop-prod/store", "EU-live")
         ("deployments.apps", Command("deployments.apps")),
     ],
 )
-def test_commands_are_parsed(text: str, wanted: Command) -> None:
-    assert parse_command(text, CLUSTERS) == wanted
+def test_commands_are_parsed(text: str, expected: Command) -> None:
+    assert parse_command(text, CLUSTERS) == expected
 
 
 @pytest.mark.parametrize(
@@ -69,14 +69,22 @@ def test_the_argument_of_import_is_one_path(typed: str, path: str) -> None:
     assert parse_command(":import ", ()) == Command("import")
 
 
-@pytest.mark.parametrize("text", ["", ":", "pods @nowhere", "pods -x"])
-def test_invalid_commands_explain_the_error(text: str) -> None:
-    with pytest.raises(CommandError):
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        ("", "enter a kind"),
+        (":", "enter a kind"),
+        ("pods @nowhere", "unknown cluster nowhere"),
+        ("pods -x", "unknown option -x"),
+    ],
+)
+def test_invalid_commands_explain_the_error(text: str, message: str) -> None:
+    with pytest.raises(CommandError, match=message):
         parse_command(text, CLUSTERS)
 
 
 @pytest.mark.parametrize(
-    ("text", "wanted"),
+    ("text", "expected"),
     [
         ("dep", "deploy"),
         ("pu", "pulse"),
@@ -93,19 +101,19 @@ def test_invalid_commands_explain_the_error(text: str) -> None:
         ("xyz", None),
     ],
 )
-def test_commands_are_completed(text: str, wanted: str | None) -> None:
-    known = CompletionWords(
+def test_commands_are_completed(text: str, expected: str | None) -> None:
+    candidates = CompletionWords(
         ("pods", "po", "deployments", "deploy"), ("default", "kube-system"), NAMES, ("lab",), ("lagoon",)
     )
-    assert completion(text, known) == wanted
+    assert completion(text, candidates) == expected
 
 
 def test_a_wrong_cluster_is_answered_with_few_names() -> None:
-    known = [ClusterRef.of_context(f"team-{number}") for number in range(300)]
+    clusters = [ClusterRef.of_context(f"team-{number}") for number in range(300)]
     with pytest.raises(CommandError, match=r"team-0, team-1, team-2 and 297 more$"):
-        parse_command("pods @x", known)
+        parse_command("pods @x", clusters)
     with pytest.raises(CommandError, match="did you mean `team-77`"):
-        parse_command("pods @taem-77", known)
+        parse_command("pods @taem-77", clusters)
 
 
 def test_a_view_is_stored_as_a_command() -> None:
@@ -120,7 +128,7 @@ def test_the_command_of_a_view_opens_the_same_view() -> None:
     assert command == Command("pods", (), ("a",), "x=y", "spec.nodeName=kube-2", (ALPHA,), "a b")
 
 
-def test_contents_of_objects() -> None:
+def test_workloads_and_nodes_contain_pods() -> None:
     inside = contents_view(deployment("web"))
     assert inside is not None
     assert inside.query == TableQuery((ALPHA,), "pods", ("default",), "id=web")
@@ -131,7 +139,7 @@ def test_contents_of_objects() -> None:
     assert selected_labels(None) == {}
 
 
-def test_a_service_an_ingress_and_a_definition_lead_to_other_kinds() -> None:
+def test_a_service_an_ingress_and_a_definition_open_other_kinds() -> None:
     metadata = {"name": "web", "namespace": "default"}
     inside = contents_view(live_row("Service", {"metadata": metadata}))
     assert inside is not None
@@ -199,8 +207,8 @@ def test_a_restarted_pod_says_when() -> None:
     [row] = [pod("web-1", restarts=74, restarted=12)]
     column = next(column for column in KINDS["Pod"].shape.columns if column.title == "RESTARTS")
     assert column.text(row, NOON) == "74 (12s ago)"
-    once, again = (InstanceStatus("a", "Running", True, "", 1, 9, (), seconds) for seconds in (300, 90))
-    assert restarts_text([once, again]) == "2 (1 min ago)"
+    once, second = (InstanceStatus("a", "Running", True, "", 1, 9, (), seconds) for seconds in (300, 90))
+    assert restarts_text([once, second]) == "2 (1 min ago)"
 
 
 # Resource usage
@@ -208,15 +216,15 @@ def test_a_restarted_pod_says_when() -> None:
 
 def _usage_table(row: LiveRow, usage: Usage) -> Table[LiveRow]:
     shape = KINDS[row.kind.kind].shape
-    made = live_table(shape, TableQuery((ALPHA,), shape.kind.resource, ("default",)), {ALPHA: usage}, UNICODE)
-    made.wide = True
-    made.apply({row.key: row})
-    return made
+    table = live_table(shape, TableQuery((ALPHA,), shape.kind.resource, ("default",)), {ALPHA: usage}, UNICODE)
+    table.wide = True
+    table.apply({row.key: row})
+    return table
 
 
-def _shares(shown: Table[LiveRow]) -> dict[str, tuple[str, str]]:
-    shares = [column for column in shown.columns if column.title.startswith("%") and column.tone is not None]
-    return {column.title: (column.text(shown[0], NOON), column.tone(shown[0])) for column in shares if column.tone}
+def _shares(table: Table[LiveRow]) -> dict[str, tuple[str, str]]:
+    shares = [column for column in table.columns if column.title.startswith("%") and column.tone is not None]
+    return {column.title: (column.text(table[0], NOON), column.tone(table[0])) for column in shares if column.tone}
 
 
 def test_pods_are_compared_with_their_requests_and_limits() -> None:
@@ -232,17 +240,17 @@ def test_pods_are_compared_with_their_requests_and_limits() -> None:
     assert set(_shares(_usage_table(row, Usage(False, "no metrics"))).values()) == {("-", "dim")}
 
 
-def test_nodes_are_compared_with_what_they_can_give_to_pods() -> None:
+def test_nodes_are_compared_with_their_allocatable_resources() -> None:
     used = Usage(True, nodes={"kube-2": (UsagePoint(NOON, 3.2, 2**30),)})
     assert _shares(_usage_table(node("kube-2"), used)) == {"%CPU": ("80%", "warn"), "%MEM": ("12%", "good")}
 
 
 @pytest.mark.parametrize("kind", KINDS)
 @pytest.mark.parametrize("width", [78, 158])
-def test_ages_stay_in_sight(kind: str, width: int) -> None:
+def test_the_age_column_is_never_omitted(kind: str, width: int) -> None:
     shape = KINDS[kind].shape
-    shown = live_table(shape, TableQuery((ALPHA,), shape.kind.resource), {}, UNICODE)
-    for number, column in enumerate(shown.columns):
-        shown._widths[number] = max(shown._widths[number], 8 if column.right or column.ages else 16)
-    titles = [shown.columns[number].title for number in fit_columns(shown, width).columns]
+    table = live_table(shape, TableQuery((ALPHA,), shape.kind.resource), {}, UNICODE)
+    for number, column in enumerate(table.columns):
+        table._widths[number] = max(table._widths[number], 8 if column.right or column.ages else 16)
+    titles = [table.columns[number].title for number in fit_columns(table, width).columns]
     assert "AGE" in titles or kind == "Event"

@@ -10,13 +10,13 @@ from core.api.tables import TableQuery
 from core.kube.tables.kinds import FLUX_KINDS
 from core.kube.tables.server import server_shape
 from core.support.errors import Trouble
-from tests.tui.actions.places import furnish
-from tests.tui.actions.test_live_acting import editor
+from tests.tui.actions.helpers import fake_editor
+from tests.tui.actions.places import add_all_subjects
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import ALPHA, NOON
-from tests.tui.objects.test_objects import tab
+from tests.tui.objects.tables import objects_tab
 from tui.dialogs.ask import AskScreen
 from tui.dialogs.text import TextScreen
 from tui.main.main_screen import MainScreen
@@ -32,7 +32,7 @@ FLUX = Manager(
 @pytest.fixture
 def fake(fake: FakeBackend) -> FakeBackend:
     """The lab with a release that was upgraded once, and failed then."""
-    furnish(fake)
+    add_all_subjects(fake)
     fake.releases.revisions = [
         Revision(4, NOON - 60, "failed", "web-1.3.0", "1.30", "Upgrade failed: timed out"),
         Revision(2, NOON - 7200, "deployed", "web-1.2.0", "1.29", "Install complete"),
@@ -44,27 +44,27 @@ async def open_objects(driven: Driven, resource: str) -> None:
     """Open a table with a command."""
     await driven.select("lab", "alpha")
     await driven.main.prompt.commands.run(resource)
-    await driven.until(lambda: driven.main.pane.tab == "objects" and bool(tab(driven).lines.table.total))
-    await driven.until(lambda: tab(driven).lines.has_focus)
+    await driven.until(lambda: driven.main.pane.tab == "objects" and bool(objects_tab(driven).lines.table.total))
+    await driven.until(lambda: objects_tab(driven).lines.has_focus)
 
 
-def shown(driven: Driven) -> str:
+def screen_text(driven: Driven) -> str:
     return "\n".join(text_of(view) for view in driven.app.screen.query(LineView))
 
 
 async def release(driven: Driven) -> None:
     """Open the release `web` with enter."""
     await open_objects(driven, "helm")
-    lines = tab(driven).lines
+    lines = objects_tab(driven).lines
     lines.select(f"{ALPHA} default/web")
     await driven.press("enter")
-    await driven.until(lambda: isinstance(driven.app.screen, ReleaseScreen) and "timed out" in shown(driven))
+    await driven.until(lambda: isinstance(driven.app.screen, ReleaseScreen) and "timed out" in screen_text(driven))
 
 
 async def text(driven: Driven, key: str, expected: str) -> None:
     """Open a text of the release, and go back."""
     await driven.press(key)
-    await driven.until(lambda: isinstance(driven.app.screen, TextScreen) and expected in shown(driven))
+    await driven.until(lambda: isinstance(driven.app.screen, TextScreen) and expected in screen_text(driven))
     await driven.press("escape")
 
 
@@ -84,7 +84,7 @@ async def test_a_release_shows_what_each_revision_contains(console: Open, fake: 
         await text(driven, "a", "no all values")
         assert fake.releases.calls[-1][2:] == (4, "computed", True)
         await driven.press("down", "x")
-        await driven.until(lambda: "no revision before 2" in shown(driven))
+        await driven.until(lambda: "no revision before 2" in screen_text(driven))
 
 
 async def test_a_release_is_rolled_back_to_the_revision_under_the_cursor(console: Open, fake: FakeBackend) -> None:
@@ -103,13 +103,13 @@ async def test_a_release_that_cannot_be_read_says_why(console: Open, fake: FakeB
     async with console() as driven:
         await open_objects(driven, "releases")
         await driven.press("h")
-        await driven.until(lambda: "secrets is forbidden" in shown(driven))
+        await driven.until(lambda: "secrets is forbidden" in screen_text(driven))
 
 
 async def web(driven: Driven) -> None:
     """Select the Deployment `web`."""
     await open_objects(driven, "deployments")
-    tab(driven).lines.select(f"{ALPHA} default/web")
+    objects_tab(driven).lines.select(f"{ALPHA} default/web")
     await driven.pilot.pause()
 
 
@@ -119,10 +119,10 @@ async def test_a_question_says_who_reverts_the_change_and_suspends_it(console: O
     async with console() as driven:
         await web(driven)
         await driven.press("=")
-        await driven.until(lambda: "sets the replicas itself" in shown(driven))
-        assert "will revert this; its source: ./apps" in " ".join(shown(driven).split())
+        await driven.until(lambda: "sets the replicas itself" in screen_text(driven))
+        assert "will revert this; its source: ./apps" in " ".join(screen_text(driven).split())
         await driven.press("ctrl+s")
-        await driven.until(lambda: "is suspended; H resumes it" in " ".join(shown(driven).split()))
+        await driven.until(lambda: "is suspended; H resumes it" in " ".join(screen_text(driven).split()))
         assert fake.live.called("perform") == [("perform", "suspend", (APPS,), {"suspended": True})]
         assert isinstance(driven.app.screen, AskScreen), "the question is still open"
 
@@ -132,7 +132,7 @@ async def test_a_question_can_be_answered_where_nothing_is_known(console: Open, 
     async with console() as driven:
         await web(driven)
         await driven.press("r")
-        await driven.until(lambda: "what manages this is unknown" in shown(driven))
+        await driven.until(lambda: "what manages this is unknown" in screen_text(driven))
         await driven.press("ctrl+s", "y")
         await driven.until(lambda: bool(fake.live.called("perform")))
 
@@ -140,15 +140,15 @@ async def test_a_question_can_be_answered_where_nothing_is_known(console: Open, 
 async def test_keys_without_a_question_warn_afterwards_and_an_edit_before(
     console: Open, fake: FakeBackend, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    seen = editor(monkeypatch, None)
+    opened_texts = fake_editor(monkeypatch, None)
     fake.releases.manager_list = {"web": [FLUX]}
     async with console() as driven:
         await web(driven)
         await driven.press("+")
         await driven.until(lambda: "done. Flux Kustomization flux-system/apps will revert this" in driven.notice)
         await driven.press("e")
-        await driven.until(lambda: bool(seen))
-        assert ": Flux Kustomization flux-system/apps will revert this" in seen[0]
+        await driven.until(lambda: bool(opened_texts))
+        assert ": Flux Kustomization flux-system/apps will revert this" in opened_texts[0]
 
 
 async def test_only_actions_of_all_kinds_are_offered_on_several(console: Open, fake: FakeBackend) -> None:
@@ -160,9 +160,11 @@ async def test_only_actions_of_all_kinds_are_offered_on_several(console: Open, f
     async with console() as driven:
         await open_objects(driven, "releases")
         await driven.press("u")
-        await driven.until(lambda: tab(driven).lines.table.total == 2 and isinstance(driven.app.screen, MainScreen))
+        await driven.until(
+            lambda: objects_tab(driven).lines.table.total == 2 and isinstance(driven.app.screen, MainScreen)
+        )
         await driven.press("*")
-        await driven.until(lambda: len(tab(driven).lines.chosen) == 2)
+        await driven.until(lambda: len(objects_tab(driven).lines.chosen) == 2)
         offered = {offer.action.id for offer in driven.main.actions.offers}
         assert "delete" in offered
         assert offered.isdisjoint({"restart", "scale", "shell"})
@@ -173,5 +175,5 @@ async def test_enter_on_a_kustomization_shows_what_it_applied(console: Open, fak
         await open_objects(driven, "kustomizations")
         await driven.press("enter")
         fields = "kustomizations.kustomize.toolkit.fluxcd.io=apps"
-        wanted = TableQuery((ALPHA,), RELEASE_OBJECTS.resource, ("default",), fields=fields)
-        await driven.until(lambda: ("listing", wanted) in fake.live.calls)
+        expected = TableQuery((ALPHA,), RELEASE_OBJECTS.resource, ("default",), fields=fields)
+        await driven.until(lambda: ("listing", expected) in fake.live.calls)

@@ -1,4 +1,4 @@
-"""The table of a tree: collapsed lines, filters that keep what a line is below, and the commands that open it."""
+"""The table of a tree: collapsed lines, filters that keep ancestors, and the commands that open it."""
 
 from __future__ import annotations
 
@@ -19,18 +19,18 @@ from tui.widgets.glyphs import UNICODE
 
 
 def _rows(health: Health = "good") -> list[TreeRow]:
-    web, one = deployment("web"), pod("web-1")
+    web, replica = deployment("web"), pod("web-1")
     top = TreeRow("d", ALPHA, DEPLOYMENT, web.row, "", ("web",), "Deployment", health="good")
-    inside = TreeRow("p", ALPHA, POD, one.row, "d", ("web", "web-1"), "Pod", health=health)
+    inside = TreeRow("p", ALPHA, POD, replica.row, "d", ("web", "web-1"), "Pod", health=health)
     return [
-        TreeRow("c", ALPHA, POD, one.row, "p", ("web", "web-1", "site"), "container", "site", health=health),
+        TreeRow("c", ALPHA, POD, replica.row, "p", ("web", "web-1", "site"), "container", "site", health=health),
         inside,
         top,
     ]
 
 
 def _table(rows: list[TreeRow], *, whole: bool = False) -> TreeTable:
-    table = TreeTable([_column(one) for one in _COLUMNS], lambda row: STATE_OF[row.health], UNICODE, whole=whole)
+    table = TreeTable([_column(column) for column in _COLUMNS], lambda row: STATE_OF[row.health], UNICODE, whole=whole)
     table.apply({row.key: row for row in rows})
     return table
 
@@ -45,18 +45,18 @@ def test_healthy_pods_are_collapsed_unless_the_tree_is_that_of_one_object() -> N
     assert _lines(_table(_rows(), whole=True)) == ["▾ web", "  ▾ web-1", "      site"]
 
 
-def test_lines_are_expanded_and_left() -> None:
+def test_lines_are_expanded_and_collapsed() -> None:
     table = _table(_rows())
-    shown = {row.key: row for row in _rows()}
-    assert table.set_expanded(shown["p"], True) == "p"
+    rows_by_key = {row.key: row for row in _rows()}
+    assert table.set_expanded(rows_by_key["p"], True) == "p"
     assert len(table) == 3
-    assert table.set_expanded(shown["p"], True) == "c", "an expanded line leads to its first child"
-    assert table.set_expanded(shown["c"], False) == "p"
-    assert table.set_expanded(shown["d"], False) == "d"
+    assert table.set_expanded(rows_by_key["p"], True) == "c", "an expanded line goes to its first child"
+    assert table.set_expanded(rows_by_key["c"], False) == "p"
+    assert table.set_expanded(rows_by_key["d"], False) == "d"
     assert _lines(table) == ["▸ web"]
 
 
-def test_a_filter_keeps_what_its_matches_are_below() -> None:
+def test_a_filter_keeps_the_ancestors_of_its_matches() -> None:
     table = _table(_rows())
     table.narrow(lambda row: row.name == "site")
     assert _lines(table) == ["▾ web", "  ▾ web-1", "      site"]

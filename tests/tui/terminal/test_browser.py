@@ -15,25 +15,25 @@ from tests.tui.fakes.backend import FakeBackend
 SITE = "http://203.0.113.20:80"
 
 
-def browser(monkeypatch: pytest.MonkeyPatch, found: webbrowser.BaseBrowser | None) -> list[dict[str, Any]]:
+def browser(monkeypatch: pytest.MonkeyPatch, default_browser: webbrowser.BaseBrowser | None) -> list[dict[str, Any]]:
     """Make this the only browser; returns how programs are run."""
     run: list[dict[str, Any]] = []
 
     def get() -> webbrowser.BaseBrowser:
-        if found is None:
+        if default_browser is None:
             raise webbrowser.Error("could not locate runnable browser")
-        return found
+        return default_browser
 
     monkeypatch.setattr(webbrowser, "get", get)
-    monkeypatch.setattr(subprocess, "run", lambda command, **how: run.append(how | {"command": command}))
+    monkeypatch.setattr(subprocess, "run", lambda command, **options: run.append(options | {"command": command}))
     return run
 
 
-@pytest.mark.parametrize("found", [None, webbrowser.GenericBrowser("w3m")])
+@pytest.mark.parametrize("default_browser", [None, webbrowser.GenericBrowser("w3m")])
 async def test_without_a_graphical_browser_the_url_is_copied(
-    console: Open, fake: FakeBackend, monkeypatch: pytest.MonkeyPatch, found: webbrowser.BaseBrowser | None
+    console: Open, fake: FakeBackend, monkeypatch: pytest.MonkeyPatch, default_browser: webbrowser.BaseBrowser | None
 ) -> None:
-    run = browser(monkeypatch, found)
+    run = browser(monkeypatch, default_browser)
     async with console() as driven:
         await open_endpoints(driven, "lab", "alpha", "web")
         await driven.press("home", "o")

@@ -17,7 +17,7 @@ from textual.message import Message
 
 from tui.terminal.driver import BlockingDriver
 
-PATIENCE = 10.0
+TIMEOUT = 10.0
 
 
 class Reader(BlockingDriver):
@@ -26,10 +26,10 @@ class Reader(BlockingDriver):
     def __init__(self, fileno: int) -> None:
         super().__init__(cast("App[None]", None))
         self.fileno = fileno
-        self.told: Queue[Message] = Queue()
+        self.messages: Queue[Message] = Queue()
 
     def process_message(self, message: Message) -> None:
-        self.told.put(message)
+        self.messages.put(message)
 
     def write(self, data: str) -> None:
         """Discard output."""
@@ -42,7 +42,7 @@ class Reader(BlockingDriver):
 
     def key(self) -> str:
         """Wait for the next key."""
-        event = self.told.get(timeout=PATIENCE)
+        event = self.messages.get(timeout=TIMEOUT)
         assert isinstance(event, Key | Paste)
         return event.key if isinstance(event, Key) else event.text
 
@@ -51,7 +51,7 @@ class Reader(BlockingDriver):
 async def terminal(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[tuple[Reader, int]]:
     """A driver and the other end of its terminal, for typing."""
     # The driver handles the signals that suspend a program, which is the test runner here.
-    monkeypatch.setattr("signal.signal", lambda *given: None)
+    monkeypatch.setattr("signal.signal", lambda *arguments: None)
     typed, read = pty.openpty()
     tty.setraw(read)
     with os.fdopen(read, "rb", buffering=0) as keyboard:
@@ -65,13 +65,13 @@ async def terminal(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[tuple[Reade
 async def test_keys_are_reported_and_a_single_escape_is_a_key(terminal: tuple[Reader, int]) -> None:
     reader, typed = terminal
     reader.begin()
-    for written, keys in ((b"a", ["a"]), (b"\x1b", ["escape"]), (b"\x1b[A", ["up"]), ("é".encode(), ["é"])):
-        os.write(typed, written)
+    for raw, keys in ((b"a", ["a"]), (b"\x1b", ["escape"]), (b"\x1b[A", ["up"]), ("é".encode(), ["é"])):
+        os.write(typed, raw)
         assert [reader.key() for _ in keys] == keys
 
 
 @pytest.mark.parametrize(
-    ("written", "keys"),
+    ("raw", "keys"),
     [
         ("a\x1bl", ["a", "escape", "l"]),
         ("\x1bjjd\r", ["escape", "j", "j", "d", "enter"]),
@@ -83,13 +83,13 @@ async def test_keys_are_reported_and_a_single_escape_is_a_key(terminal: tuple[Re
 )
 @pytest.mark.parametrize("size", [4096, 1])
 async def test_escape_is_a_key_of_its_own_when_others_follow_at_once(
-    terminal: tuple[Reader, int], monkeypatch: pytest.MonkeyPatch, written: str, keys: list[str], size: int
+    terminal: tuple[Reader, int], monkeypatch: pytest.MonkeyPatch, raw: str, keys: list[str], size: int
 ) -> None:
     reader, typed = terminal
     read = os.read
     monkeypatch.setattr("os.read", lambda file, most: read(file, min(size, most)))
     reader.begin()
-    os.write(typed, written.encode())
+    os.write(typed, raw.encode())
     assert [reader.key() for _ in keys] == keys
 
 

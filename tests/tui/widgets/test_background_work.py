@@ -24,7 +24,7 @@ class Box(App[None]):
         with Vertical():
             yield Static("part")
 
-    async def look(self) -> None:
+    async def query_missing(self) -> None:
         await self.released.wait()
         self.query_one(Vertical).query_one("#missing")
 
@@ -32,7 +32,7 @@ class Box(App[None]):
 async def test_a_worker_ignores_missing_children_of_a_closing_widget() -> None:
     app = Box()
     async with app.run_test() as pilot:
-        start_worker(app.query_one(Vertical), app.look, "look")
+        start_worker(app.query_one(Vertical), app.query_missing, "query")
         await app.query_one(Vertical).remove_children()
         app.released.set()
         await app.workers.wait_for_complete()
@@ -44,7 +44,7 @@ async def test_a_worker_of_a_removed_widget_ends_silently() -> None:
     app = Box()
     async with app.run_test() as pilot:
         box = app.query_one(Vertical)
-        start_worker(box, app.look, "look")
+        start_worker(box, app.query_missing, "query")
         await pilot.pause()
         going = box.remove()
         app.released.set()
@@ -57,7 +57,7 @@ async def test_a_worker_that_queries_a_nonexistent_widget_fails() -> None:
     app = Box()
     with pytest.raises(WorkerFailed):
         async with app.run_test():
-            start_worker(app.query_one(Vertical), app.look, "look")
+            start_worker(app.query_one(Vertical), app.query_missing, "query")
             app.released.set()
             await app.workers.wait_for_complete()
 

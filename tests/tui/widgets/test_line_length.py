@@ -84,7 +84,7 @@ def test_a_long_word_has_no_fields_and_is_read_once() -> None:
     assert fields("x" * 1_000_000 + " a=1 b=2") == {"a": "1", "b": "2"}
 
 
-def test_a_pattern_whose_end_is_missing_is_looked_for_once() -> None:
+def test_a_pattern_whose_end_is_missing_is_searched_once() -> None:
     query = parse_query("/error.*time\\dout/")
     assert query is not None
     assert query.places is not None
@@ -102,14 +102,14 @@ def test_a_pattern_finds_what_the_standard_library_finds(source: str, line: str)
         return
     pattern = re.compile(source, re.IGNORECASE if source == source.lower() else 0)
     assert query.matches(line) == (pattern.search(line) is not None)
-    assert list(query.places(line)) == [found.span() for found in pattern.finditer(line) if found[0]]
+    assert list(query.places(line)) == [match.span() for match in pattern.finditer(line) if match[0]]
 
 
 @given(st.text("aé漢\u0301👩 …", max_size=60), st.integers(1, 20))
-def test_a_piece_is_the_longest_that_fits(text: str, room: int) -> None:
-    end = piece_end(text, 0, room)
-    assert cells(text[:end]) <= room
-    assert end == len(text) or cells(text[: end + 1]) > room
+def test_a_piece_is_the_longest_that_fits(text: str, width: int) -> None:
+    end = piece_end(text, 0, width)
+    assert cells(text[:end]) <= width
+    assert end == len(text) or cells(text[: end + 1]) > width
 
 
 async def test_no_text_is_laid_out_for_a_width_of_one(console: Open, fake: FakeBackend) -> None:

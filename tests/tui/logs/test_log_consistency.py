@@ -15,7 +15,7 @@ from textual.color import Color
 from tests.tui.conftest import Open
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import X2, record
-from tests.tui.logs.test_logs import WEB, log_of, open_logs
+from tests.tui.logs.helpers import WEB, log_of, open_logs
 from tui.logs.buffer import LogBuffer
 from tui.logs.line_style import LineStyle, log_row
 from tui.logs.records import RecordFormatter
@@ -39,7 +39,7 @@ WORDS = st.sampled_from(
 TEXTS = st.lists(WORDS, max_size=12).map("".join)
 JSON = st.dictionaries(st.sampled_from(["level", "msg", "time", "code", "at"]), TEXTS | st.integers() | st.none())
 LINES = st.lists(
-    TEXTS | JSON.map(json.dumps) | JSON.map(lambda found: json.dumps(found, ensure_ascii=False)), min_size=1
+    TEXTS | JSON.map(json.dumps) | JSON.map(lambda fields: json.dumps(fields, ensure_ascii=False)), min_size=1
 )
 
 
@@ -126,8 +126,8 @@ async def test_programs_colours_are_readable_on_every_theme(console: Open, theme
         chosen = [f"{fore};{back}" for fore in (30, 31, 34, 37, 93, 97) for back in (40, 41, 47, 49, 103, 107)]
         chosen += ["38;2;255;255;255;48;2;250;250;250", "38;2;0;0;90", "38;5;230", "38;5;17", "7;37;47", "38;5;16"]
         for codes in chosen:
-            ((_, own),) = colour_runs(f"0:{codes}")
-            style = themed(own, tones, background.rich_color)
+            ((_, program_style),) = colour_runs(f"0:{codes}")
+            style = themed(program_style, tones, background.rich_color)
             assert style.color is not None
             assert contrast(Color.from_rich_color(style.color), background) > 4.4, codes
             assert style.bgcolor is None
@@ -135,5 +135,5 @@ async def test_programs_colours_are_readable_on_every_theme(console: Open, theme
 
 def test_the_terminals_own_palette_keeps_its_sixteen_colours() -> None:
     tones = {"bad": Style(color="red"), "text": Style(color="default")}
-    ((_, own),) = colour_runs("0:38;2;200;10;10")
-    assert themed(own, tones, TerminalColor.default()).color == TerminalColor.parse("red")  # type: ignore[arg-type]
+    ((_, program_style),) = colour_runs("0:38;2;200;10;10")
+    assert themed(program_style, tones, TerminalColor.default()).color == TerminalColor.parse("red")  # type: ignore[arg-type]

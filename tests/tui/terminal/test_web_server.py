@@ -1,4 +1,4 @@
-"""The console in a browser: requires the token, listens on the loopback interface, and serves only its own pages."""
+"""The console in a browser: requires the token, and serves only its own pages."""
 
 from __future__ import annotations
 
@@ -58,8 +58,8 @@ async def test_other_sites_are_refused_even_with_the_token(port: int, headers: d
 
 
 def test_a_port_in_use_is_reported() -> None:
-    with socket.create_server((HOST, 0)) as taken:
-        ended = CliRunner().invoke(serve, ["--port", str(taken.getsockname()[1])])
+    with socket.create_server((HOST, 0)) as listener:
+        ended = CliRunner().invoke(serve, ["--port", str(listener.getsockname()[1])])
     assert ended.exit_code == 1
     assert ended.output.endswith("cannot be used: Address already in use – choose another one with --port\n")
     assert CliRunner().invoke(serve, ["--port", "99999"]).exit_code == 2

@@ -38,8 +38,8 @@ def fake(fake: FakeBackend) -> FakeBackend:
 
 def reasons(driven: Driven) -> list[str]:
     """The reasons that are shown."""
-    shown = [line for line in driven.app.screen.query(ReasonLine) if line.display and line.line_count]
-    return [plain(line.line_at(0)).strip() for line in shown]
+    visible_lines = [line for line in driven.app.screen.query(ReasonLine) if line.display and line.line_count]
+    return [plain(line.line_at(0)).strip() for line in visible_lines]
 
 
 def explained(fake: FakeBackend) -> list[str]:
@@ -89,3 +89,5 @@ async def test_the_keys_of_remedies_are_the_users(tmp_path: Path) -> None:
         lines = app.screen.query_one("#findings", LineView)
         await until(pilot, lambda: lines.line_count > 1)
         assert "f12  Edit: Deployment queue" in plain(lines.line_at(1)).replace("default/", "")
+        await pilot.press("f12")
+        await until(pilot, lambda: [str(call[1]) for call in fake.live.called("yaml")] == ["Deployment default/queue"])

@@ -25,7 +25,8 @@ WEB = ("lab", "alpha", "web")
 async def test_a_wide_screen_shows_tree_and_overview_side_by_side(console: Open) -> None:
     async with console() as driven:
         assert "workers 3/3" in driven.tree
-        assert driven.main.pane.display
+        tree, pane = driven.main.environments.region, driven.main.pane.region
+        assert 0 < tree.right <= pane.x < pane.right
         assert "KubernetesCluster" in driven.content
 
 
@@ -54,15 +55,15 @@ async def test_a_narrow_screen_without_environments_explains_how_to_create_one(
 async def test_arrows_and_letters_move_the_cursor(console: Open, size: tuple[int, int]) -> None:
     async with console(size) as driven:
         await driven.press("down", "j")
-        assert driven.stands_on(("lab", "alpha", "control-plane"))
+        assert driven.is_selected(("lab", "alpha", "control-plane"))
         await driven.press("k")
-        assert driven.stands_on(ALPHA)
+        assert driven.is_selected(ALPHA)
         await driven.press("end")
-        assert driven.stands_on(("shop-test", "store", "gateways"))
+        assert driven.is_selected(("shop-test", "store", "gateways"))
         await driven.press("home", "up")
-        assert driven.stands_on(("lab",))
+        assert driven.is_selected(("lab",))
         await driven.press("pagedown", "pageup")
-        assert driven.stands_on(("lab",))
+        assert driven.is_selected(("lab",))
 
 
 async def test_the_cursor_stays_visible(console: Open) -> None:
@@ -78,13 +79,13 @@ async def test_left_collapses_or_goes_to_the_parent_and_right_expands_or_goes_to
     async with console() as driven:
         await driven.select("lab", "alpha", "workers", "kube-3")
         await driven.press("left")
-        assert driven.stands_on(("lab", "alpha", "workers"))
+        assert driven.is_selected(("lab", "alpha", "workers"))
         await driven.press("left")
         await driven.until(lambda: "10.7.0.13" not in driven.tree)
         await driven.press("right")
         await driven.until(lambda: "10.7.0.13" in driven.tree)
         await driven.press("right")
-        assert driven.stands_on(("lab", "alpha", "workers", "kube-2"))
+        assert driven.is_selected(("lab", "alpha", "workers", "kube-2"))
 
 
 async def test_space_expands_and_collapses(console: Open) -> None:
@@ -112,8 +113,8 @@ async def test_digits_open_tabs(console: Open, key: str, tab: Tab) -> None:
     async with console() as driven:
         await driven.press(key)
         await driven.until(lambda: driven.main.pane.tab == tab)
-        shown = [widget.id for widget in driven.main.pane.children if widget.display and widget.id]
-        assert shown == [tab]
+        visible_tabs = [widget.id for widget in driven.main.pane.children if widget.display and widget.id]
+        assert visible_tabs == [tab]
 
 
 async def test_brackets_cycle_through_the_tabs(console: Open) -> None:
@@ -182,7 +183,7 @@ async def test_the_console_starts_on_the_requested_line(console: Open) -> None:
         assert driven.selected == ("lab",)
 
 
-async def test_resizing_the_tree_leaves_room_for_the_pane(console: Open) -> None:
+async def test_resizing_the_tree_leaves_space_for_the_pane(console: Open) -> None:
     async with console() as driven:
         side = driven.main.query_one("#side")
         before = side.outer_size.width
@@ -228,8 +229,8 @@ async def test_enter_shows_the_next_page_of_a_long_list_in_the_tree(console: Ope
     nodes = tuple(NodeStatus(f"kube-{n}", "worker", True, "10.7.0.1") for n in range(1200))
     fake.statuses["lab"] = replace(lab(), components=(replace(alpha(), workers=1200, nodes=nodes),))
     async with console() as driven:
-        more = ("lab", "alpha", "workers", MORE)
-        await driven.select(*more)
+        placeholder = ("lab", "alpha", "workers", MORE)
+        await driven.select(*placeholder)
         assert "200 more" in driven.tree
         await driven.press("enter")
         await driven.until(lambda: "200 more" not in driven.tree and "kube-1199" in driven.tree)

@@ -20,7 +20,7 @@ async def test_a_change_is_shown_and_the_cursor_stays_on_its_line(console: Open,
         await driven.select("lab", "alpha", "gateways")
         fake.queue("lab").put_nowait(lab(workers=4))
         await driven.until(lambda: "workers 4/4" in driven.tree)
-        assert driven.stands_on(("lab", "alpha", "gateways"))
+        assert driven.is_selected(("lab", "alpha", "gateways"))
 
 
 async def test_the_cursor_moves_to_the_parent_when_its_line_is_removed(console: Open, fake: FakeBackend) -> None:
@@ -28,7 +28,7 @@ async def test_the_cursor_moves_to_the_parent_when_its_line_is_removed(console: 
         await driven.select("lab", "alpha", "workers", "kube-4")
         fake.queue("lab").put_nowait(lab(workers=2))
         await driven.until(lambda: "workers 2/2" in driven.tree)
-        assert driven.stands_on(("lab", "alpha", "workers"))
+        assert driven.is_selected(("lab", "alpha", "workers"))
 
 
 async def test_only_the_unreachable_environment_is_stale_and_f5_reconnects_it(console: Open, fake: FakeBackend) -> None:
@@ -83,5 +83,5 @@ async def test_a_screen_can_be_resized_repeatedly(console: Open, size: tuple[int
     async with console(size) as driven:
         for columns, lines in [(40, 10), (160, 45), (80, 24), (200, 60)]:
             await driven.pilot.resize_terminal(columns, lines)
-            await driven.until(lambda wanted=columns: driven.main.size.width == wanted)  # type: ignore[misc]
+            await driven.until(lambda expected=columns: driven.main.size.width == expected)  # type: ignore[misc]
             assert "alpha" in driven.tree

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from tests.tui.actions.test_live_acting import back, opened_form
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.live_data import listings
-from tests.tui.objects.test_objects import open_objects
+from tests.tui.objects.tables import open_objects
+from tests.tui.screens import opened_form, wait_for_main_screen
 from tui.dialogs.choose import ChooseScreen
 
 POD = "coredns-5d78c9869d-abcde"
@@ -23,7 +23,7 @@ def fake(fake: FakeBackend) -> FakeBackend:
     return fake
 
 
-async def asked(driven: Driven, key: str) -> None:
+async def open_container_list(driven: Driven, key: str) -> None:
     """Press the key of an action on the selected pod and wait for the list of containers."""
     await driven.press(key)
     await driven.until(lambda: isinstance(driven.app.screen, ChooseScreen))
@@ -35,25 +35,25 @@ async def test_the_user_chooses_one_of_several_containers(
 ) -> None:
     async with console() as driven:
         await open_objects(driven, "lab", "alpha", "web")
-        await asked(driven, key)
+        await open_container_list(driven, key)
         await driven.press("escape")
-        await back(driven)
+        await wait_for_main_screen(driven)
         assert not fake.live.called(call)
-        await asked(driven, key)
+        await open_container_list(driven, key)
         await driven.press("down", "enter")
         await driven.until(lambda: bool(fake.live.called(call)))
-        assert [one[1].container for one in fake.live.called(call)] == ["cache"]  # type: ignore[attr-defined]
+        assert [call_made[1].container for call_made in fake.live.called(call)] == ["cache"]  # type: ignore[attr-defined]
 
 
 async def test_files_are_copied_from_the_chosen_container(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         await open_objects(driven, "lab", "alpha", "web")
-        await asked(driven, "t")
+        await open_container_list(driven, "t")
         await driven.press("enter")
         await opened_form(driven)
         await driven.press(*"/from", "down", *"here", "enter")
         await driven.until(lambda: bool(fake.live.called("perform")))
-        assert [one[2][0].container for one in fake.live.called("perform")] == ["site"]  # type: ignore[index]
+        assert [call_made[2][0].container for call_made in fake.live.called("perform")] == ["site"]  # type: ignore[index]
 
 
 async def test_a_container_selected_in_the_tree_is_used(console: Open, fake: FakeBackend) -> None:
@@ -62,4 +62,4 @@ async def test_a_container_selected_in_the_tree_is_used(console: Open, fake: Fak
         await driven.select("lab", "alpha", "web", replica.name)
         await driven.press("right", "down", "s")
         await driven.until(lambda: bool(fake.live.called("shell")))
-        assert [one[1].container for one in fake.live.called("shell")] == ["site"]  # type: ignore[attr-defined]
+        assert [call_made[1].container for call_made in fake.live.called("shell")] == ["site"]  # type: ignore[attr-defined]

@@ -17,7 +17,8 @@ from tests.tui.driving import Driven, text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import ALPHA, NOON
 from tests.tui.fakes.live_data import listings
-from tests.tui.objects.test_objects import asked, command, selected
+from tests.tui.objects.tables import last_query, selected_name
+from tests.tui.screens import run_command
 from tui.compare.aligned import align, unified, with_parents
 from tui.compare.difference_screen import DifferenceScreen
 from tui.compare.lines import difference_lines
@@ -74,7 +75,7 @@ def screen_text(driven: Driven) -> str:
 # Differences as lines
 
 
-def test_lines_that_differ_stand_below_the_keys_that_contain_them() -> None:
+def test_lines_that_differ_are_shown_below_the_keys_that_contain_them() -> None:
     rows = with_parents(align(LEFT, RIGHT))
     assert list(unified(rows)) == ["  spec:", "    containers:", "-   - image: nginx:1.29", "+   - image: nginx:1.30"]
     wide = difference_lines(rows, 160, UNICODE)
@@ -96,12 +97,12 @@ def test_long_lines_show_where_they_differ_and_never_overflow() -> None:
             lines = difference_lines(align(left, right), width, glyphs)
             assert len(lines) < 200
             assert width < 80 or all(width_of(line) <= width for line in lines)
-    told = "".join(map(plain, difference_lines(align(left, right), 80, UNICODE)))
-    assert "a…xbbb" in told
-    assert "a…yybbb" in told
+    text = "".join(map(plain, difference_lines(align(left, right), 80, UNICODE)))
+    assert "a…xbbb" in text
+    assert "a…yybbb" in text
 
 
-def test_what_was_not_read_is_said_once_for_each_cluster() -> None:
+def test_what_was_not_read_is_reported_once_for_each_cluster() -> None:
     unread = [Unread(ALPHA, f"kind-{number}", "no right") for number in range(5)]
     assert unread_text([Unread(PROD, "", "no answer"), *unread]) == (
         "@prod was not read: no answer; not read in lab/alpha: kind-0, kind-1, kind-2 and 2 more (no right)"
@@ -120,7 +121,7 @@ def test_what_was_not_read_is_said_once_for_each_cluster() -> None:
         (FieldDifference("data.password", "[hidden]", "[hidden, different]"), "password changed"),
     ],
 )
-def test_a_difference_is_told_in_a_few_words(field: FieldDifference, text: str) -> None:
+def test_a_difference_is_described_in_a_few_words(field: FieldDifference, text: str) -> None:
     assert difference_text(ObjectPair(target(), target(cluster=PROD), 1, (field,))) == text
 
 
@@ -130,8 +131,8 @@ def test_a_difference_is_told_in_a_few_words(field: FieldDifference, text: str) 
 async def test_an_object_is_compared_with_the_one_in_another_cluster(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         await driven.until(lambda: len(driven.main.shared.all_clusters) == 2)
-        await command(driven, "deployments @lab/alpha")
-        await driven.until(lambda: selected(driven) == "queue")
+        await run_command(driven, "deployments @lab/alpha")
+        await driven.until(lambda: selected_name(driven) == "queue")
         await driven.press("V")
         await driven.until(lambda: isinstance(driven.app.screen, ChooseScreen))
         await driven.press("enter")
@@ -149,8 +150,8 @@ async def test_an_object_is_compared_with_the_one_in_another_cluster(console: Op
 
 async def test_two_marked_objects_are_compared_with_each_other(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
-        await command(driven, "deployments @lab/alpha")
-        await driven.until(lambda: selected(driven) == "queue")
+        await run_command(driven, "deployments @lab/alpha")
+        await driven.until(lambda: selected_name(driven) == "queue")
         await driven.press("space", "space", "V")
         await driven.until(lambda: isinstance(driven.app.screen, DifferenceScreen))
         assert compared(fake) == [(ALPHA, "queue"), (ALPHA, "web")]
@@ -159,14 +160,14 @@ async def test_two_marked_objects_are_compared_with_each_other(console: Open, fa
 async def test_a_namespace_is_compared_between_two_clusters(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         await driven.until(lambda: len(driven.main.shared.all_clusters) == 2)
-        await command(driven, "compare shop @lab/alpha @prod")
+        await run_command(driven, "compare shop @lab/alpha @prod")
         await driven.until(lambda: isinstance(driven.app.screen, NamespacesScreen))
         await driven.until(lambda: "1 equal" in screen_text(driven))
         assert fake.comparison.calls == [("namespaces", NamespaceRef(ALPHA, "shop"), NamespaceRef(PROD, "shop"))]
-        told = screen_text(driven)
-        assert "image nginx:1.29 → nginx:1.30, 2 more" in told
-        assert "only in @prod" in told
-        assert "same" not in told
+        text = screen_text(driven)
+        assert "image nginx:1.29 → nginx:1.30, 2 more" in text
+        assert "only in @prod" in text
+        assert "same" not in text
         notice = driven.app.screen.query_one(NoticeLine)
         assert notice.text == "not read in @prod: secrets (you may not list them)"
         await driven.press("!")
@@ -175,23 +176,23 @@ async def test_a_namespace_is_compared_between_two_clusters(console: Open, fake:
         await driven.until(lambda: isinstance(driven.app.screen, DifferenceScreen))
         await driven.press("escape", "o")
         await driven.until(lambda: bool(fake.live.called("listing")))
-        assert asked(fake) == TableQuery((ALPHA, PROD), "deployments.apps", ("default",))
+        assert last_query(fake) == TableQuery((ALPHA, PROD), "deployments.apps", ("default",))
 
 
 @pytest.mark.parametrize("text", ["compare", "compare shop", "compare a,b,c @lab"])
 async def test_a_comparison_needs_two_sides(console: Open, text: str) -> None:
     async with console() as driven:
-        await command(driven, text)
+        await run_command(driven, text)
         await driven.until(lambda: "name a namespace and two clusters" in driven.notice)
 
 
 async def test_an_object_of_any_kind_is_found_and_opened_in_its_table(console: Open, fake: FakeBackend) -> None:
-    found = (
+    hits = (
         SearchHit(target("web-2"), "", 100, NOON - 60),
         SearchHit(target(), "", 0),
         SearchHit(target("x"), "label a=web", 600),
     )
-    fake.search.results = [SearchProgress(found, 1, 1)]
+    fake.search.results = [SearchProgress(hits, 1, 1)]
     fake.live.listings["deployments.apps"] = fake.live.listings["deployments"]
     async with console() as driven:
         await driven.select("lab", "alpha")
@@ -201,4 +202,4 @@ async def test_an_object_of_any_kind_is_found_and_opened_in_its_table(console: O
         assert fake.search.calls == [("find", SearchQuery("web", (ALPHA,)))]
         assert [row.hit.rank for row in driven.app.screen.lines.table.rows] == [100, 0, 600]  # type: ignore[attr-defined]
         await driven.press("enter")
-        await driven.until(lambda: bool(fake.live.called("listing")) and selected(driven) == "web")
+        await driven.until(lambda: bool(fake.live.called("listing")) and selected_name(driven) == "web")

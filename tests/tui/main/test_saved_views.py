@@ -1,4 +1,4 @@
-"""Port-forwards that are kept under a name, and workspaces."""
+"""Port-forwards that are saved under a name, and workspaces."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.tui.driving import text_of
 from tests.tui.fakes.backend import FakeBackend
 from tests.tui.fakes.data import ALPHA
 from tests.tui.fakes.live_data import pod
-from tests.tui.objects.test_objects import tab
+from tests.tui.objects.tables import objects_tab
 from tui.main.forwards_screen import ForwardsScreen
 from tui.state.saved_forwards import SavedForwards
 from tui.themes.preferences import read_preferences
@@ -20,7 +20,7 @@ from tui.widgets.notice_line import NoticeLine
 from tui.widgets.table_lines import TableLines
 
 
-async def test_a_port_forward_is_kept_and_started_again_by_name(console: Open, fake: FakeBackend) -> None:
+async def test_a_port_forward_is_saved_and_started_again_by_name(console: Open, fake: FakeBackend) -> None:
     workload = Target(ALPHA, DEPLOYMENT, "web", "default")
     fake.live.related = [Target(ALPHA, REPLICA_SET, "web-1", "default"), workload]
     await fake.live.forward(pod("web-1-x").target, 80, 8080)
@@ -44,11 +44,11 @@ async def test_a_port_forward_is_kept_and_started_again_by_name(console: Open, f
         assert "there is no port-forward other" in driven.notice
 
 
-async def test_a_kept_port_forward_says_that_its_port_is_in_use(console: Open, fake: FakeBackend) -> None:
+async def test_a_saved_port_forward_says_that_its_port_is_in_use(console: Open, fake: FakeBackend) -> None:
     await fake.live.forward(Target(ALPHA, DEPLOYMENT, "web", "default"), 80, 8080)
     async with console() as driven:
-        kept = driven.main.prompt.commands.saved_forwards
-        await kept.keep(fake.live, fake.live.forward_list[0], "web")
+        saved = driven.main.prompt.commands.saved_forwards
+        await saved.keep(fake.live, fake.live.forward_list[0], "web")
         await fake.live.stop_forward(1)
         fake.live.failures["forward"] = Refusal("port 8080 of 127.0.0.1 cannot be used: Address already in use")
         await driven.main.prompt.commands.run("forwards")
@@ -58,22 +58,24 @@ async def test_a_kept_port_forward_says_that_its_port_is_in_use(console: Open, f
         await driven.press("enter")
         await driven.until(lambda: "Address already in use" in screen.query_one(NoticeLine).text)
         await driven.press("delete")
-        await driven.until(lambda: not kept.all())
+        await driven.until(lambda: not saved.all())
 
 
-async def test_one_key_leads_through_the_views_of_a_workspace(console: Open, fake: FakeBackend) -> None:
+async def test_one_key_cycles_through_the_views_of_a_workspace(console: Open, fake: FakeBackend) -> None:
     async with console() as driven:
         driven.main.shared.workspaces = {"shop": ("pods default", ":nodes")}
         await driven.select("lab", "alpha")
         await driven.main.prompt.commands.run("workspace shop")
-        await driven.until(lambda: tab(driven).view is not None and tab(driven).view.query.namespaces == ("default",))  # type: ignore[union-attr]
+        await driven.until(
+            lambda: objects_tab(driven).view is not None and objects_tab(driven).view.query.namespaces == ("default",)
+        )  # type: ignore[union-attr]
         await driven.press("f2")
-        await driven.until(lambda: tab(driven).view.query.resource == "nodes")  # type: ignore[union-attr]
+        await driven.until(lambda: objects_tab(driven).view.query.resource == "nodes")  # type: ignore[union-attr]
         assert "shop, 2 of 2: :nodes" in driven.notice
-        depth = len(tab(driven)._views)
+        depth = len(objects_tab(driven)._views)
         await driven.press("f2")
-        await driven.until(lambda: tab(driven).view.query.resource == "pods")  # type: ignore[union-attr]
-        assert len(tab(driven)._views) == depth - 1, "it returns to the table instead of opening it again"
+        await driven.until(lambda: objects_tab(driven).view.query.resource == "pods")  # type: ignore[union-attr]
+        assert len(objects_tab(driven)._views) == depth - 1, "it returns to the table instead of opening it again"
         await driven.main.prompt.commands.run("workspace other")
         assert "workspace other does not exist; available: shop" in driven.notice
 

@@ -10,8 +10,6 @@ from tests.tui.main.test_contexts import PROD
 from tui.state.command_parser import parse_command
 from tui.state.start_options import KINDS, StartOptions, parse_start_options
 
-Clusters = list[str]
-
 
 @pytest.mark.parametrize(
     ("line", "opening"),
@@ -32,17 +30,17 @@ Clusters = list[str]
         ("deploy lab", None),
     ],
 )
-def test_arguments(line: str, opening: StartOptions | None) -> None:
+def test_arguments_choose_the_first_view(line: str, opening: StartOptions | None) -> None:
     assert parse_start_options(line.split()) == opening
 
 
 def test_every_built_in_kind_is_a_word_unless_it_is_a_command() -> None:
-    known = {
+    kind_names = {
         name
         for kind in (*(typed.kind for typed in TYPED), *UNTYPED)
         for name in {kind.id, *(name for name in kind.names if "." not in name)}
     }
-    assert known - set(main.commands) == KINDS
+    assert kind_names - set(main.commands) == KINDS
     assert not KINDS & set(main.commands)
 
 

@@ -4,21 +4,17 @@ from __future__ import annotations
 
 import pytest
 
-from tests.tui.actions.test_live_acting import KUBE_2, back, opened_form
+from tests.tui.actions.helpers import KUBE_2
+from tests.tui.actions.test_live_operations import performed
 from tests.tui.conftest import Open
 from tests.tui.driving import text_of
 from tests.tui.fakes.backend import FakeBackend
-from tests.tui.fakes.live_data import listings
-from tests.tui.objects.test_objects import open_objects
+from tests.tui.objects.tables import open_objects
+from tests.tui.screens import opened_form, wait_for_main_screen
 from tui.dialogs.answer import Answer
 from tui.widgets.strip_line import StripLine
 
-
-@pytest.fixture
-def fake(fake: FakeBackend) -> FakeBackend:
-    """A backend with live objects in the lab."""
-    fake.live.listings = listings()
-    return fake
+pytestmark = pytest.mark.usefixtures("live_objects")
 
 
 async def test_typing_immediately_fills_the_name_field(console: Open, fake: FakeBackend) -> None:
@@ -39,6 +35,7 @@ async def test_several_objects_are_deleted_after_typing_their_number(console: Op
         assert "this deletes 2 objects at once" in text_of(screen.query_one("#about", StripLine))
         await driven.press("2", "enter")
         await driven.until(lambda: bool(fake.live.called("perform")))
+        assert [(action, len(names)) for action, names, _ in performed(fake)] == [("delete", 2)]
 
 
 async def test_without_required_fields_letters_do_not_move_the_focus_from_cancel(
@@ -51,5 +48,5 @@ async def test_without_required_fields_letters_do_not_move_the_focus_from_cancel
         await driven.pilot.pause()
         assert not text_of(screen.query_one("#about", StripLine)).strip(), "no field is being filled in"
         await driven.press("y", "3", "enter")
-        await back(driven)
+        await wait_for_main_screen(driven)
         assert not fake.live.called("perform")

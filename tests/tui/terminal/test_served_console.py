@@ -60,16 +60,16 @@ async def only_child(server: Process) -> int:
     return pid
 
 
-async def drawn(socket: aiohttp.ClientWebSocketResponse) -> None:
+async def wait_for_console(socket: aiohttp.ClientWebSocketResponse) -> None:
     """Wait until the page shows the console."""
-    seen = b""
-    while b"Environments" not in seen:
+    output = b""
+    while b"Environments" not in output:
         message = await socket.receive()
         assert message.type in (aiohttp.WSMsgType.BINARY, aiohttp.WSMsgType.TEXT)
-        seen += message.data if isinstance(message.data, bytes) else message.data.encode()
+        output += message.data if isinstance(message.data, bytes) else message.data.encode()
 
 
-async def gone(pid: int) -> None:
+async def wait_for_exit(pid: int) -> None:
     """Wait until the process has ended, whatever its parent is."""
     ended = asyncio.Event()
     watched = os.pidfd_open(pid)
@@ -84,7 +84,7 @@ async def gone(pid: int) -> None:
 
 async def test_the_console_is_drawn_through_the_socket(page: aiohttp.ClientWebSocketResponse) -> None:
     async with asyncio.timeout(LIMIT):
-        await drawn(page)
+        await wait_for_console(page)
 
 
 @pytest.mark.parametrize(
@@ -95,20 +95,27 @@ async def test_an_open_console_ends_with_its_server(
 ) -> None:
     console = await only_child(server)
     async with asyncio.timeout(LIMIT):
-        await drawn(page)
+        await wait_for_console(page)
     server.send_signal(ended_by)
-    await gone(console)
+    await wait_for_exit(console)
     assert await server.wait() == code
 
 
 async def test_a_starting_console_ends_with_its_server(server: Process, page: aiohttp.ClientWebSocketResponse) -> None:
     console = await only_child(server)
     server.kill()
-    await gone(console)
+    await wait_for_exit(console)
 
 
 async def test_a_starting_console_ends_with_its_page(server: Process, page: aiohttp.ClientWebSocketResponse) -> None:
     console = await only_child(server)
     await page.close()
-    await gone(console)
+    await wait_for_exit(console)
     assert server.returncode is None
+
+
+async def test_the_server_listens_only_on_the_loopback_interface(server: Process) -> None:
+    assert server.stdout is not None
+    await server.stdout.readline()
+    connections = psutil.Process(server.pid).net_connections()
+    assert [connection.laddr.ip for connection in connections if connection.status == "LISTEN"] == ["127.0.0.1"]

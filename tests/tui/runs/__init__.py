@@ -1,0 +1,1 @@
+"""Plans, runs and the journal in the console."""

@@ -1,0 +1,117 @@
+"""The text of plans, runs and reports, without an app."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from core.api.home.runs import Preview
+from core.api.status import ReportLine
+from core.engine.events import RunCancelled, RunPaused, RunResumed, StepRetried
+from tests.tui.fakes.data import EVENTS, NOON, PREVIEW, RECORD, RUN, finished, told
+from tui.runs.matrix import columns_with, matrix_header, matrix_line
+from tui.runs.plan import plan_heading, plan_rows
+from tui.runs.report import newest, report_lines, run_heading
+from tui.runs.run_view import RunView, step_text
+from tui.widgets.glyphs import UNICODE
+from tui.widgets.text import Link, plain, width_of
+
+
+def test_a_plan_shows_its_size_and_estimate() -> None:
+    text = plain(plan_heading("lab", PREVIEW, UNICODE))
+    assert "3 steps on 2 targets   about 0:00:14   nothing has been changed yet" in text
+    assert "SIMULATED" in text
+    assert "no estimate: " in plain(plan_heading("lab", replace(PREVIEW, seconds=None), UNICODE))
+    nothing = plan_rows(Preview("lab", ()), "", frozenset(), 80, UNICODE)
+    assert "nothing to do" in plain(nothing[0].line)
+
+
+def test_a_plan_shows_diffs_and_problems_of_its_steps() -> None:
+    rows = plan_rows(PREVIEW, "", frozenset({"alpha/kube-5/etcd"}), 80, UNICODE)
+    tones = {plain(row.line).strip(): row.line[-1].tone for row in rows if row.line}
+    assert tones["+10.7.0.15"] == "good"
+    assert tones["· SSH was refused"] == "warn"
+    assert max(width_of(row.line) for row in rows) <= 80
+
+
+def test_a_run_counts_finished_steps_and_estimates_the_remaining_time() -> None:
+    run = RunView(RUN)
+    lines = run.apply(EVENTS)
+    assert [line.id for line in lines] == [1, 2, 3]
+    assert (run.done, len(run.steps), run.targets[:3], run.phases[0]) == (17, 39, ["alpha", "kube-1", "kube-5"], "pki")
+    assert run.remaining(NOON - 8) == 8.0 - 4 + 3 * 8.0
+    run.apply([StepRetried(time=NOON, step="alpha/kube-5/etcd", attempt=1, wait=2, error="busy")])
+    run.apply([RunPaused(time=NOON, reason="asked")])
+    assert "paused" in plain(run_heading("lab", run, 120, NOON, UNICODE)[0])
+    run.apply([RunResumed(time=NOON, reason="asked")])
+    assert "running" in plain(run_heading("lab", run, 120, NOON, UNICODE)[0])
+    run.apply([RunCancelled(time=NOON, reason="asked", grace=30)])
+    text = step_text(run.steps["alpha/kube-5/etcd"], run.lines)
+    assert "attempt 1 failed: busy" in text
+    assert "Outcome:    retrying" in text
+    assert "cancelling" in plain(run_heading("lab", run, 120, NOON, UNICODE)[0])
+
+
+def test_an_unplanned_step_is_shown() -> None:
+    run = RunView(RUN)
+    run.apply([finished("kube-9", "ready"), told(1, 0, "hello")])
+    assert run.steps["alpha/kube-9/ready"].state == "ready"
+
+
+def test_a_recorded_step_lists_its_changes_with_line_counts() -> None:
+    created = replace(RECORD.steps[0], changes="~ update file /etc/hosts  (+2 −1 lines)")
+    run = RunView.recorded(RUN, replace(RECORD, steps=(created, RECORD.steps[1])))
+    text = step_text(run.steps["alpha/kube-5/create"], [])
+    assert "Changes:\n  ~ update file /etc/hosts  (+2 −1 lines)\n  the changed lines are only shown during" in text
+    older = step_text(run.steps["alpha/kube-5/etcd"], [])
+    assert "Changes:\n  the changed lines are only shown during" in older, "a run recorded before changes were stored"
+
+
+def test_skipped_steps_do_not_count_as_progress() -> None:
+    steps = (RECORD.steps[0], replace(RECORD.steps[1], outcome="skipped"))
+    run = RunView.recorded(replace(RUN, state="cancelled", ended=NOON), replace(RECORD, steps=steps))
+    assert "1 of 2 steps" in "\n".join(plain(line) for line in run_heading("lab", run, 120, NOON, UNICODE))
+
+
+@pytest.mark.parametrize("phase", ["pki", "etcd", "conditions"])
+@pytest.mark.parametrize("width", [30, 60, 120])
+def test_the_matrix_fits_and_titles_are_aligned_with_their_columns(width: int, phase: str) -> None:
+    run = RunView(RUN)
+    run.apply(EVENTS)
+    columns, left = columns_with(run, run.phases.index(phase), width)
+    assert phase in columns.phases
+    assert columns.phases[0] == run.phases[left]
+    header = [plain(line) for line in matrix_header(columns, phase, UNICODE)]
+    line = matrix_line(run, "kube-5", columns, phase, UNICODE)
+    assert max(map(len, [*header, plain(line)])) <= width
+    assert plain(line)[18:].startswith("[") == (phase == columns.phases[0])
+    for at, name in enumerate(columns.phases):
+        place = 18 + at * (columns.width + 2)
+        assert header[at % len(header)][place:].startswith(name[:2])
+        assert (plain(line)[place:].startswith("[◐]")) == (name == phase == "etcd")
+    assert header[0].rstrip().endswith("…") == columns.more
+    assert header[0].lstrip().startswith("…") == (left > 0)
+
+
+def test_the_heading_shows_the_state_of_a_run() -> None:
+    assert newest([replace(RUN, number=3), RUN, replace(RUN, number=5)]) is RUN
+    failed = RunView.recorded(replace(RUN, state="failed", ended=NOON + 3600), RECORD)
+    text = "\n".join(plain(line) for line in run_heading("lab", failed, 120, NOON + 9999, UNICODE))
+    assert "✖ failed   1:00:21" in text
+    assert "2 of 2 steps" in text
+    assert "✖ kube-5: alpha/kube-5/etcd: no space on /var" in text
+    assert "press D to deploy" in plain(run_heading("lab", None, 120, NOON, UNICODE)[0])
+
+
+def test_a_report_line_names_its_machine_only_once() -> None:
+    line = ReportLine(1, NOON, "alpha", "info", "kube-4: installed conntrack", "kube-4")
+    assert plain(report_lines(line, 100, UNICODE)[0])[10:].split() == ["kube-4", "installed", "conntrack"]
+
+
+def test_an_address_in_a_report_is_a_link_unless_it_is_wrapped() -> None:
+    line = ReportLine(1, NOON, "web", "info", "site http://203.0.113.20:80 (public), db 10.7.0.21:5432/TCP (cloud)")
+    links = [[span.text for span in wrapped if isinstance(span, Link)] for wrapped in report_lines(line, 100, UNICODE)]
+    assert links[0] == ["http://203.0.113.20:80"]
+    assert plain(report_lines(line, 200, UNICODE)[0]).endswith(line.text)
+    assert not any(isinstance(span, Link) for wrapped in report_lines(line, 41, UNICODE) for span in wrapped)
