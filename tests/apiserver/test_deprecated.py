@@ -28,6 +28,6 @@ async def test_an_api_that_ends_with_the_next_minor_is_found_with_its_user(old: 
         spec = {"cidrs": ["10.33.0.0/24"]}
         await cluster.apply({"apiVersion": OLD, "kind": "ServiceCIDR", "metadata": {"name": "more"}, "spec": spec})
         (metrics,) = await cluster.fetch_from_all("/metrics")
-        (api,) = [one for one in requested_apis(metrics.decode()) if one.ends_with("1.37")]
+        (api,) = [one for one in requested_apis(metrics.decode()) if one.is_removed_in("1.37")]
         assert (api.api_version, api.resource, api.removed) == (OLD, "servicecidrs", "1.37")
         assert "more by gondolier" in await describe_users(cluster, api)

@@ -12,10 +12,6 @@ from pathlib import Path
 from core.support.racing import staggered_race
 
 _ROOT = Path(__file__).parents[2]
-_SOURCES = ("core", "gondolier.py")
-
-_OWN_NAMES = {"_made_by", "_session", "_row"}
-"""Private names of the project's own classes that are used from outside an instance."""
 
 
 def _files_with(pattern: str) -> set[str]:
@@ -23,11 +19,27 @@ def _files_with(pattern: str) -> set[str]:
     return {str(file.relative_to(_ROOT)) for file in files if re.search(pattern, file.read_text(encoding="utf-8"))}
 
 
-def test_no_private_name_of_a_library_is_used() -> None:
+def _foreign_private_names(*sources: Path) -> set[str]:
+    """The private names that are imported or used on another object, and that the using package does not define."""
     rules = ("--isolated", "--no-cache", "--ignore-noqa", "--preview", "--select", "SLF001,PLC2701")
-    command = [sys.executable, "-m", "ruff", "check", *rules, "--output-format", "json", *_SOURCES]
+    command = [sys.executable, "-m", "ruff", "check", *rules, "--output-format", "json", *map(str, sources)]
     findings = json.loads(subprocess.run(command, cwd=_ROOT, capture_output=True, check=False).stdout)
-    assert {finding["message"].split("`")[1] for finding in findings} == _OWN_NAMES
+    uses = {(Path(finding["filename"]), finding["message"].split("`")[1]) for finding in findings}
+    return {f"{file.name}: {name}" for file, name in uses if not _is_defined_in(file.parent, name)}
+
+
+def _is_defined_in(package: Path, name: str) -> bool:
+    definition = re.compile(rf"(?m)\bdef {name}\(|^    {name}: ")
+    return any(definition.search(file.read_text(encoding="utf-8")) for file in package.glob("*.py"))
+
+
+def test_no_private_name_of_a_library_is_used() -> None:
+    assert _foreign_private_names(_ROOT / "core", _ROOT / "gondolier.py") == set()
+
+
+def test_a_private_name_of_a_library_would_be_noticed(tmp_path: Path) -> None:
+    (tmp_path / "sample.py").write_text("def tune(pool):\n    pool.connector._ssl = None  # noqa\n")
+    assert _foreign_private_names(tmp_path) == {"sample.py: _ssl"}
 
 
 def test_no_private_module_or_attribute_is_reached_in_a_way_that_ruff_misses() -> None:

@@ -33,7 +33,7 @@ async def removed_apis_in_use(context: ClusterContext, installed: Mapping[str, s
         return []
     cluster = await context.api()
     requested = {api for text in await cluster.fetch_from_all("/metrics") for api in requested_apis(text.decode())}
-    return [await _describe(context, api) for api in sorted(requested) if api.ends_with(after)]
+    return [await _describe(context, api) for api in sorted(requested) if api.is_removed_in(after)]
 
 
 async def _describe(context: ClusterContext, api: DeprecatedApi) -> str:

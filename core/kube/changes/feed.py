@@ -140,7 +140,7 @@ class ClusterFeed:
         owner = self._owners.get((target.namespace, target.name), "")
         return replace(change, owner=owner) if owner else change
 
-    def lasting(self) -> list[Change]:
+    def changes_to_store(self) -> list[Change]:
         """The changes to store: everything except scalings that may still turn out to be rollouts."""
         settled = self._clock() - _SETTLED_SECONDS
         return [*self._changes.values(), *(change for change in self._scalings() if change.time < settled)]

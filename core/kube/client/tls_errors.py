@@ -15,7 +15,7 @@ _NAME_MISMATCH = (62, 64)
 IP_ADDRESS_MISMATCH; all other codes concern the issuer."""
 
 _DEPLOY = "deploy the environment (`gondolier deploy`) to renew it"
-_RENEW = "whoever runs the cluster has to renew it"
+_RENEW = "the cluster's administrator has to renew it"
 _ISSUER = (
     "the kubeconfig is for another cluster, or another home directory deployed this one, or the connection is "
     "intercepted"

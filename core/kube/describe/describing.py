@@ -63,7 +63,7 @@ async def _events(cluster: Cluster, target: Target) -> list[str]:
         events = await cluster.list(path, EventRow, fields=selector)
     except Trouble as trouble:
         return [f"the events cannot be read: {trouble}"]
-    matching = [event for event in events if event.involved_object.names(target)]
+    matching = [event for event in events if event.involved_object.refers_to(target)]
     return event_lines(matching, datetime.now(UTC))
 
 

@@ -73,7 +73,7 @@ async def explain(cluster: Cluster, target: Target, now: datetime) -> Diagnosis:
 async def _pod(reader: Reader, target: Target) -> Explanation:
     pod = await reader.read(target, Pod)
     summary = pod_summary(pod)
-    facts = await reader.around([pod])
+    facts = await reader.facts([pod])
     if summary.status in ("Succeeded", "Completed"):
         healthy = f"{target.name} has completed"
     else:
@@ -120,7 +120,7 @@ async def _cron_job(reader: Reader, target: Target) -> Explanation:
     path = paths.collection(JOB.version, JOB.resource, target.namespace)
     jobs = await reader.attempt("the jobs", reader.cluster.list(path, Job), ())
     owned_jobs = [job for job in jobs if any(owner.uid == target.uid for owner in job.metadata.owner_references)]
-    facts = await reader.around((), target)
+    facts = await reader.facts((), target)
     findings = list(diagnose_cron_job(target, cron, facts))
     if owned_jobs:
         newest = max(owned_jobs, key=lambda job: str(job.metadata.creation_timestamp))
@@ -151,7 +151,7 @@ async def _ingress(reader: Reader, target: Target) -> Explanation:
     path = paths.collection(ENDPOINT_SLICE.version, ENDPOINT_SLICE.resource, target.namespace)
     labels = f"{SERVICE_NAME} in ({','.join(names)})" if names else SERVICE_NAME
     slices = reader.attempt("the endpoints", reader.cluster.list(path, EndpointSliceRow, labels=labels), ())
-    facts, endpoints, services = await asyncio.gather(reader.around((), target), slices, asyncio.gather(*read))
+    facts, endpoints, services = await asyncio.gather(reader.facts((), target), slices, asyncio.gather(*read))
     backends = dict(zip(names, services, strict=True))
     findings = list(diagnose_ingress(target, ingress, backends, endpoints, facts))
     return Explanation(
@@ -162,7 +162,7 @@ async def _ingress(reader: Reader, target: Target) -> Explanation:
 async def _claim(reader: Reader, target: Target) -> Explanation:
     claim = await reader.read(target, Claim)
     target = replace(target, uid=claim.metadata.uid)
-    facts = await reader.around((), target)
+    facts = await reader.facts((), target)
     if claim.status.phase != "Bound":
         facts = replace(facts, classes=await reader.classes())
     healthy = f"{target.name} is healthy: bound to volume {claim.spec.volume_name}"
@@ -171,7 +171,7 @@ async def _claim(reader: Reader, target: Target) -> Explanation:
 
 async def _node(reader: Reader, target: Target) -> Explanation:
     node = await reader.read(target, Node)
-    facts = await reader.around((), replace(target, uid=node.metadata.uid))
+    facts = await reader.facts((), replace(target, uid=node.metadata.uid))
     return Explanation(list(diagnose_node(node, facts)), f"node {target.name} is healthy: it accepts and runs pods")
 
 
@@ -201,7 +201,7 @@ async def _generic(reader: Reader, target: Target) -> Explanation:
     """An object of any kind, by its conditions, finalizers and warnings."""
     manifest = await reader.read(target, dict[str, Any])
     target = replace(target, uid=manifest["metadata"].get("uid", ""))
-    facts = await reader.around((), target)
+    facts = await reader.facts((), target)
     findings = [
         *held_by_finalizers(target, manifest["metadata"], facts),
         *diagnose_conditions(target, manifest.get("status"), facts),
@@ -218,7 +218,7 @@ async def _diagnose_pods(
 ) -> tuple[Facts, list[Finding]]:
     """The findings for many pods; related objects are read only for one example of each cause."""
     samples = examples(pods, Facts(reader.ref, reader.now))
-    facts = await reader.around([example.pod for example in samples], *objects, controller=controller)
+    facts = await reader.facts([example.pod for example in samples], *objects, controller=controller)
     return facts, pod_findings(samples, facts)
 
 

@@ -59,7 +59,7 @@ class Reader:
             self.notes += [note] if note not in self.notes else []
             return default
 
-    async def around(self, pods: Iterable[Pod], *objects: Target, controller: Target | None = None) -> Facts:
+    async def facts(self, pods: Iterable[Pod], *objects: Target, controller: Target | None = None) -> Facts:
         """The facts about a few pods and other objects; `controller` owns all of them, if it is known."""
         pod_list = list(pods)
         unready = [pod for pod in pod_list if not pod_ready(pod)]
@@ -127,7 +127,7 @@ class Reader:
         path = paths.events(target.namespace or "default")
         fields = f"involvedObject.name={target.name},involvedObject.kind={target.kind.kind}"
         events = await self.attempt("the events", self.cluster.list(path, EventRow, fields=fields), ())
-        matching = [event for event in events if event.involved_object.names(target)]
+        matching = [event for event in events if event.involved_object.refers_to(target)]
         return sorted(matching, key=lambda event: event_time(event) or _LONG_AGO, reverse=True)
 
     async def _claims(self, pods: Sequence[Pod]) -> tuple[Sequence[Claim] | None, Sequence[StorageClass] | None]:

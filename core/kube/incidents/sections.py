@@ -55,7 +55,8 @@ async def events(cluster: Cluster, namespace: str, targets: Sequence[Target]) ->
     path = paths.events(namespace) if namespace else paths.collection("v1", "events")
     rows = await cluster.list(path, EventRow)
     return event_lines(
-        [event for event in rows if not targets or any(map(event.involved_object.names, targets))], datetime.now(UTC)
+        [event for event in rows if not targets or any(map(event.involved_object.refers_to, targets))],
+        datetime.now(UTC),
     )
 
 

@@ -117,7 +117,7 @@ class _Follower:
                 continue
             attempted_at = now()
             if isinstance(delta, Synced):
-                await self._send(self._outages.back())
+                await self._send(self._outages.resumed())
                 await self._synced(first)
                 first = False
                 continue
@@ -130,8 +130,8 @@ class _Follower:
     async def _synced(self, first: bool) -> None:
         if first and not self._pods and (name := self._pod or self._options.name):
             where = f"{self._cluster.name}/{self._namespace}".rstrip("/")
-            what = f"pod {name} does not exist" if self._pod else f"no pod has {name} in its name"
-            raise Trouble(what, where=where, fix="list the pods to see their names")
+            problem = f"pod {name} does not exist" if self._pod else f"no pod has {name} in its name"
+            raise Trouble(problem, where=where, fix="list the pods to see their names")
         if first and not self._pods and self._namespace:
             await self._check_namespace()
         if first:
@@ -278,7 +278,7 @@ class _Follower:
         try:
             async for lines in read_chunks(self._cluster, source, follow=follow, previous=previous):
                 if not reading:
-                    await self._send(self._outages.back(source.place))
+                    await self._send(self._outages.resumed(source.place))
                     reading = True
                 await self._send(lines)
         except Trouble as error:

@@ -29,9 +29,9 @@ class Outages:
         """The records to report when the pods of the cluster cannot be watched."""
         return self._lost(_API, reason, began)
 
-    def back(self, place: LogKey = _API) -> Sequence[LogResumed]:
+    def resumed(self, place: LogKey = _API) -> Sequence[LogResumed]:
         """The records to report when a log is read again, or when the API server answers again."""
-        return [record for outage in dict.fromkeys((_API, place)) if (record := self._back(outage))]
+        return [record for outage in dict.fromkeys((_API, place)) if (record := self._end_outage(outage))]
 
     def _lost(self, place: LogKey, reason: str, began: float) -> Sequence[LogLost]:
         # An attempt that started before the end of an outage may fail after it: this is not a new outage.
@@ -41,7 +41,7 @@ class Outages:
         namespace, pod, container = place
         return [LogLost(pod, container, reason, namespace)]
 
-    def _back(self, place: LogKey) -> LogResumed | None:
+    def _end_outage(self, place: LogKey) -> LogResumed | None:
         since = self._since.pop(place, None)
         if since is None:
             return None

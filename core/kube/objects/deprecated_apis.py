@@ -33,7 +33,7 @@ class DeprecatedApi:
     def api_version(self) -> str:
         return f"{self.group}/{self.version}" if self.group else self.version
 
-    def ends_with(self, version: str) -> bool:
+    def is_removed_in(self, version: str) -> bool:
         """Whether a Kubernetes version no longer serves it."""
         return bool(self.removed) and version_order(self.removed) <= version_order(version)[:2]
 

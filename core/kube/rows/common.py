@@ -123,7 +123,7 @@ class ObjectReference(Part, frozen=True):
         """The object's kind if it is Kubernetes' own, otherwise ""."""
         return built_in(self.api_version, self.kind)
 
-    def names(self, target: Target) -> bool:
+    def refers_to(self, target: Target) -> bool:
         """Whether it refers to this object; the kubelet omits a node's version, and uses its name as uid."""
         kind, group = target.kind, self.api_version.rpartition("/")[0]
         same_group = group == kind.group if self.api_version else self.built_in == kind.built_in

@@ -133,7 +133,7 @@ class ChangeSession:
     async def _save(self) -> None:
         """Keep what is new since the last time; without a usable file only later sessions know less."""
         for feed in self._feeds.values():
-            changes = [change for change in feed.lasting() if self._saved.get(change.key) != change]
+            changes = [change for change in feed.changes_to_store() if self._saved.get(change.key) != change]
             specs, feed.new_specs = feed.new_specs, {}
             if changes or specs:
                 self._saved |= {change.key: change for change in changes}

@@ -164,7 +164,7 @@ async def _scalers(cluster: Cluster, target: Target) -> list[Manager]:
             f"sets the replicas itself, from {row.spec.min_replicas} to {row.spec.max_replicas}",
         )
         for row in rows
-        if row.spec.scale_target_ref.names(target)
+        if row.spec.scale_target_ref.refers_to(target)
     ]
 
 

@@ -134,7 +134,7 @@ class _Follower:
         log, backoff = self._log, Backoff()
         while True:
             run = await _run(engine, self._context, log.application)
-            await self._put(self._outages.back(self._outage_key))
+            await self._put(self._outages.resumed(self._outage_key))
             if run is None or (run == log.run and log.ended):
                 log.run = run or log.run
                 await backoff.wait()

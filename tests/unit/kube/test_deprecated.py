@@ -21,8 +21,8 @@ RANGES = DeprecatedApi("networking.k8s.io", "v1beta1", "servicecidrs", "1.37")
 def test_each_api_is_listed_once_and_ends_with_its_release() -> None:
     endpoints, ranges = requested_apis(METRICS)
     assert ranges == RANGES
-    assert [api.ends_with("1.36.4") for api in (endpoints, ranges)] == [False, False]
-    assert [api.ends_with("1.37.0") for api in (endpoints, ranges)] == [False, True]
+    assert [api.is_removed_in("1.36.4") for api in (endpoints, ranges)] == [False, False]
+    assert [api.is_removed_in("1.37.0") for api in (endpoints, ranges)] == [False, True]
 
 
 class Api:

@@ -188,7 +188,7 @@ async def test_an_attempt_from_before_the_end_of_an_outage_starts_no_new_one() -
     place, began = ("default", "web-1", "site"), now()
     assert [lost.pod for lost in outages.lost(place, away, began)] == [""]
     assert not outages.lost(place, away, now())
-    assert len(outages.back(place)) == 1
+    assert len(outages.resumed(place)) == 1
     assert not outages.lost(place, away, began)
     assert not outages.api_lost("no answer", began)
     assert len(outages.api_lost("no answer", now())) == 1
