@@ -93,7 +93,7 @@ def scalings(ref: ClusterRef, events: Iterable[EventRow], since: float) -> Itera
     for event in events:
         match = _SCALED.match(event.message)
         if event.reason == "ScalingReplicaSet" and match:
-            deployment = event.involved_object.refers_topace, event.involved_object.name
+            deployment = event.involved_object.namespace, event.involved_object.name
             steps[deployment].append(_Resize(event_seconds(event), match[1], int(match[2]), int(match[3])))
             subjects[deployment] = involved_subject(ref, event)
     for deployment, history in steps.items():

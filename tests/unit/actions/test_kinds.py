@@ -63,8 +63,8 @@ def test_events_belong_to_one_of_them() -> None:
     node, disks = Target(ALPHA, NODE, "kube-2", uid="1"), Target(ALPHA, DISKS, "kube-2", "default", "2")
     of_kubelet = ObjectReference("Node", name="kube-2", uid="kube-2")
     of_operator = ObjectReference("Node", "default", "kube-2", api_version=DISKS.version)
-    assert (of_kubelet.refers_to(node), of_kubelet.names(disks)) == (True, False)
-    assert (of_operator.refers_to(node), of_operator.names(disks)) == (False, True)
+    assert (of_kubelet.refers_to(node), of_kubelet.refers_to(disks)) == (True, False)
+    assert (of_operator.refers_to(node), of_operator.refers_to(disks)) == (False, True)
     assert involved_subject(ALPHA, EventRow(Metadata(), involved_object=of_operator)).target.kind.group == DISKS.group
 
 
