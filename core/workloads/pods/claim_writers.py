@@ -78,7 +78,7 @@ async def replace_replicas(cluster: Cluster, kind: str, tenant: Tenant, pod: str
 
 
 async def sole_writer(cluster: Cluster, namespace: str, name: str) -> tuple[str, Tenant, str] | None:
-    """Workload kind, place and name of the KubernetesPod whose only replica this is, if it has a writable claim."""
+    """Workload kind, tenant and name of the KubernetesPod whose only replica this is, if it has a writable claim."""
     replica = await cluster.read(paths.pod(namespace, name), Replica)
     if replica is None or not replica.writable_claims or replica.workload == "Pod":
         return None

@@ -195,8 +195,8 @@ def _differs(desired: Manifest, live: Object) -> bool:
 
 def _needs_recreate_strategy(desired: Manifest, live: Object) -> bool:
     """Whether a Deployment with a writable claim would start a new pod before the old one has ended."""
-    wanted_type, live_type = (workload["spec"].get("strategy", {}).get("type") for workload in (desired, live))
-    return bool(wanted_type == RECREATE and live_type != RECREATE)
+    desired_type, live_type = (workload["spec"].get("strategy", {}).get("type") for workload in (desired, live))
+    return bool(desired_type == RECREATE and live_type != RECREATE)
 
 
 async def _switch_to_recreate(cluster: Cluster, live: Object, report: Report) -> Object:

@@ -70,7 +70,7 @@ async def test_the_document_takes_precedence_over_the_entry(sshd: Sshd, configur
 
 async def test_a_machine_is_reached_over_the_jumps_of_its_entry(new_sshd: SshdMaker, configure: Configure) -> None:
     jump, inner = new_sshd(), new_sshd()
-    configure(_host(inner, more="ProxyJump entry") + _host(jump, "entry"))
+    configure(_host(inner, extra="ProxyJump entry") + _host(jump, "entry"))
     with pytest.raises(LoginRefused, match=r"cannot connect as configured in ~/.ssh/config: .*`ssh web-1` works"):
         await _declared_access(_machine(inner))
     known_hosts_line = f"[127.0.0.1]:{jump.port} {(jump.folder / 'host.pub').read_text(encoding='utf-8')}"
@@ -81,7 +81,7 @@ async def test_a_machine_is_reached_over_the_jumps_of_its_entry(new_sshd: SshdMa
 
 async def test_the_host_key_stays_pinned(new_sshd: SshdMaker, configure: Configure) -> None:
     sshd, other = new_sshd(), new_sshd()
-    configure(_host(sshd, more="StrictHostKeyChecking no\nUserKnownHostsFile /dev/null"))
+    configure(_host(sshd, extra="StrictHostKeyChecking no\nUserKnownHostsFile /dev/null"))
     with pytest.raises(WrongHostKey):
         await _declared_access(_machine(other))
 
@@ -108,7 +108,7 @@ def test_ssh_uses_the_same_entry(new_sshd: SshdMaker, configure: Configure, tmp_
     (tmp_path / ".ssh/known_hosts").write_text(known_hosts_line, encoding="utf-8")
     # ssh(1) takes its user's home from the passwd file, not from HOME.
     configure(
-        _host(inner, more="ProxyJump entry") + _host(jump, "entry", f"UserKnownHostsFile {tmp_path}/.ssh/known_hosts")
+        _host(inner, extra="ProxyJump entry") + _host(jump, "entry", f"UserKnownHostsFile {tmp_path}/.ssh/known_hosts")
     )
     command = ssh_command(declared_access("m1", _machine(inner)), tmp_path / "known")
     command[1:1] = ["-F", str(tmp_path / ".ssh/config")]

@@ -1,4 +1,4 @@
-"""The memory of changes: shared by consoles, bounded, and replaced if it cannot be read."""
+"""The history of changes: shared by consoles, bounded, and replaced if it cannot be read."""
 
 from __future__ import annotations
 
@@ -15,36 +15,36 @@ NOW = 100 * 86400.0
 
 
 @pytest.fixture
-def memory(tmp_path: Path) -> Iterator[ChangeHistory]:
+def history(tmp_path: Path) -> Iterator[ChangeHistory]:
     opened = ChangeHistory(tmp_path, lambda: NOW)
     yield opened
     opened.close()
 
 
-def test_two_consoles_keep_what_both_saw_once(memory: ChangeHistory, tmp_path: Path) -> None:
+def test_two_consoles_keep_what_both_saw_once(history: ChangeHistory, tmp_path: Path) -> None:
     other = ChangeHistory(tmp_path, lambda: NOW)
-    memory.add("alpha", [("a", NOW - 5, b"rollout"), ("b", NOW - 3, b"restart")])
+    history.add("alpha", [("a", NOW - 5, b"rollout"), ("b", NOW - 3, b"restart")])
     other.add("alpha", [("b", NOW - 3, b"restart"), ("c", NOW - 1, b"edit")])
-    assert memory.changes("alpha", NOW - 4) == [b"restart", b"edit"]
+    assert history.changes("alpha", NOW - 4) == [b"restart", b"edit"]
     assert other.changes("beta", 0) == []
     assert (tmp_path / FILE).stat().st_mode & 0o077 == 0
     other.close()
 
 
-def test_old_changes_and_versions_make_room(memory: ChangeHistory, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(change_history, "_MOST_ROWS", 3)
-    memory.add("alpha", [("old", NOW - 8 * 86400, b"old")])
-    memory.add("alpha", [(str(number), NOW - number, str(number).encode()) for number in range(9)])
-    assert memory.changes("alpha", 0) == [b"2", b"1", b"0"]
+def test_old_changes_and_versions_are_evicted(history: ChangeHistory, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(change_history, "_MAX_ROWS", 3)
+    history.add("alpha", [("old", NOW - 8 * 86400, b"old")])
+    history.add("alpha", [(str(number), NOW - number, str(number).encode()) for number in range(9)])
+    assert history.changes("alpha", 0) == [b"2", b"1", b"0"]
 
 
-def test_the_last_version_of_each_object_is_found(memory: ChangeHistory) -> None:
+def test_the_last_version_of_each_object_is_found(history: ChangeHistory) -> None:
     specs = [StoredSpec("u", "Deployment shop/web", number, NOW, b"x") for number in range(1, 14)]
-    memory.add("alpha", [], specs)
-    assert [spec.generation for spec in memory.newest_specs("alpha")] == [13]
-    assert len(memory.specs("alpha", "u")) == 10
-    memory.add("alpha", [], deleted=["u"])
-    assert memory.newest_specs("alpha") == []
+    history.add("alpha", [], specs)
+    assert [spec.generation for spec in history.newest_specs("alpha")] == [13]
+    assert len(history.specs("alpha", "u")) == 10
+    history.add("alpha", [], deleted=["u"])
+    assert history.newest_specs("alpha") == []
 
 
 def test_a_damaged_file_and_another_format_are_replaced(tmp_path: Path) -> None:

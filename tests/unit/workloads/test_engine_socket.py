@@ -16,7 +16,7 @@ from core.support.errors import Unreachable
 from core.workloads.docker import engine_socket
 from core.workloads.docker.engine import open_engine
 from tests.unit.machines.conftest import SshdMaker, new_sshd
-from tests.unit.machines.temporary_user import PASSWORD, UID, Visitor
+from tests.unit.machines.temporary_user import PASSWORD, UID, TemporaryUser
 
 __all__ = ["new_sshd"]
 
@@ -54,7 +54,7 @@ async def request_engine(connection: Connection) -> str:
 
 @pytest.mark.parametrize("rights", ["ALL = (ALL) NOPASSWD: ALL", "ALL = (ALL) ALL"])
 async def test_every_login_with_root_access_can_use_the_engine(new_sshd: SshdMaker, socket: Path, rights: str) -> None:
-    access = new_sshd(Visitor(rights=rights)).access()
+    access = new_sshd(TemporaryUser(rights=rights)).access()
     connection = Connection(dataclasses.replace(access, sudo_password=PASSWORD))
     with pytest.raises(OSError):
         await plain(await connection.forward_socket(str(socket)))
@@ -64,7 +64,7 @@ async def test_every_login_with_root_access_can_use_the_engine(new_sshd: SshdMak
 
 
 async def test_only_our_own_connection_can_use_the_socket(new_sshd: SshdMaker, socket: Path) -> None:
-    connection = Connection(new_sshd(Visitor()).access())
+    connection = Connection(new_sshd(TemporaryUser()).access())
     assert await request_engine(connection) == "1.41"
     (path,) = (remote_path for remote_path in connection._sockets if "gondolier-docker" in remote_path)
     words = "import socket,sys; s=socket.socket(socket.AF_UNIX); s.connect(sys.argv[1]); print(s.recv(9))"
@@ -80,7 +80,7 @@ async def test_a_machine_without_python_is_unreachable_for_now(
     new_sshd: SshdMaker, socket: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(engine_socket, "_RELAY", "raise SystemExit(127)")
-    connection = Connection(new_sshd(Visitor()).access())
+    connection = Connection(new_sshd(TemporaryUser()).access())
     with pytest.raises(Unreachable, match=r"cannot forward the Docker engine's socket: .* status 127"):
         await request_engine(connection)
     await connection.close()
@@ -91,13 +91,13 @@ async def test_pythons_warnings_are_not_mistaken_for_the_socket(
 ) -> None:
     warning_code = "print('Error processing line 1 of /usr/lib/python3/dist-packages/old.pth:', file=sys.stderr)"
     monkeypatch.setattr(engine_socket, "_RELAY", engine_socket._RELAY.replace("\n_CHUNK", f"\n{warning_code}\n_CHUNK"))
-    connection = Connection(new_sshd(Visitor()).access())
+    connection = Connection(new_sshd(TemporaryUser()).access())
     assert await request_engine(connection) == "1.41"
     await connection.close()
 
 
 async def test_a_new_connection_gets_a_new_socket(new_sshd: SshdMaker, socket: Path) -> None:
-    connection = Connection(new_sshd(Visitor()).access())
+    connection = Connection(new_sshd(TemporaryUser()).access())
     assert await request_engine(connection) == "1.41"
     (first,) = (remote_path for remote_path in connection._sockets if "gondolier-docker" in remote_path)
     assert connection._link
