@@ -20,7 +20,7 @@ from tests.unit.machines.sshd import Sshd
 async def penalties(sshd: Sshd, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Penalties]:
     """A connection to an sshd without authorized keys, with pauses in the same time scale."""
     (sshd.folder / "authorized_keys").rename(sshd.folder / "later")
-    for name in ("REFUSAL_PAUSE", "_FIRST_PAUSE", "_LONGEST_PAUSE"):
+    for name in ("REFUSAL_PAUSE", "_FIRST_PAUSE", "_MAX_PAUSE"):
         monkeypatch.setattr(connection, name, getattr(connection, name) / PACE)
     proxy = Penalties(sshd)
     await proxy.start()
