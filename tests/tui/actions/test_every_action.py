@@ -19,9 +19,8 @@ from core.api.logs import LogQuery
 from core.api.objects import ClusterRef, Target
 from core.api.tables import TableQuery
 from tests.tui.actions.cases import CASES, Call, Case
-from tests.tui.actions.helpers import ETCD
+from tests.tui.actions.helpers import ETCD, fake_editor
 from tests.tui.actions.places import PLACES, Change, Place, add_all_subjects
-from tests.tui.actions.test_live_operations import fake_editor
 from tests.tui.conftest import Open
 from tests.tui.driving import Driven, text_of
 from tests.tui.fakes.backend import FakeBackend

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.tui.actions.helpers import KUBE_2
-from tests.tui.actions.test_live_operations import performed
+from tests.tui.actions.helpers import KUBE_2, performed
 from tests.tui.conftest import Open
 from tests.tui.driving import text_of
 from tests.tui.fakes.backend import FakeBackend
