@@ -18,7 +18,9 @@ async def main_scene(pilot: Pilot[None], fake: FakeBackend) -> None:
     """A scene in which a worker joins alpha while another environment does not answer."""
     node = NodeStatus("kube-5", "worker", False, "10.7.0.15", "joining etcd")
     fake.queue("lab").put_nowait(scaling(node))
-    fake.queue("shop-test").put_nowait(Unreachable("no answer in 5 s", where="keystone.example.org"))
+    # The console reconnects after a second, which has to fail too.
+    failure = fake.failures["changes"] = Unreachable("no answer in 5 s", where="keystone.example.org")
+    fake.queue("shop-test").put_nowait(failure)
     board = app_of(pilot).main.board
     await until(pilot, lambda: board.has_ages and board.running == ["lab"])
     await until(pilot, lambda: not app_of(pilot).main.refreshing)

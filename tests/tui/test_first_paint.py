@@ -58,7 +58,9 @@ FORBIDDEN = (
 
 LIGHT = {
     "core.model",
+    "core.model.parsing",
     "core.model.parsing.encoding",
+    "core.model.schema",
     "core.model.schema.guardrails",
     "core.model.schema.role",
     "core.model.parsing.toml",

@@ -32,7 +32,7 @@ async def test_endpoints_are_listed_with_port_scope_and_protocol(console: Open) 
         await driven.press("z", "w")
         await driven.until(lambda: "PORT SCOPE" in driven.content)
         row = next(line for line in driven.content.splitlines() if "203.0.113.20" in line)
-        assert row.split()[-5:] == ["checked", "public", "80", "TCP", "simulated"]
+        assert row.split()[-4:] == ["checked", "public", "80", "TCP"]
         await driven.select("lab")
         await driven.until(lambda: "broker" in driven.content)
 

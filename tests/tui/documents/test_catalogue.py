@@ -74,8 +74,8 @@ async def test_the_catalogue_is_filtered_by_words_category_and_tag(console: Open
         await driven.until(lambda: isinstance(driven.app.screen, ChooseScreen))
         await driven.press("down", "enter")
         await driven.until(lambda: driven.app.screen is screen and "tag " in view_text(driven, "catalogue-heading"))
-        tag, count = tags(entries())[0]
-        assert [tag in row.entry.tags for row in screen.rows if row.entry] == [True] * count
+        tag = tags(entries())[0][0]
+        assert [row.entry for row in screen.rows if row.entry] == entries(tag=tag) != entries()
 
 
 async def test_an_application_is_configured_and_added_to_the_draft(console: Open, fake: FakeBackend) -> None:

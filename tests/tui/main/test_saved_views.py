@@ -67,8 +67,8 @@ async def test_one_key_cycles_through_the_views_of_a_workspace(console: Open, fa
         await driven.select("lab", "alpha")
         await driven.main.prompt.commands.run("workspace shop")
         await driven.until(
-            lambda: objects_tab(driven).view is not None and objects_tab(driven).view.query.namespaces == ("default",)
-        )  # type: ignore[union-attr]
+            lambda: (view := objects_tab(driven).view) is not None and view.query.namespaces == ("default",)
+        )
         await driven.press("f2")
         await driven.until(lambda: objects_tab(driven).view.query.resource == "nodes")  # type: ignore[union-attr]
         assert "shop, 2 of 2: :nodes" in driven.notice

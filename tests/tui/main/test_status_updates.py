@@ -31,7 +31,11 @@ async def test_the_cursor_moves_to_the_parent_when_its_line_is_removed(console: 
         assert driven.is_selected(("lab", "alpha", "workers"))
 
 
-async def test_only_the_unreachable_environment_is_stale_and_f5_reconnects_it(console: Open, fake: FakeBackend) -> None:
+async def test_only_the_unreachable_environment_is_stale_and_f5_reconnects_it(
+    console: Open, fake: FakeBackend, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # Otherwise the console would reconnect by itself, and the test could not tell what f5 does.
+    monkeypatch.setattr("tui.state.feeds._FIRST_DELAY", 3600.0)
     async with console() as driven:
         await driven.press("end")
         fake.queue("lab").put_nowait(Unreachable("no answer in 5 s", where="10.7.0.11:6443"))
