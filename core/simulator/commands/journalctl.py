@@ -112,11 +112,7 @@ def parse_time(text: str, now: float) -> float:
         return datetime.fromisoformat(text.removesuffix(" UTC")).replace(tzinfo=UTC).timestamp()
     except ValueError:
         relative = _AGO.match(text)
-        span = relative[1] if relative else text
-        return now - seconds(re.sub(r"(sec|min|hour|day)[a-z]*", lambda unit: _UNIT_SUFFIXES[unit[1]], span))
-
-
-_UNIT_SUFFIXES = {"sec": "s", "min": "min", "hour": "h", "day": "d"}
+        return now - seconds(relative[1] if relative else text)
 
 
 def _cat(host: str, line: Line) -> str:

@@ -9,6 +9,7 @@ from functools import lru_cache
 from typing import Any
 
 from core.simulator.kubernetes.kinds import BY_RESOURCE
+from core.support.quantities import parse_quantity
 
 Object = dict[str, Any]
 Key = tuple[str, str]
@@ -144,12 +145,6 @@ def safe_hash(text: str, length: int) -> str:
     return "".join(_ALPHABET[byte % len(_ALPHABET)] for byte in digest)
 
 
-_UNITS = {
-    "m": 1e-3, "": 1.0, "k": 1e3, "M": 1e6, "G": 1e9, "T": 1e12,
-    "Ki": 2.0**10, "Mi": 2.0**20, "Gi": 2.0**30, "Ti": 2.0**40,
-}  # fmt: skip
-
-
 @lru_cache(maxsize=1024)
 def quantity(text: str) -> float:
     """A resource quantity as a number: "100m" is 0.1, "1Ki" is 1024.
@@ -157,5 +152,4 @@ def quantity(text: str) -> float:
     Raises:
         ValueError: the text is not a quantity.
     """
-    digits = text.rstrip("mkMGTKi")
-    return float(digits) * _UNITS[text[len(digits) :]]
+    return parse_quantity(text)

@@ -89,7 +89,8 @@ async def _run_simple(call: Call, simple: SimpleCommand, last_status: int) -> in
         inner.stdin = input_from(_content(call.machine, simple.redirections[0]))
     status = await run_argv(inner)
     for path, collected in files.items():
-        call.machine.files.write(path, collected.data)
+        previous = _content(call.machine, path) if path in simple.appended else b""
+        call.machine.files.write(path, previous + collected.data)
     return status
 
 

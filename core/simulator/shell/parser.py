@@ -26,10 +26,14 @@ class Word:
 
 @dataclass(slots=True)
 class SimpleCommand:
-    """A simple command: its words, and the targets of its redirections by file descriptor ("2>&1")."""
+    """A simple command: its words, and the targets of its redirections by file descriptor ("2>&1").
+
+    `appended` has the paths that follow `>>`.
+    """
 
     words: list[Word] = field(default_factory=list)
     redirections: dict[int, str] = field(default_factory=dict)
+    appended: set[str] = field(default_factory=set)
 
 
 @dataclass(slots=True)
@@ -77,6 +81,8 @@ def _redirect(simple: SimpleCommand, token: re.Match[str]) -> None:
         return
     target = f"&{token['target']}" if token["arrow"] == ">&" else token["target"]
     simple.redirections[int(token["number"] or 1)] = target
+    if token["arrow"] == ">>":
+        simple.appended.add(target)
 
 
 def _check(step: Step) -> None:

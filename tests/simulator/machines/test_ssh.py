@@ -34,6 +34,8 @@ async def test_a_command_returns_its_status_and_both_outputs(link: Connection) -
         ("echo one 2>/dev/null | grep -qx one", 0, ""),
         ("echo one | grep -q two", 1, ""),
         ("echo text >/tmp/file; cat /tmp/file; cat < /tmp/file", 0, "text\ntext\n"),
+        ("echo a >>/tmp/log; echo b >> /tmp/log; cat /tmp/log", 0, "a\nb\n"),
+        ("echo a >/tmp/log; echo b >/tmp/log; cat /tmp/log", 0, "b\n"),
         ("sh -c 'echo $1-$2' name a b", 0, "a-b\n"),
         ("echo a # b\necho c", 0, "a\nc\n"),
     ],

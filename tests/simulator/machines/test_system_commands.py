@@ -24,7 +24,8 @@ NOW = 1_795_680_000.0
 @pytest.mark.parametrize(
     ("text", "ago"),
     [("@1795679200", 800), ("2026-11-26 07:50:00", 600), ("-5min", 300), ("90 seconds ago", 90), ("2 hours ago", 7200),
-     ("1h 30min ago", 5400), ("today", 8 * 3600), ("now", 0)],
+     ("1h 30min ago", 5400), ("today", 8 * 3600), ("now", 0), ("1 day ago", 86400), ("-2d", 2 * 86400),
+     ("2 weeks ago", 14 * 86400)],
 )  # fmt: skip
 def test_times_are_parsed_as_by_journalctl(text: str, ago: float) -> None:
     assert NOW - parse_time(text, NOW) == ago

@@ -62,6 +62,19 @@ def test_requested_resources_are_not_available() -> None:
     assert "Insufficient cpu" in place(pod("a", spec=dict(ASKS)), node_infos(node("n1"), pods=(busy,)))[1]
 
 
+@pytest.mark.parametrize(
+    ("resource", "amount", "fits"),
+    [
+        ("cpu", "1500000000n", True),
+        ("cpu", "2500000u", False),
+        *(("memory", f"1{unit}", False) for unit in ("P", "E", "Pi", "Ei")),
+    ],
+)
+def test_requests_count_with_every_valid_suffix(resource: str, amount: str, fits: bool) -> None:
+    spec = {"container": {"resources": {"requests": {resource: amount}}}}
+    assert place(pod("a", spec=spec), node_infos(node("n1")))[0] == ("n1" if fits else "")
+
+
 def test_resources_of_removed_pods_are_available() -> None:
     busy = pod("busy", node="n1", spec=dict(ASKS))
     places = node_infos(node("n1"), pods=(busy,))
