@@ -69,7 +69,7 @@ async def test_the_old_pod_ends_before_the_new_one_starts(lab: Applications, pod
         await lab.deployed_as(document(CLUSTER, *pods))
 
 
-async def test_so_it_does_when_the_pod_is_recreated(lab: Applications) -> None:
+async def test_a_recreated_pod_starts_after_the_old_one_has_ended(lab: Applications) -> None:
     async with lab.cluster() as cluster, one_writer(cluster, "default", "ledger"):
         assert (await lab.act("db", "recreate-pod")).good
         (replica,) = await cluster.list(paths.pods("default"), PodRow, labels="id=db")

@@ -60,7 +60,7 @@ async def test_a_restart_keeps_the_container_and_is_noted_in_followed_logs(lab: 
     assert after["one"][1] != before["one"][1]
 
 
-async def test_recreated_containers_keep_ports_addresses_and_volumes(lab: Applications) -> None:
+async def test_recreated_containers_keep_ports_and_addresses(lab: Applications) -> None:
     before = {name: (await run_of(lab, name))[0] for name in ("one", "two")}
     places = await lab.places("box")
     outcome = await lab.act("box", "recreate-containers")

@@ -121,7 +121,8 @@ def kept(home: Path) -> Iterator[tuple[str, bytes]]:
 
 def forms(secret: str) -> list[bytes]:
     """A secret in its possible forms: as plain text, and in base64 at all three offsets."""
-    return [secret.encode(), base64.b64encode(secret.encode())[:-4]]
+    plain = secret.encode()
+    return [plain, *(base64.b64encode(plain[offset:])[:-4] for offset in range(3))]
 
 
 async def test_secrets_are_only_with_the_keys_and_where_they_are_needed(

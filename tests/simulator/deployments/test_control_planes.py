@@ -6,7 +6,7 @@ The tests are one story: each finds the environment as the one before left it.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
@@ -18,7 +18,7 @@ from core.operations.stored_connections import StoredConnections
 from core.store.store import Store
 from core.support.errors import Unreachable
 from tests.simulator.home import document
-from tests.simulator.lab import deployed, is_ready
+from tests.simulator.lab import is_ready
 from tests.simulator.operated import OperatedLab
 
 ALPHA = ClusterRef("lab", "alpha")
@@ -31,20 +31,13 @@ def text(control_plane: str, replicas: int = 1) -> str:
     return whole.replace("    network: calico\n", f"    network: calico\n    control_plane: {control_plane}\n")
 
 
-THREE = text("{count: 3}")
-
-
-@pytest.fixture(scope="module")
-def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    home = tmp_path_factory.mktemp("planes")
-    with deployed(home, THREE):
-        yield home
+DOCUMENT = text("{count: 3}")
 
 
 @pytest.fixture
 async def lab(home: Path) -> AsyncIterator[OperatedLab]:
     with Store(home) as store:
-        lab = OperatedLab(home, store, THREE)
+        lab = OperatedLab(home, store, DOCUMENT)
         yield lab
         await lab.clear()
         await lab.close()
@@ -78,14 +71,14 @@ async def test_any_control_plane_may_die(lab: OperatedLab) -> None:
     await connections.close()
 
 
-async def test_nodes_use_the_api_servers_that_live(lab: OperatedLab) -> None:
+async def test_nodes_fail_over_to_the_remaining_api_servers(lab: OperatedLab) -> None:
     """The control plane that the test before has switched off last is still off."""
     alpha = await lab.until(lambda alpha: any(not node.ready for node in alpha.nodes))
     assert [node.name for node in alpha.nodes if not node.ready] == [PLANES[-1]]
     assert voters(await deploy(lab)) == set(PLANES)
 
 
-async def test_one_that_does_not_answer_stops_no_deployment_of_the_others(lab: OperatedLab) -> None:
+async def test_an_unreachable_control_plane_does_not_block_workloads(lab: OperatedLab) -> None:
     await lab.inject("connection-refused", "kube-1")
     await lab.inject("api-away", "kube-1")
     deploying = asyncio.ensure_future(lab.deploy(text("{count: 3}", replicas=2)))
@@ -95,22 +88,22 @@ async def test_one_that_does_not_answer_stops_no_deployment_of_the_others(lab: O
     assert (await deploying).good
 
 
-async def test_a_lost_one_is_replaced(lab: OperatedLab) -> None:
+async def test_a_lost_control_plane_is_replaced(lab: OperatedLab) -> None:
     await lab.inject("machine-vanished", "kube-1")
     assert voters(await deploy(lab)) == set(PLANES)
 
 
-async def test_the_first_one_gets_a_new_machine_while_it_lives(lab: OperatedLab) -> None:
+async def test_the_first_control_plane_is_replaced_while_it_runs(lab: OperatedLab) -> None:
     outcome = await lab.act("alpha/kube-1", "replace-node")
     assert outcome.good, "\n".join([*lab.report.texts, outcome.message])
     assert voters(await lab.until(is_ready)) == set(PLANES)
 
 
-async def test_three_become_one_become_three(lab: OperatedLab) -> None:
+async def test_control_planes_are_scaled_from_three_to_one_and_back(lab: OperatedLab) -> None:
     assert voters(await deploy(lab, text("{count: 1}"))) == {"kube-1", "kube-2", "kube-3"}
-    assert voters(await deploy(lab, THREE)) == set(PLANES)
+    assert voters(await deploy(lab, DOCUMENT)) == set(PLANES)
 
 
-async def test_the_first_one_leaves(lab: OperatedLab) -> None:
+async def test_the_first_control_plane_can_be_removed(lab: OperatedLab) -> None:
     alpha = await deploy(lab, text("{count: 1, without: [kube-1]}"))
     assert voters(alpha) == {"control-2", "kube-2", "kube-3"}

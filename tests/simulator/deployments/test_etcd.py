@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
@@ -11,26 +11,19 @@ from core.api.status import ComponentStatus
 from core.store.store import Store
 from core.support.errors import Transient
 from tests.simulator.home import document
-from tests.simulator.lab import deployed, is_ready
+from tests.simulator.lab import is_ready
 from tests.simulator.operated import OperatedLab
 
 VOTERS = ("kube-1", "kube-2", "kube-3")
-TEXT = document(workers=2, gateways=1, replicas=1)
-
-
-@pytest.fixture(scope="module")
-def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """A control plane and two workers that vote in etcd, and a gateway that does not."""
-    home = tmp_path_factory.mktemp("etcd")
-    with deployed(home, TEXT):
-        yield home
+# A control plane and two workers that vote in etcd, and a gateway that does not.
+DOCUMENT = document(workers=2, gateways=1, replicas=1)
 
 
 @pytest.fixture
 async def lab(home: Path) -> AsyncIterator[OperatedLab]:
     """The environment. After each test, the right members must vote."""
     with Store(home) as store:
-        lab = OperatedLab(home, store, TEXT)
+        lab = OperatedLab(home, store, DOCUMENT)
         yield lab
         await lab.clear()
         await lab.until(_whole)
@@ -70,7 +63,7 @@ async def test_an_unwanted_learner_is_removed(lab: OperatedLab) -> None:
     assert any("etcd: removed learner" in text for text in lab.report.texts)
 
 
-async def test_a_change_waits_for_a_member_that_is_down(lab: OperatedLab) -> None:
+async def test_the_plan_names_the_member_that_is_down(lab: OperatedLab) -> None:
     await lab.inject("etcd-member-down", "kube-2")
     waiting = [change["subject"] for step in await lab.plan() for change in step["changes"]]
     assert "etcd member kube-2" in waiting

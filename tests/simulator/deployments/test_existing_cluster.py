@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator
 from contextlib import aclosing
 from pathlib import Path
 
@@ -18,7 +18,7 @@ from core.kube.tables.kinds import DEPLOYMENT
 from core.model.catalogue.composition import AdditionRequest
 from core.store.store import Store
 from core.support.errors import Refusal, Trouble
-from tests.simulator.lab import Lab, deployed, is_ready
+from tests.simulator.lab import Lab, is_ready
 from tests.simulator.live.targeting import guarding
 from tests.unit.workloads.test_catalogue_additions import CHOSEN
 
@@ -31,15 +31,8 @@ POD = """
     replicas: 1
     applications: [{name: site, image: "nginx:1.29", ports: [{port: 80}]}]
 """
-OWNER = f"environment: lab\nprovider: {{kind: simulated}}\ncomponents:{CLUSTER}{POD % 'web'}    cluster: alpha\n"
+DOCUMENT = f"environment: lab\nprovider: {{kind: simulated}}\ncomponents:{CLUSTER}{POD % 'web'}    cluster: alpha\n"
 GUEST = f"environment: shop\nprovider: {{kind: kubeconfig, context: prod}}\ncomponents:{POD % 'store'}"
-
-
-@pytest.fixture(scope="module")
-def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    home = tmp_path_factory.mktemp("existing")
-    with deployed(home, OWNER):
-        yield home
 
 
 @pytest.fixture
@@ -111,7 +104,7 @@ async def test_the_guardrails_of_its_context_hold_for_its_live_objects(
     await shop.backend.live.check_allowed("restart", [store])
 
 
-async def test_a_context_that_leads_to_another_cluster_is_refused_until_it_is_confirmed(shop: Lab) -> None:
+async def test_a_context_that_points_to_another_cluster_needs_a_takeover(shop: Lab) -> None:
     another = {"server": "https://192.0.2.1:6443", "system": "another"}
     shop.backend.store.values.set("shop", "", "cluster", another)
     with pytest.raises(AnotherCluster, match="--take-over prod") as refused:
@@ -120,7 +113,7 @@ async def test_a_context_that_leads_to_another_cluster_is_refused_until_it_is_co
     assert await shop.plan() == []
 
 
-async def test_what_cannot_be_reached_is_said(owner: Lab) -> None:
+async def test_an_unreachable_server_and_an_unknown_context_are_reported(owner: Lab) -> None:
     kubeconfig = yaml.safe_load((owner.home / "kubeconfig").read_text())
     kubeconfig["clusters"][0]["cluster"]["server"] = "https://127.0.0.1:9"
     (owner.home / "kubeconfig").write_text(yaml.safe_dump(kubeconfig))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator
 from contextlib import aclosing
 from pathlib import Path
 
@@ -16,15 +16,10 @@ from core.environment.status import watcher
 from core.store.store import Store
 from core.support.errors import Trouble
 from tests.simulator.home import document
-from tests.simulator.lab import Lab, Lines, deployed, is_ready, opened
+from tests.simulator.lab import Lab, Lines, is_ready, opened
 
-
-@pytest.fixture(scope="module")
-def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """A control plane, a worker and a gateway; all three vote in etcd."""
-    home = tmp_path_factory.mktemp("lab")
-    with deployed(home, document(workers=1, gateways=1, replicas=1)):
-        yield home
+# A control plane, a worker and a gateway; all three vote in etcd.
+DOCUMENT = document(workers=1, gateways=1, replicas=1)
 
 
 @pytest.fixture
@@ -61,7 +56,7 @@ async def test_a_connection_that_drops_during_a_command_is_reopened(lab: Lab) ->
     assert await lab.client.request("faults", list) == []
 
 
-async def test_a_full_disk_is_refused_before_any_change(lab: Lab) -> None:
+async def test_the_plan_reports_a_full_disk(lab: Lab) -> None:
     await lab.inject("disk-full", "kube-2")
     plan = await lab.plan()
     assert any("kube-2" in step["trouble"] and "free on /" in step["trouble"] for step in plan)
@@ -91,7 +86,7 @@ async def test_a_disk_that_fills_up_is_reported_by_the_failed_step(lab: Lab) -> 
     assert (await lab.act("alpha", "scale-workers-down")).good
 
 
-async def test_a_wrong_clock_is_refused(lab: Lab) -> None:
+async def test_the_plan_reports_clock_skew(lab: Lab) -> None:
     await lab.inject("clock-skew", "kube-2", parameters={"seconds": 300})
     plan = await lab.plan()
     assert any("the clock differs from ours by 300 s" in step["trouble"] for step in plan)
@@ -131,12 +126,12 @@ def _holds(component: ComponentStatus) -> bool:
     return all(condition.status == "True" for condition in component.conditions)
 
 
-async def test_a_slow_machine_only_takes_longer(lab: Lab) -> None:
+async def test_a_slow_machine_causes_no_changes_in_the_plan(lab: Lab) -> None:
     await lab.inject("slow-machine", "kube-2", parameters={"latency_ms": 200})
     assert await lab.plan() == []
 
 
-async def test_a_pod_in_a_crash_loop_is_restarted_repeatedly(lab: Lab) -> None:
+async def test_a_pod_in_a_crash_loop_is_not_ready(lab: Lab) -> None:
     def crashing(web: ComponentStatus) -> bool:
         return any(each.restarts > 0 and each.status == "CrashLoopBackOff" for each in web.instances)
 
@@ -172,7 +167,7 @@ async def test_a_machine_in_error_is_recreated_in_the_same_run(lab: Lab) -> None
     assert (await lab.act("alpha", "scale-workers-down")).good
 
 
-async def test_an_exceeded_quota_is_refused_before_any_change(lab: Lab) -> None:
+async def test_an_exceeded_quota_refuses_a_scale_up(lab: Lab) -> None:
     await lab.inject("quota-exceeded", parameters={"machines": 3})
     with pytest.raises(Trouble, match="the quota allows 3 machines"):
         await lab.act("alpha", "scale-workers-up")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -11,25 +10,18 @@ import pytest
 from core.cluster.spec.key_rotation import ROTATIONS
 from core.store.store import Store
 from tests.simulator.home import document
-from tests.simulator.lab import Lines, deployed
+from tests.simulator.lab import Lines
 from tests.simulator.operated import OperatedLab
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
 
-TEXT = document(workers=1, gateways=1, replicas=1).replace("workers:", "control_plane: {count: 3}\n    workers:")
+# Three control planes, of which two always serve, a worker and a gateway.
+DOCUMENT = document(workers=1, gateways=1, replicas=1).replace("workers:", "control_plane: {count: 3}\n    workers:")
 
 
-@pytest.fixture(scope="module")
-def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """Three control planes, of which two always serve, a worker and a gateway."""
-    home = tmp_path_factory.mktemp("exchange")
-    with deployed(home, TEXT):
-        yield home
-
-
-async def test_keys_are_exchanged_under_steady_requests(home: Path) -> None:
+async def test_keys_are_rotated_under_steady_requests(home: Path) -> None:
     with Store(home) as store:
-        lab = OperatedLab(home, store, TEXT)
+        lab = OperatedLab(home, store, DOCUMENT)
         await _exchange(lab)
         assert await lab.plan() == []
         await lab.close()

@@ -6,7 +6,7 @@ import asyncio
 import os
 import subprocess
 import sys
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator
 from contextlib import aclosing
 from pathlib import Path
 
@@ -23,17 +23,13 @@ from core.kube.tables.kinds import DEPLOYMENT, NODE
 from core.store.store import Store
 from core.support.errors import Refusal
 from tests.simulator.home import document
-from tests.simulator.lab import Lab, deployed, is_ready, opened
+from tests.simulator.lab import Lab, is_ready, opened
 
 ALPHA = ClusterRef("lab", "alpha")
 WEB = Target(ALPHA, DEPLOYMENT, "web", "default")
 
 
-@pytest.fixture(scope="module")
-def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    home = tmp_path_factory.mktemp("lab")
-    with deployed(home, document(workers=1, gateways=1, replicas=1)):
-        yield home
+DOCUMENT = document(workers=1, gateways=1, replicas=1)
 
 
 @pytest.fixture
@@ -62,7 +58,7 @@ print(*sorted({".".join(name.split(".")[:2]) for name in sys.modules if name.sta
 """
 
 
-def test_pods_are_listed_without_the_rooms_that_declare_and_build(home: Path) -> None:
+def test_listing_pods_imports_no_provisioning_packages(home: Path) -> None:
     environment = os.environ | {"GONDOLIER_HOME": str(home)}
     done = subprocess.run([sys.executable, "-c", _PODS], env=environment, capture_output=True, text=True, check=True)
     rooms = {*done.stdout.split()}
@@ -102,7 +98,7 @@ async def test_journals_of_units_can_be_read(lab: Lab, machine: str, unit: str) 
     assert {record.source.pod for record in found} == {machine}
 
 
-async def test_ssh_is_told_in_full_and_lets_in(lab: Lab) -> None:
+async def test_the_ssh_command_logs_in_to_the_machine(lab: Lab) -> None:
     words = list(await lab.backend.live.ssh(ALPHA, "kube-2"))
     done = await asyncio.to_thread(
         subprocess.run, [*words, "hostname"], capture_output=True, text=True, timeout=20, check=False
@@ -133,7 +129,7 @@ async def test_containers_are_restarted_on_their_node(lab: Lab) -> None:
     await lab.until(is_ready, "web")
 
 
-async def test_a_stopped_kubelet_is_told_with_what_starts_it_again(lab: Lab) -> None:
+async def test_a_stopped_kubelet_is_diagnosed_with_its_remedy(lab: Lab) -> None:
     node = Target(ALPHA, NODE, "kube-2")
     machine = await lab.backend.connections.machine(ALPHA, "kube-2")
     await machine.run("systemctl stop kubelet")
@@ -163,7 +159,7 @@ async def test_logs_of_a_container_can_be_read(lab: Lab) -> None:
     assert all(record.source.pod.startswith("web-") for record in found)
 
 
-async def test_a_second_service_with_a_published_port_is_its_own_trouble(lab: Lab) -> None:
+async def test_a_port_conflict_affects_only_the_second_service(lab: Lab) -> None:
     port = next(one.port for one in await lab.backend.environments.endpoints("lab") if one.scope == "public")
     late = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "late", "namespace": "default"}}
     async with Cluster(yaml.safe_load(await lab.backend.clusters.kubeconfig("lab", "alpha")), "alpha") as cluster:
@@ -176,7 +172,7 @@ async def test_a_second_service_with_a_published_port_is_its_own_trouble(lab: La
         await cluster.delete(await cluster.path_of(late))
 
 
-async def test_while_the_control_planes_machine_is_off_the_rest_is_told(lab: Lab) -> None:
+async def test_status_is_reported_while_the_control_plane_is_off(lab: Lab) -> None:
     words = list(await lab.backend.live.ssh(ALPHA, "kube-1"))
     await asyncio.to_thread(
         subprocess.run, [*words, "systemctl poweroff"], capture_output=True, timeout=20, check=False

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator
 from datetime import timedelta
 from pathlib import Path
 
@@ -19,24 +19,17 @@ from core.store.keys import keys_directory
 from core.store.store import Store
 from core.support.errors import Refusal
 from tests.simulator.home import document
-from tests.simulator.lab import Lines, deployed
+from tests.simulator.lab import Lines
 from tests.simulator.operated import OperatedLab
 
-TEXT = document(workers=1, gateways=1, replicas=1)
-
-
-@pytest.fixture(scope="module")
-def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """One control plane, one worker and one gateway, which all vote."""
-    home = tmp_path_factory.mktemp("years")
-    with deployed(home, TEXT):
-        yield home
+# One control plane, one worker and one gateway, which all vote.
+DOCUMENT = document(workers=1, gateways=1, replicas=1)
 
 
 @pytest.fixture
 async def lab(home: Path) -> AsyncIterator[OperatedLab]:
     with Store(home) as store:
-        lab = OperatedLab(home, store, TEXT)
+        lab = OperatedLab(home, store, DOCUMENT)
         yield lab
         await lab.close()
 
@@ -109,7 +102,7 @@ async def test_a_renewal_brings_no_newer_version(lab: OperatedLab, monkeypatch: 
     assert (await lab.plan(), (await lab.component("alpha")).version) == ([], row["kubernetes"])
 
 
-async def test_upkeep_creates_no_machine(lab: OperatedLab, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_maintenance_creates_no_machine(lab: OperatedLab, monkeypatch: pytest.MonkeyPatch) -> None:
     await make_due(lab, monkeypatch)
     await lab.inject("machine-vanished", "kube-2")
     with pytest.raises(Refusal, match="machines that do not exist: kube-2"):
@@ -122,14 +115,14 @@ async def test_upkeep_creates_no_machine(lab: OperatedLab, monkeypatch: pytest.M
     assert "creating machine kube-2" in lab.report.texts
 
 
-async def test_maintenance_keeps_away_from_a_run(lab: OperatedLab) -> None:
+async def test_maintenance_is_refused_during_a_run(lab: OperatedLab) -> None:
     async with hold_lock(lab.backend.store, "lab"):
         with pytest.raises(Refusal, match="has been active"):
             await lab.backend.maintenance.maintain("lab", Lines(), Retention())
     assert (await lab.backend.maintenance.maintain("lab", Lines(), Retention())).good
 
 
-async def test_an_exchange_that_was_killed_between_two_phases_is_finished(lab: OperatedLab) -> None:
+async def test_a_rotation_that_was_killed_between_two_phases_is_finished(lab: OperatedLab) -> None:
     keys = ROTATIONS["encryption-key"](_pki(lab))
     begin(keys)
     assert (await lab.deploy()).good

@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
 from typing import Any
 
-import pytest
 import yaml
 
 from core.environment.context import EnvironmentContext
 from core.kube.client import paths
 from core.model.document import parse
 from core.store.store import Store
-from tests.simulator.lab import Lab, deployed, is_ready
+from tests.simulator.lab import Lab, is_ready
 
 Object = dict[str, Any]
 
@@ -59,27 +57,14 @@ def text(*manifests: Object) -> str:
     return yaml.safe_dump({"environment": "lab", "provider": {"kind": "simulated"}, "components": components})
 
 
-ALL = text(boat(6), DEFINITION, NAMESPACE)
-
-
-@pytest.fixture(scope="module")
-def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """A cluster that was deployed together with the objects."""
-    home = tmp_path_factory.mktemp("manifests")
-    with deployed(home, ALL):
-        yield home
-
-
-@pytest.fixture
-async def lab(home: Path) -> AsyncIterator[Lab]:
-    with Store(home) as store:
-        yield Lab(home, store)
+# A cluster that was deployed together with the objects.
+DOCUMENT = text(boat(6), DEFINITION, NAMESPACE)
 
 
 async def read(home: Path, path: str) -> Object | None:
     """An object of the cluster."""
     with Store(home) as store:
-        context = EnvironmentContext(store, parse(ALL))
+        context = EnvironmentContext(store, parse(DOCUMENT))
         try:
             await context.observe()
             return await (await context.clusters["alpha"].api()).get(path)

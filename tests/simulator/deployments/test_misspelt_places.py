@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -10,7 +9,6 @@ from click.testing import CliRunner
 
 from core.cli.main import main
 from tests.simulator.home import document
-from tests.simulator.lab import deployed
 
 MISSPELT = (
     "incident lab/alpha/nope",
@@ -34,14 +32,10 @@ MISSPELT = (
 )
 
 
-@pytest.fixture(scope="module")
-def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    home = tmp_path_factory.mktemp("lab")
-    with deployed(home, document(workers=1, gateways=1, replicas=1)):
-        yield home
+DOCUMENT = document(workers=1, gateways=1, replicas=1)
 
 
-def test_only_places_that_exist_succeed(home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_existing_targets_succeed(home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     runner = CliRunner(env={"GONDOLIER_HOME": str(home)})
     assert {line: runner.invoke(main, line).exit_code for line in MISSPELT} == dict.fromkeys(MISSPELT, 5)

@@ -5,7 +5,7 @@ The tests are one story: each finds the environment as the one before left it.
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
 
@@ -15,24 +15,17 @@ from core.kube.client import paths
 from core.simulator.messages import MachineStatus
 from core.store.store import Store
 from tests.simulator.home import document
-from tests.simulator.lab import deployed, is_ready
+from tests.simulator.lab import is_ready
 from tests.simulator.operated import OperatedLab
 
 POOL = "{name: gpu, count: 1, max: 2, labels: {tier: fast, example.org/old: 'yes'}, taints: ['gpu=true:NoSchedule']}"
-TEXT = document(workers=1, gateways=1, replicas=1).replace("    network:", f"    pools: [{POOL}]\n    network:")
-
-
-@pytest.fixture(scope="module")
-def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    home = tmp_path_factory.mktemp("pools")
-    with deployed(home, TEXT):
-        yield home
+DOCUMENT = document(workers=1, gateways=1, replicas=1).replace("    network:", f"    pools: [{POOL}]\n    network:")
 
 
 @pytest.fixture
 async def lab(home: Path) -> AsyncIterator[OperatedLab]:
     with Store(home) as store:
-        lab = OperatedLab(home, store, TEXT)
+        lab = OperatedLab(home, store, DOCUMENT)
         yield lab
         await lab.until(is_ready)
         assert await lab.plan() == []
@@ -53,7 +46,9 @@ async def test_labels_and_taints_follow_the_document_and_those_of_others_stay(la
         patch = {"metadata": {"labels": {"mine": "1"}}, "spec": {"taints": [*before["spec"]["taints"], mine]}}
         await api.patch(paths.node("gpu-1"), patch)
     changed = (
-        TEXT.replace(", example.org/old: 'yes'", "").replace("fast", "slow").replace("gpu=true:NoS", "gpu:PreferNoS")
+        DOCUMENT.replace(", example.org/old: 'yes'", "")
+        .replace("fast", "slow")
+        .replace("gpu=true:NoS", "gpu:PreferNoS")
     )
     outcome = await lab.deploy(changed)
     assert outcome.good, outcome.message

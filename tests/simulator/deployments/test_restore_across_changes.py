@@ -86,7 +86,7 @@ def test_a_snapshot_without_a_label_is_restored_and_the_revision_leaps_again(sto
     assert story.secrets() == {"first"}
 
 
-def test_a_deployment_finishes_a_way_back_that_was_interrupted(
+def test_a_deployment_finishes_an_interrupted_rollback(
     story: Story, copy: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def interrupted(*arguments: object) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import AsyncIterator, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 import pytest
@@ -12,7 +12,6 @@ import yaml
 
 from core.kube.client.api import Cluster
 from core.kube.operations.drain import cordon
-from core.store.store import Store
 from tests.simulator.home import document
 from tests.simulator.lab import Lab, Lines, deployed, is_ready
 
@@ -32,12 +31,6 @@ def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     home = tmp_path_factory.mktemp("rolling")
     with deployed(home, TEXT.replace("1.36", "1.35")):
         yield home
-
-
-@pytest.fixture
-async def lab(home: Path) -> AsyncIterator[Lab]:
-    with Store(home) as store:
-        yield Lab(home, store)
 
 
 def changed(texts: Sequence[str]) -> list[tuple[str, str]]:
@@ -86,7 +79,7 @@ async def test_a_node_that_does_not_come_back_stops_the_rest_and_is_the_first_of
     assert await lab.plan() == []
 
 
-async def test_a_machine_that_is_away_stops_nobody_else_and_who_cordons_a_node_uncordons_it(lab: Lab) -> None:
+async def test_an_unreachable_node_blocks_no_other_and_a_manual_cordon_stays(lab: Lab) -> None:
     kubeconfig = yaml.safe_load(await lab.backend.clusters.kubeconfig("lab", "alpha"))
     async with Cluster(kubeconfig) as cluster:
         assert await cordon(cluster, "kube-4")

@@ -2,38 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Iterator
-from pathlib import Path
-
 import pytest
 import yaml
 
 from core.api.home.maintenance import Retention
 from core.kube.client.api import Cluster
-from core.store.store import Store
 from core.store.trash import files_below
 from core.support.errors import Refusal
 from tests.simulator.home import document
-from tests.simulator.lab import Lab, Lines, deployed, is_ready
+from tests.simulator.lab import Lab, Lines, is_ready
 
 pytestmark = pytest.mark.timeout(300)
 
-TEXT = document(workers=1, gateways=1, replicas=1)
-CUT = "".join(TEXT.splitlines(keepends=True)[:2])
+DOCUMENT = document(workers=1, gateways=1, replicas=1)
+CUT = "".join(DOCUMENT.splitlines(keepends=True)[:2])
 SECRETS = "/api/v1/namespaces/default/secrets"
-
-
-@pytest.fixture(scope="module")
-def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    home = tmp_path_factory.mktemp("trash")
-    with deployed(home, TEXT):
-        yield home
-
-
-@pytest.fixture
-async def lab(home: Path) -> AsyncIterator[Lab]:
-    with Store(home) as store:
-        yield Lab(home, store)
 
 
 async def client(lab: Lab) -> Cluster:
@@ -67,7 +50,7 @@ async def test_a_removed_cluster_comes_back_and_is_not_mixed_up_with_a_new_one(l
     assert (entry["cluster"], entry["reason"], len(entry["snapshots"])) == ("alpha", "removed", 2)
     assert any(f"gondolier trash restore {entry['id']}" in text for text in lab.report.texts)
 
-    await deploy(lab, TEXT)
+    await deploy(lab, DOCUMENT)
     assert (await secrets(lab), files_below(lab.home / "snapshots")) == (set(), {})
     keys = {name: path.read_bytes() for name, path in files_below(lab.home / "keys").items()}
     with pytest.raises(Refusal, match="has a cluster alpha already"):

@@ -103,7 +103,7 @@ async def test_a_budget_that_needs_all_its_pods_blocks_before_the_first_change(l
         await api.delete("/apis/apps/v1/namespaces/default/deployments/held")
 
 
-async def test_an_upgrade_that_stops_leaves_a_condition_and_no_way_to_the_next_minor(lab: OperatedLab) -> None:
+async def test_a_stalled_upgrade_sets_a_condition_and_blocks_the_next_minor(lab: OperatedLab) -> None:
     # Nothing shows beforehand that this pod will not go.
     owner = {"apiVersion": "v1", "kind": "Node", "name": "kube-3", "controller": True}
     async with await lab.api() as api:

@@ -5,7 +5,7 @@ The tests are one story: each finds the environment as the one before left it.
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
@@ -14,24 +14,16 @@ from core.environment.plan import graph
 from core.store.store import Store
 from core.support.errors import Refusal
 from tests.simulator.home import document
-from tests.simulator.lab import deployed
 from tests.simulator.operated import OperatedLab
 
-TEXT = document(workers=4, gateways=1, replicas=1)
-
-
-@pytest.fixture(scope="module")
-def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    """The control plane and four workers vote in etcd; the gateway replaces a removed worker."""
-    home = tmp_path_factory.mktemp("voters")
-    with deployed(home, TEXT):
-        yield home
+# The control plane and four workers vote in etcd; the gateway replaces a removed worker.
+DOCUMENT = document(workers=4, gateways=1, replicas=1)
 
 
 @pytest.fixture
 async def lab(home: Path) -> AsyncIterator[OperatedLab]:
     with Store(home) as store:
-        lab = OperatedLab(home, store, TEXT)
+        lab = OperatedLab(home, store, DOCUMENT)
         yield lab
         await lab.clear()
         await lab.until(lambda alpha: all(member.healthy for member in alpha.etcd.members))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
 
@@ -14,12 +14,11 @@ from core.kube.client.api import Cluster
 from core.store.store import Store
 from core.support.errors import Refusal
 from tests.simulator.home import document
-from tests.simulator.lab import deployed
 from tests.simulator.operated import OperatedLab
 
 Part = dict[str, Any]
 
-TEXT = document(workers=2, gateways=1, replicas=2)
+DOCUMENT = document(workers=2, gateways=1, replicas=2)
 CLASSES = "/apis/storage.k8s.io/v1/storageclasses"
 METRICS = "/apis/apiregistration.k8s.io/v1/apiservices/v1beta1.metrics.k8s.io"
 SYSTEM = "/apis/apps/v1/namespaces/kube-system/deployments"
@@ -29,17 +28,10 @@ WEB = "/apis/apps/v1/namespaces/default/deployments/web"
 DEFAULT = "storageclass.kubernetes.io/is-default-class"
 
 
-@pytest.fixture(scope="module")
-def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
-    home = tmp_path_factory.mktemp("workloads")
-    with deployed(home, TEXT):
-        yield home
-
-
 @pytest.fixture
 async def lab(home: Path) -> AsyncIterator[OperatedLab]:
     with Store(home) as store:
-        lab = OperatedLab(home, store, TEXT)
+        lab = OperatedLab(home, store, DOCUMENT)
         yield lab
         await lab.close()
 
@@ -52,7 +44,7 @@ async def api(lab: OperatedLab) -> AsyncIterator[Cluster]:
 
 async def deploy(lab: OperatedLab, *manifests: Part, addons: Part | None = None, **pod: Any) -> None:
     """Deploy the document with changes; afterwards nothing is left to do."""
-    wish = yaml.safe_load(TEXT)
+    wish = yaml.safe_load(DOCUMENT)
     wish["components"][0]["addons"] = addons or {}
     wish["components"][1] |= pod
     wish["components"].append({"kind": "KubernetesManifest", "name": "raw", "cluster": "alpha", "manifests": manifests})

@@ -21,7 +21,7 @@ def broken(text: str) -> dict[str, Any]:
     return {"errorDetail": {"message": text}, "error": text}
 
 
-async def test_an_image_of_docker_hub_is_pulled_with_credentials(box: Box, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_credentials_for_docker_hub_do_not_prevent_a_pull(box: Box, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("WORD", "secret")
     site = box.site({"name": "site", "image": "nginx:1.29"}, registry={"credentials": CREDENTIALS})
     step = ImageStep(site, site.host.applications[0])
@@ -33,7 +33,7 @@ async def test_an_image_of_docker_hub_is_pulled_with_credentials(box: Box, monke
     ("said", "passes"),
     [("unexpected EOF", True), ("write /var/lib/docker/tmp/x: no space left on device", False)],
 )
-async def test_an_interrupted_pull_is_retried(
+async def test_an_interrupted_pull_is_transient_unless_the_disk_is_full(
     box: Box, monkeypatch: pytest.MonkeyPatch, said: str, passes: bool
 ) -> None:
     def pull(reference: str) -> Iterator[dict[str, Any]]:

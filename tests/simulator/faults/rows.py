@@ -79,7 +79,7 @@ ROWS: tuple[Row, ...] = (
         "quota exceeded",
         "refused with the numbers before anything is made; in the middle what exists is kept, and the next run goes on",
         (
-            MACHINES + "a_quota_that_is_used_up_stops_before_anything_is_made",
+            MACHINES + "an_exhausted_quota_is_refused_before_anything_is_created",
             REFUSED + "quotas_are_told_before_anything_is_made",
             REFUSED + "a_quota_that_is_used_up_meanwhile_stops_cleanly_and_the_run_after_goes_on",
         ),
@@ -88,7 +88,7 @@ ROWS: tuple[Row, ...] = (
         "the answer to a creation is lost",
         "found when it is looked for; no twin",
         (
-            MACHINES + "a_lost_answer_to_a_creation_makes_no_twin",
+            MACHINES + "a_lost_response_to_a_creation_creates_no_duplicate",
             UNSTEADY + "lost_replies_make_no_twins",
         ),
     ),
@@ -138,7 +138,7 @@ ROWS: tuple[Row, ...] = (
         "read up to the cut; rebuilt from what is there; lost authorities are refused",
         (
             RUNS + "a_database_whose_last_writes_were_cut_is_read_up_to_there",
-            RUNS + "a_lost_database_is_made_anew_from_what_is_there",
+            RUNS + "a_lost_database_is_rebuilt_from_the_machines",
             CLUSTER + "node_certificates.py::test_missing_keys_of_a_running_cluster_are_refused",
         ),
         "Keys are what cannot be rebuilt: the README says what to back up.",
@@ -177,7 +177,7 @@ ROWS: tuple[Row, ...] = (
         "quorum lost",
         "said as such; no change of membership is tried",
         (
-            MEMBERS + "without_a_quorum_refuse_departures",
+            MEMBERS + "without_a_quorum_no_member_is_removed",
             ETCD + "without_a_quorum_nothing_is_changed",
         ),
         "Snapshots of etcd are not taken, so there is none to restore from.",
@@ -192,7 +192,7 @@ ROWS: tuple[Row, ...] = (
         "refused beforehand; on ENOSPC the step fails with path and usage, and what was there stays; etcd's alarm is "
         "shown with its remedy",
         (
-            WHOLE + "a_full_disk_is_refused_before_any_change",
+            WHOLE + "the_plan_reports_a_full_disk",
             WHOLE + "a_disk_that_fills_up_is_reported_by_the_failed_step",
             UNIT + "file_operations.py::test_a_real_full_disk_is_reported_and_keeps_the_old_file",
             "simulator/machines/test_desired_state.py::test_apt_reports_a_full_disk",
@@ -221,7 +221,7 @@ ROWS: tuple[Row, ...] = (
         "clock skew",
         "refused with the difference; certificates begin before now",
         (
-            WHOLE + "a_wrong_clock_is_refused",
+            WHOLE + "the_plan_reports_clock_skew",
             ARRIVAL + "a_machine_that_cannot_be_used_is_refused",
             SPEC + "pki.py::test_certificates_are_backdated_for_slow_clocks",
         ),
@@ -249,8 +249,8 @@ ROWS: tuple[Row, ...] = (
         "slow machine",
         "others go on; the console shows what a step usually takes; the step's deadline fails it",
         (
-            MACHINES + "a_slow_machine_keeps_its_turn",
-            WHOLE + "a_slow_machine_only_takes_longer",
+            MACHINES + "a_slow_machine_keeps_its_place_in_the_update_order",
+            WHOLE + "a_slow_machine_causes_no_changes_in_the_plan",
             ENGINE + "runner.py::test_a_slow_step_holds_back_only_its_dependants",
             ENGINE + "runner.py::test_a_step_is_failed_at_its_deadline_with_what_it_was_doing",
             "tui/test_runs.py::test_the_details_of_a_step_open_from_the_matrix",
@@ -296,7 +296,7 @@ ROWS: tuple[Row, ...] = (
         "certificate ended between runs",
         "found by the probe, issued anew by the same authority",
         (
-            MACHINES + "certificates_that_ended_between_runs_are_issued_anew",
+            MACHINES + "certificates_that_expired_between_runs_are_reissued",
             SPEC + "pki.py::test_an_existing_authority_is_kept",
         ),
     ),

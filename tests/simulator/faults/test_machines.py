@@ -31,7 +31,9 @@ async def test_connections_that_drop_all_the_time_only_cost_time(lab: OperatedLa
     assert await lab.client.request("faults", list) == [], "a drop did not strike"
 
 
-async def test_a_lost_answer_to_a_creation_makes_no_twin(lab: OperatedLab, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_lost_response_to_a_creation_creates_no_duplicate(
+    lab: OperatedLab, monkeypatch: pytest.MonkeyPatch
+) -> None:
     asked = Client._send
     created = []
 
@@ -79,7 +81,7 @@ async def test_a_node_without_a_tunnel_is_named(lab: OperatedLab) -> None:
     await link.run("systemctl restart calico-node.service")
 
 
-async def test_a_slow_machine_keeps_its_turn(lab: OperatedLab) -> None:
+async def test_a_slow_machine_keeps_its_place_in_the_update_order(lab: OperatedLab) -> None:
     for name in ("kube-2", "kube-3"):
         await (await lab.link(name)).run("systemctl stop kube-proxy.service")
     await lab.inject("slow-machine", "kube-2", parameters={"latency_ms": 200})
@@ -108,7 +110,7 @@ async def test_the_next_machine_of_a_name_has_another_host_key(lab: OperatedLab)
     assert path.read_bytes() != before
 
 
-async def test_certificates_that_ended_between_runs_are_issued_anew(
+async def test_certificates_that_expired_between_runs_are_reissued(
     lab: OperatedLab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     authorities = _authorities(lab.home)
@@ -149,7 +151,7 @@ def _authorities(home: Path) -> list[bytes]:
     return [Pki(_pki(home)).authority(name) for name in ("ca", "etcd-ca", "front-proxy-ca")]
 
 
-async def test_a_quota_that_is_used_up_stops_before_anything_is_made(lab: OperatedLab) -> None:
+async def test_an_exhausted_quota_is_refused_before_anything_is_created(lab: OperatedLab) -> None:
     await lab.inject("quota-exceeded", parameters={"machines": 4})
     before = await lab.client.request("machines", list[MachineStatus], environment="lab")
     with pytest.raises(Exception, match="the quota allows 4 machines: 4 exist, 1 more needed"):

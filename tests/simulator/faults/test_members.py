@@ -56,7 +56,7 @@ async def test_while_one_of_three_is_down_another_is_not_removed(
     await lab.backend.documents.discard("lab")
 
 
-async def test_without_a_quorum_refuse_departures(lab: OperatedLab) -> None:
+async def test_without_a_quorum_no_member_is_removed(lab: OperatedLab) -> None:
     for name in ("kube-2", "kube-3"):
         await lab.inject("etcd-member-down", name)
     with pytest.raises(Refusal) as refused:

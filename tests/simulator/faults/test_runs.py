@@ -88,7 +88,7 @@ async def test_a_database_whose_last_writes_were_cut_is_read_up_to_there(lab: Op
     lab.backend.store.values.delete("lab", "", "note")
 
 
-async def test_a_lost_database_is_made_anew_from_what_is_there(home: Path) -> None:
+async def test_a_lost_database_is_rebuilt_from_the_machines(home: Path) -> None:
     with Store(home) as store:
         before = await _identities(Lab(home, store))
     for file in home.glob(f"{DATABASE}*"):

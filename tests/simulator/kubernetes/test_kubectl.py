@@ -241,7 +241,7 @@ async def test_permissions_and_api_resources(kubectl: Kubectl, served: Served) -
     add_node(served.objects, "n1")
     run_pod(served.objects, "a")
     assert "n1" in await kubectl.run("top", "nodes")
-    assert "a" in await kubectl.run("top", "pods")
+    assert (await kubectl.run("top", "pods", "--no-headers")).split()[0] == "a"
     assert "v1.36.4" in await kubectl.run("version")
 
 

@@ -32,7 +32,7 @@ async def test_generated_pods_are_stable_and_kubelets_take_them_over() -> None:
     assert len(objects.list("replicasets.apps")) == 4
 
 
-async def test_churn_changes_pods_at_its_rate() -> None:
+async def test_churn_changes_pods_and_restarts_containers() -> None:
     objects = Objects()
     populate(objects, nodes=2, pods=20)
     subscription = objects.subscribe("pods")

@@ -90,7 +90,7 @@ async def test_selectors(cluster: Cluster, served: Served) -> None:
         await cluster.list("/api/v1/pods", PodRow, fields="spec.image=nginx")
 
 
-async def test_a_watch_reports_all_changes_and_resumes(cluster: Cluster, served: Served) -> None:
+async def test_a_watch_reports_all_changes_in_order(cluster: Cluster, served: Served) -> None:
     run_pod(served.objects, "a")
     told: list[tuple[str, str]] = []
     async for delta in watch(cluster, "/api/v1/pods", PodRow):
@@ -104,7 +104,7 @@ async def test_a_watch_reports_all_changes_and_resumes(cluster: Cluster, served:
     assert told == [("Added", "a"), ("Added", "b"), ("Modified", "b"), ("Deleted", "a")]
 
 
-async def test_a_watch_with_an_expired_version_lists_again(cluster: Cluster, served: Served) -> None:
+async def test_a_watch_misses_no_object_after_a_compaction(cluster: Cluster, served: Served) -> None:
     run_pod(served.objects, "a")
     told: list[str] = []
     async for delta in watch(cluster, "/api/v1/pods", PodRow):

@@ -30,7 +30,7 @@ def complaint(resource: str, obj: Object, before: Object | None = None) -> str:
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.resource)
-def test_every_kind_has_a_valid_shape(kind: Kind) -> None:
+def test_every_kind_rejects_labels_that_are_not_strings(kind: Kind) -> None:
     with pytest.raises(ApiError) as caught:
         check_schema(kind, {"metadata": {"labels": {"a": 1}}})
     assert caught.value.status == 400

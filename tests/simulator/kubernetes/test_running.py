@@ -97,8 +97,8 @@ async def test_recreating_never_mixes_old_and_new() -> None:
         subscription = running.objects.subscribe("pods")
         running.change(DEPLOYMENTS, "web", lambda found: image(found, "nginx:1.30"))
         await rolled_out(running, 3, 2)
-        old: set[str] = {event.name for event in await subscription.batch() if event.type == "DELETED"}
-        assert len(old) == 3
+        order = [event.type for event in subscription.drain() if event.type != "MODIFIED"]
+        assert order == ["DELETED"] * 3 + ["ADDED"] * 3
         subscription.close()
 
 

@@ -180,6 +180,8 @@ async def test_a_stateful_set_starts_in_order_with_its_claims() -> None:
         await running.ready(3)
         came = [event.name for event in await subscription.batch() if event.type == "ADDED"]
         assert came == ["web-0", "web-1", "web-2"]
+        claims = {claim["metadata"]["name"] for claim in running.objects.list("persistentvolumeclaims")}
+        assert claims == {"data-web-0", "data-web-1", "data-web-2"}
         running.change("statefulsets.apps", "web", lambda found: found["spec"].update(replicas=1))
         pods = await running.ready(1)
         assert pods[0]["metadata"]["name"] == "web-0"
@@ -190,11 +192,15 @@ async def test_a_stateful_set_is_updated_from_the_last_pod_down() -> None:
     async with cluster() as running:
         running.objects.create("statefulsets.apps", workload(replicas=2, serviceName="web"))
         await running.ready(2)
+        subscription = running.objects.subscribe("pods")
         running.change("statefulsets.apps", "web", lambda found: found["spec"].update(template=template("nginx:1.30")))
         await running.until(
             "pods", lambda pods: len(pods) == 2 and all(map(is_ready, pods)) and images(pods) == {"nginx:1.30"}
         )
         await running.until("statefulsets.apps", lambda found: found[0]["status"].get("updatedReplicas") == 2)
+        replaced = [(event.type, event.name) for event in subscription.drain() if event.type != "MODIFIED"]
+        assert replaced == [("DELETED", "web-1"), ("ADDED", "web-1"), ("DELETED", "web-0"), ("ADDED", "web-0")]
+        subscription.close()
 
 
 def images(pods: list[Object]) -> set[str]:

@@ -17,7 +17,7 @@ from tests.simulator.kubernetes.made import template
 from tests.simulator.live.world import ALPHA, World, metadata
 
 
-async def test_crashes_are_told_and_rollouts_with_the_user(alpha: World) -> None:
+async def test_the_timeline_has_crashes_and_rollouts_with_their_user(alpha: World) -> None:
     web = await alpha.deploy(replicas=1)
     await alpha.perform("set-image", web, container="main", image="nginx:1.30")
     crashing = template(image="busybox", labels={"app": "bad"}, container={"command": ["sh", "-c", "exit 3"]})
@@ -35,7 +35,7 @@ async def test_crashes_are_told_and_rollouts_with_the_user(alpha: World) -> None
     changes.close()
 
 
-async def test_what_a_table_saw_is_known_later(alpha: World) -> None:
+async def test_changes_that_a_table_observed_are_in_the_timeline(alpha: World) -> None:
     web = await alpha.deploy(replicas=1)
     witness = TableWitness(alpha.store.home)
     tables = LiveTables(alpha.live._connections, witness.note)

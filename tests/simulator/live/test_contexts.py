@@ -146,7 +146,7 @@ def own_contexts(store: Store) -> dict[str, Any]:
     }
 
 
-async def test_only_the_homes_own_login_stands_for_its_environment(kubeconfig: Path, backend: Backend) -> None:
+async def test_only_the_homes_own_login_maps_to_its_environment(kubeconfig: Path, backend: Backend) -> None:
     kubeconfig.write_text(json.dumps(own_contexts(backend.store)))
     clusters = [str(status.cluster) for status in await backend.contexts.list()]
     assert clusters == [str(ALPHA), str(ALPHA), "@kim", "@as", "@token", "@shop"]

@@ -61,7 +61,7 @@ async def test_an_image_that_does_not_exist(alpha: World, why: Diagnoses) -> Non
     assert [finding.cause for finding in found.findings] == ["image-missing"]
 
 
-async def test_a_crash_is_told_with_the_last_words_of_the_container(alpha: World, why: Diagnoses) -> None:
+async def test_a_crash_is_diagnosed_with_the_last_log_lines(alpha: World, why: Diagnoses) -> None:
     # The back-off outlasts the test: after each restart the pod is ready for a moment, and its Service with it.
     alpha.running.fleet.pace = replace(alpha.running.fleet.pace, time_scale=60.0)
     deploy(alpha, "crash", container={"command": ["sh", "-c", "exit 3"]})

@@ -69,7 +69,7 @@ async def test_a_node_and_a_namespace_are_described(alpha: World) -> None:
         ("serviceaccounts", {}, "Kind:            ServiceAccount (v1)"),
     ],
 )  # fmt: skip
-async def test_every_kind_has_a_description(alpha: World, resource: str, made: dict[str, object], words: str) -> None:
+async def test_common_kinds_are_described(alpha: World, resource: str, made: dict[str, object], words: str) -> None:
     alpha.running.objects.create(resource, {"metadata": metadata("thing"), **made})
     kinds = {kind.id: kind for kind in await alpha.live.kinds(ALPHA)}
     assert words in await _described(alpha, kinds[resource], "thing")
@@ -206,7 +206,7 @@ async def test_an_unknown_kind_and_an_unknown_cluster_are_refused(alpha: World) 
         assert "cluster beta does not exist" in listing.sources[0].trouble
 
 
-async def test_rights_are_cached(alpha: World) -> None:
+async def test_rights_are_reviewed_only_for_existing_clusters(alpha: World) -> None:
     wanted = [(ALPHA, Right("delete", "pods", namespace="default")), (ALPHA, Right("list", "nodes"))]
     rights = await alpha.live.rights(wanted)
     assert dict(rights.answers) == dict.fromkeys(wanted)

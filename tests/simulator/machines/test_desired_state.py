@@ -108,7 +108,7 @@ async def test_an_unwanted_unit_is_stopped_and_disabled(
     assert diff(wanted, await gather(link, wanted), artifacts) == []
 
 
-async def test_a_package_starts_its_unit_and_an_unknown_package_is_reported(link: Connection, machine: Machine) -> None:
+async def test_an_unknown_package_is_reported_and_nothing_is_installed(link: Connection, machine: Machine) -> None:
     with pytest.raises(
         Trouble, match=r"m1: socat, nope cannot be installed: .*E: Unable to locate package nope"
     ) as caught:

@@ -126,7 +126,7 @@ async def test_a_new_machine_differs_in_every_desired_property(link: Connection,
     ]  # fmt: skip
 
 
-async def test_a_large_file_that_changes_between_two_looks_has_its_new_checksum(
+async def test_a_large_file_that_changes_between_two_probes_has_its_new_checksum(
     link: Connection, machine: Machine
 ) -> None:
     wish = DesiredState(absent=("/large",))

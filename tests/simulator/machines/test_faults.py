@@ -47,7 +47,7 @@ def test_a_fault_selects_pods_by_name_prefix() -> None:
     assert faults.active("pod-crash-loop", KUBE_2) is None
 
 
-def test_only_take_uses_up_the_count() -> None:
+def test_only_consume_uses_up_the_count() -> None:
     faults = Faults()
     faults.inject("create-error", "lab", count=2)
     assert faults.active("create-error", KUBE_1)

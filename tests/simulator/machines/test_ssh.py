@@ -54,7 +54,7 @@ async def test_an_unknown_command_fails_with_its_text(link: Connection) -> None:
     assert (await link.run(loop, check=False)).stderr == f"gondolier simulator: unknown command: {loop}\n"
 
 
-async def test_many_commands_share_one_connection(link: Connection) -> None:
+async def test_concurrent_commands_each_get_their_own_output(link: Connection) -> None:
     done = await asyncio.gather(*(link.run(f"echo {number}") for number in range(25)))
     assert [answer.stdout for answer in done] == [f"{number}\n" for number in range(25)]
 

@@ -42,7 +42,7 @@ def test_owner_in_foreground_deletion_counts_as_deleted() -> None:
     assert list(garbage_collector.collect("pods", owned("a"), [owner("a", garbage_collector.FOREGROUND)]))
 
 
-def test_a_foreground_deletion_is_handed_on() -> None:
+def test_a_foreground_deletion_is_propagated() -> None:
     marked, deleted = garbage_collector.collect(
         "replicasets.apps", owned("a"), [owner("a", garbage_collector.FOREGROUND)]
     )
