@@ -72,9 +72,9 @@ async def test_the_catalogue_is_filtered_by_words_category_and_tag(console: Open
         await driven.until(lambda: "20 applications" in view_text(driven, "catalogue-heading"))
         await driven.press("t")
         await driven.until(lambda: isinstance(driven.app.screen, ChooseScreen))
-        await driven.press("down", "enter")
+        await driven.press("end", "enter")
         await driven.until(lambda: driven.app.screen is screen and "tag " in view_text(driven, "catalogue-heading"))
-        tag = tags(entries())[0][0]
+        tag = tags(entries())[-1][0]
         assert [row.entry for row in screen.rows if row.entry] == entries(tag=tag) != entries()
 
 
