@@ -13,6 +13,7 @@ from typing import Any
 
 import yaml
 
+from core.api.objects import ClusterRef
 from core.cluster.spec.pki import Leaf, Pki
 from core.kube.client.api import Cluster
 from core.support.errors import Trouble
@@ -20,6 +21,9 @@ from tests.mirror.build import programs_of
 from tests.ports import free_port
 
 ADDRESS = "127.0.0.1"
+REAL = ClusterRef("lab", "alpha")
+"""The name under which the tests address the server."""
+
 _PATIENCE = 120.0
 
 CONTROLLERS = "*,-nodelifecycle,-serviceaccount-token-controller"

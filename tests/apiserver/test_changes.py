@@ -9,15 +9,15 @@ from pathlib import Path
 import pytest
 
 from core.api.live.changes import ChangesQuery, Timeline
-from core.api.objects import ClusterRef, Target
+from core.api.objects import Target
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.tables.kinds import DEPLOYMENT
 from core.operations.changes.timeline import Changes
 from core.store.store import Store
+from tests.apiserver.servers import REAL
 from tests.simulator.live.world import SingleConnection
 
-REAL = ClusterRef("lab", "alpha")
 SPACE = "changing"
 WEB = Target(REAL, DEPLOYMENT, "web", SPACE)
 _DEPLOYMENTS = paths.collection("apps/v1", "deployments", SPACE)

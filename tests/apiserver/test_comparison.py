@@ -12,7 +12,7 @@ from core.kube.client.api import Cluster
 from core.kube.tables.kinds import DEPLOYMENT
 from core.operations.comparison import Comparison
 from core.operations.search import Search
-from tests.apiserver.test_live import REAL
+from tests.apiserver.servers import REAL
 from tests.simulator.live.world import SingleConnection
 
 

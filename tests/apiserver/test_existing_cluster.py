@@ -14,10 +14,10 @@ import yaml
 from core.kube.client import paths
 from core.kube.client.api import Cluster
 from core.kube.client.errors import Forbidden
-from core.kube.rows import AnyRow, PodRow
+from core.kube.rows import AnyRow
 from core.store.store import Store
-from core.support.errors import Trouble
 from core.workloads.pods.rendering import workload_manifest
+from tests.apiserver.kubelet import run_pods
 from tests.apiserver.servers import guest
 from tests.simulator.lab import Lab
 from tests.writers import one_writer
@@ -85,18 +85,6 @@ async def _may_edit(cluster: Cluster) -> None:
                 await cluster.list(paths.collection("v1", "configmaps", SPACE), AnyRow)
                 return
             await asyncio.sleep(0.2)
-
-
-async def run_pods(cluster: Cluster, namespace: str) -> None:
-    """Report every pod of the namespace as running on a node, as a kubelet does."""
-    ready = {"type": "Ready", "status": "True"}
-    while True:
-        for pod in await cluster.list(paths.pods(namespace), PodRow):
-            if pod.status.phase == "Pending":
-                status = {"phase": "Running", "conditions": [ready], "hostIP": "192.0.2.7"}
-                with contextlib.suppress(Trouble):
-                    await cluster.patch(paths.pod(namespace, pod.metadata.name, "status"), {"status": status})
-        await asyncio.sleep(0.1)
 
 
 async def _names(cluster: Cluster) -> set[str]:

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from core.api.objects import ClusterRef, Target
+from core.api.objects import Target
 from core.kube.authorization.rules import read_access_rules
 from core.kube.client import paths
 from core.kube.client.api import Cluster
@@ -17,9 +17,9 @@ from core.kube.streams.debugging import add_container, debug_container, node_pod
 from core.kube.tables.kinds import POD
 from core.operations.diagnosis.incidents import Incidents
 from core.support.errors import Refusal
+from tests.apiserver.servers import REAL
 from tests.simulator.live.world import SingleConnection
 
-REAL = ClusterRef("lab", "alpha")
 PROFILES = ("general", "baseline", "restricted", "netadmin")
 """All but the privileged one, which this server refuses for lack of `--allow-privileged`."""
 

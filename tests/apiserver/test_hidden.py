@@ -22,8 +22,7 @@ from core.operations.journal import Journal
 from core.operations.releases.revisions import Releases
 from core.store.store import Store
 from core.support.programs import run as run_program
-from tests.apiserver.servers import guest
-from tests.apiserver.test_live import REAL
+from tests.apiserver.servers import REAL, guest
 from tests.simulator.live.world import SingleConnection
 
 MARK = "PLANTED"

@@ -12,7 +12,7 @@ import pytest
 
 from core.api.objects import ClusterRef, Kind, Right, Target
 from core.api.operations import EditConflict, Finished, Replaced
-from core.api.tables import TableQuery
+from core.api.tables import TableChanged, TableQuery
 from core.kube.authorization.reviews import AccessReviews
 from core.kube.client import paths
 from core.kube.client.api import Cluster
@@ -30,10 +30,10 @@ from core.kube.trees.listing import TreeListing
 from core.operations.service import Live
 from core.store.store import Store
 from core.support.errors import Refusal
+from tests.apiserver.servers import REAL
 from tests.simulator.live.parity import differences
 from tests.simulator.live.world import DOCUMENT, SingleConnection
 
-REAL = ClusterRef("lab", "alpha")
 CRD = {
     "apiVersion": "apiextensions.k8s.io/v1",
     "kind": "CustomResourceDefinition",
@@ -159,17 +159,30 @@ async def test_custom_resources_come_and_go_in_their_own_table(cluster: Cluster)
         await _until(listing, lambda: not listing.rows)
 
 
-async def test_watches_go_on_and_tell_each_change_once(cluster: Cluster) -> None:
+async def test_a_watch_reports_each_change_once(cluster: Cluster) -> None:
     web = await _deploy(cluster, "watched", 3)
     listing = _listing(cluster, POD)
+    batches: list[TableChanged] = []
 
-    def mine() -> set[str]:
+    def replicas() -> set[str]:
         return {row.key for row in listing.rows.values() if row.labels.get("app") == "watched"}
 
-    async with listing.running():
-        await _until(listing, lambda: len(mine()) == 3)
+    async with asyncio.timeout(100), listing.running(), aclosing(listing.changes()) as changes:
+
+        async def read_until(count: int) -> set[str]:
+            batches.append(await anext(changes))
+            while len(replicas()) != count:
+                batches.append(await anext(changes))
+            return replicas()
+
+        before = await read_until(3)
         await scale(cluster, "Deployment", "default", web.name, 1)
-        await _until(listing, lambda: len(mine()) == 1)
+        after = await read_until(1)
+
+    rows: list[Any] = [row for batch in batches for row in batch.rows if row.key in before]
+    assert {row.key for row in rows} == before
+    assert len({(row.key, row.row.metadata.resource_version) for row in rows}) == len(rows)
+    assert sorted(key for batch in batches for key in batch.gone if key in before) == sorted(before - after)
 
 
 async def test_an_edit_meets_the_real_servers_conflict(cluster: Cluster) -> None:

@@ -11,9 +11,8 @@ import yaml
 
 from core.kube.client.api import Cluster
 from core.store.store import Store
-from tests.apiserver.test_existing_cluster import run_pods
-from tests.outliving import STORAGE, STORIES, Object, Stage, claim, manifest, raw
-from tests.simulator.deployments.test_manifests import DEFINITION
+from tests.apiserver.kubelet import run_pods
+from tests.outliving import DEFINITION, STORAGE, STORIES, Object, Stage, claim, manifest, raw
 from tests.simulator.lab import Lab
 
 SPACE = "outliving"

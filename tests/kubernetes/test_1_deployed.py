@@ -6,33 +6,19 @@ import socket
 import ssl
 import subprocess
 import time
-import urllib.request
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from tests.kubernetes.lab import Lab, public_url
+from tests.kubernetes.probes import eventually, fetch
 from tests.mirror.kubectl import debian_kubectl
 
 LOOPBACK = ("127.", "[::1]")
 
 OPEN_PORTS = {22: "sshd", 80: "the published application"}
 """What may answer a stranger: SSH, which asks for a key, and what was published."""
-
-
-def eventually(check: Callable[[], bool], what: str, seconds: float = 60) -> None:
-    """Wait until something holds, or say what does not."""
-    end = time.monotonic() + seconds
-    while not check():
-        assert time.monotonic() < end, f"not within {seconds:.0f} s: {what}"
-        time.sleep(0.5)
-
-
-def fetch(url: str) -> str:
-    with urllib.request.urlopen(url, timeout=10) as answer:
-        return str(answer.read().decode())
 
 
 def test_every_condition_holds(deployed: Lab) -> None:

@@ -20,7 +20,7 @@ import pytest
 
 from tests.kubernetes.applications import ECHO, SIDE, catalogued, declared, every_manifest, pod, site
 from tests.kubernetes.lab import Lab, document
-from tests.kubernetes.test_1_deployed import eventually, fetch
+from tests.kubernetes.probes import eventually, fetch
 
 pytestmark = pytest.mark.long
 
@@ -150,7 +150,7 @@ def test_apache_answers_on_the_next_free_port(deployed: Lab) -> None:
     assert "It works!" in _client("curl", "-sS", "--max-time", "10", f"http://{address}:{port}/")
 
 
-def test_at_17_visitors_leave_lines_in_the_guestbook(deployed: Lab) -> None:
+def test_visitors_leave_lines_in_the_guestbook(deployed: Lab) -> None:
     ready = {name: deployed.component("lab", f"book-{name}")["ready_replicas"] for name in _GUESTBOOK}
     assert ready == _GUESTBOOK
     address, port = _place(deployed, "book-frontend")
@@ -180,7 +180,7 @@ def test_no_generated_credential_is_in_the_database_the_report_or_a_manifest(dep
     assert secret not in deployed.kubectl(kubeconfig, "get", "deployments,configmaps,services", "-o", "yaml")
 
 
-def test_at_12_and_13_a_changed_variable_rolls_and_an_application_leaves_with_its_own_service(
+def test_a_changed_variable_rolls_and_an_application_leaves_with_its_own_service(
     deployed: Lab, kubeconfig: Path
 ) -> None:
     before, services = _uids(deployed, kubeconfig, "pair"), _services(deployed, kubeconfig)
@@ -197,7 +197,7 @@ def test_at_12_and_13_a_changed_variable_rolls_and_an_application_leaves_with_it
     assert _redis(deployed, "get", "word") == "kept"
 
 
-def test_at_14_when_the_last_application_goes_nothing_of_it_is_left_but_data(deployed: Lab, kubeconfig: Path) -> None:
+def test_when_the_last_application_goes_nothing_of_it_is_left_but_data(deployed: Lab, kubeconfig: Path) -> None:
     address, port = _place(deployed, "pair", "site")
     _apply(deployed, document(deployed.registry))
     _deploy(deployed)

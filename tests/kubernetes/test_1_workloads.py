@@ -20,7 +20,7 @@ from core.cluster.volumes.local import node_affinity
 from tests.kubernetes.applications import pod
 from tests.kubernetes.asking import Requests
 from tests.kubernetes.lab import Lab, document, public_url
-from tests.kubernetes.test_1_deployed import eventually, fetch
+from tests.kubernetes.probes import eventually, fetch
 
 pytestmark = pytest.mark.long
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.kubernetes.lab import Lab
-from tests.kubernetes.test_1_deployed import eventually
+from tests.kubernetes.probes import eventually
 
 pytestmark = pytest.mark.long
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.kubernetes.lab import Lab, public_url
-from tests.kubernetes.test_1_deployed import fetch
+from tests.kubernetes.probes import fetch
 
 pytestmark = pytest.mark.long
 

@@ -1,4 +1,4 @@
-"""Scaling a real cluster up and down: AT-1, AT-2, AT-4, AT-5, and gateways."""
+"""Scales the workers, gateways and replicas of a real cluster up and down."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.kubernetes.lab import Lab, public_url
-from tests.kubernetes.test_1_deployed import eventually, fetch
+from tests.kubernetes.probes import eventually, fetch
 
 
 def _nodes(lab: Lab) -> list[tuple[str, bool]]:
@@ -54,7 +54,7 @@ def _run_on(lab: Lab, kubeconfig: Path, node: str) -> None:
 
 
 def test_a_leaving_node_is_drained_and_leaves_nothing(deployed: Lab, kubeconfig: Path) -> None:
-    """AT-5; the pods are forced onto the leaving node first."""
+    """The pods are forced onto the leaving node first."""
     for node in ("kube-2", "kube-3"):
         deployed.kubectl(kubeconfig, "cordon", node)
     deployed.kubectl(kubeconfig, "delete", "pods", "-l", "id=web", "--wait=true", "--grace-period=1")
@@ -80,7 +80,6 @@ def _places(lab: Lab, *, ready: bool) -> list[str]:
 
 
 def test_a_node_made_again_is_networked(deployed: Lab, kubeconfig: Path) -> None:
-    """AT-4: the original never gave such a node its network."""
     _scale(deployed, "scale-workers-up")
     assert ("kube-4", True) in _nodes(deployed)
     _run_on(deployed, kubeconfig, "kube-4")
@@ -90,7 +89,6 @@ def test_a_node_made_again_is_networked(deployed: Lab, kubeconfig: Path) -> None
 
 
 def test_gateways_come_and_go_with_the_endpoints(deployed: Lab) -> None:
-    """AT-3."""
     _scale(deployed, "scale-gateways-up")
     public = {e["address"] for e in deployed.json("endpoints", "lab") if e["scope"] == "public"}
     assert len(public) == 2
@@ -117,7 +115,6 @@ def _page_at(address: str) -> bool:
     ],
 )
 def test_a_refused_action_says_why_and_changes_nothing(deployed: Lab, action: str, reason: str) -> None:
-    """AT-2, at the lower end."""
     target = "lab/web" if "pod" in action else "lab/alpha"
     if "pod" in action:
         deployed.run("action", target, action)
@@ -130,14 +127,12 @@ def test_a_refused_action_says_why_and_changes_nothing(deployed: Lab, action: st
 
 
 def test_the_maximum_is_refused_with_the_number(deployed: Lab) -> None:
-    """AT-2, at the upper end."""
     _scale(deployed, "scale-gateways-up")
     assert "maximum of 2 reached" in deployed.run("action", "lab/alpha", "scale-gateways-up", code=4)
     _scale(deployed, "scale-gateways-down")
 
 
 def test_replicas_are_recreated_and_containers_restarted(deployed: Lab) -> None:
-    """AT-15."""
     before = {replica["name"] for replica in deployed.component("lab", "web")["instances"]}
     deployed.run("action", "lab/web", "recreate-pod")
     after = {replica["name"] for replica in deployed.component("lab", "web")["instances"]}

@@ -15,7 +15,7 @@ import pytest
 from core.cluster.spec import pki
 from core.store.store import Store
 from tests.kubernetes.lab import Lab, document, public_url
-from tests.kubernetes.test_1_deployed import fetch
+from tests.kubernetes.probes import fetch
 from tests.simulator.operated import OperatedLab
 
 pytestmark = pytest.mark.long

@@ -10,8 +10,8 @@ import pytest
 
 from tests.kubernetes.company import MIRROR, proxy_running
 from tests.kubernetes.lab import Lab, Wire, document, public_url
+from tests.kubernetes.probes import fetch
 from tests.kubernetes.someone import machines
-from tests.kubernetes.test_1_deployed import fetch
 
 pytestmark = pytest.mark.long
 

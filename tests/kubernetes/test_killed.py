@@ -61,11 +61,9 @@ def test_killed_in_the_bootstrap_of_etcd(mini: Lab) -> None:
     assert mini.json("status", "mini")["status"] == "deploy failure"
 
 
-def test_killed_while_the_control_plane_is_set_up(mini: Lab) -> None:
-    _kill_when(mini, ("deploy", "mini"), lambda line: "kube-apiserver.service" in line)
-
-
 def test_the_next_run_converges_and_the_one_after_plans_nothing(mini: Lab) -> None:
+    """The run after the first kill is killed as well, while it sets up the control plane."""
+    _kill_when(mini, ("deploy", "mini"), lambda line: "kube-apiserver.service" in line)
     mini.run("deploy", "mini")
     beta = mini.component("mini", "beta")
     assert {member["name"] for member in beta["etcd"]["members"]} == {"kube-1", "kube-2", "gateway-1"}

@@ -12,8 +12,8 @@ import pytest
 
 from tests.kubernetes.lab import Lab, document, public_url
 from tests.kubernetes.metrics import check_metrics
+from tests.kubernetes.probes import fetch
 from tests.kubernetes.someone import Entry, machines
-from tests.kubernetes.test_1_deployed import fetch
 
 pytestmark = pytest.mark.long
 

@@ -48,7 +48,7 @@ HURRIED = Policy(sleep=lambda seconds: asyncio.sleep(seconds / 4))
 class Unmet(EnvironmentContext):
     """An environment without logins to its machines."""
 
-    async def _meet(self, context: MachineContext, nodes: Sequence[Node]) -> None:
+    async def _gather_facts(self, context: MachineContext, nodes: Sequence[Node]) -> None:
         """Do nothing, as the fake hypervisor's machines do not answer."""
 
 

@@ -12,10 +12,9 @@ from typing import Any
 import pytest
 import yaml
 
+from tests.openstack.command_line import gondolier, listed
 from tests.openstack.documents import environment
 from tests.openstack.project import Project
-from tests.openstack.test_orphans import listed
-from tests.openstack.test_refusals import gondolier
 
 
 @pytest.fixture

@@ -2,24 +2,15 @@
 
 from __future__ import annotations
 
-import json
 import shutil
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from core.store.store import Store
+from tests.openstack.command_line import gondolier, listed
 from tests.openstack.inventory import inventory
 from tests.openstack.project import Project
-from tests.openstack.test_refusals import gondolier
-
-
-def listed(*arguments: str) -> list[dict[str, Any]]:
-    done = gondolier("orphans", "--cloud", "testbed", "--json", *arguments)
-    assert done.returncode == 0, done.stderr
-    found: list[dict[str, Any]] = json.loads(done.stdout)
-    return found
 
 
 def test_an_abandoned_environment_is_listed_and_removed(project: Project, bare: dict[str, list[str]]) -> None:

@@ -10,7 +10,7 @@ from core.providers.base import OpenPort
 from core.support.errors import Refusal
 from tests.openstack.documents import environment
 from tests.openstack.project import Lines, Project
-from tests.openstack.test_refusals import network_quota
+from tests.openstack.quotas import network_quota
 
 pytestmark = pytest.mark.long
 

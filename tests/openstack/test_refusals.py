@@ -5,9 +5,6 @@ from __future__ import annotations
 import asyncio
 import json
 import subprocess
-import sys
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -16,16 +13,13 @@ import yaml
 
 from core.backend import Backend
 from core.support.errors import Refusal, Transient
+from tests.openstack.command_line import gondolier
 from tests.openstack.documents import declaration, environment
 from tests.openstack.inventory import inventory
 from tests.openstack.project import Lines, Project
+from tests.openstack.quotas import compute_quota, network_quota
 
 pytestmark = pytest.mark.long
-
-
-def gondolier(*arguments: str) -> subprocess.CompletedProcess[str]:
-    """Run the command line with the test's home."""
-    return subprocess.run([sys.executable, "-m", "core", *arguments], capture_output=True, text=True, check=False)
 
 
 def said(tmp_path: Path, **provider: Any) -> subprocess.CompletedProcess[str]:
@@ -43,28 +37,6 @@ SMALL, BIGGER = environment(1, 1), environment(2, 1)
 def machines(project: Project) -> set[str]:
     """The machines that have a server in any status."""
     return {one.metadata["gondolier-machine"] for one in project.user.compute.servers()}
-
-
-@contextmanager
-def compute_quota(project: Project, **limits: int) -> Iterator[None]:
-    """Change Nova's limits for the project temporarily."""
-    demo = project.user.current_project_id
-    project.admin.set_compute_quotas(demo, **limits)
-    try:
-        yield
-    finally:
-        project.admin.delete_compute_quotas(demo)
-
-
-@contextmanager
-def network_quota(project: Project, **limits: int) -> Iterator[None]:
-    """Change Neutron's limits for the project temporarily."""
-    demo = project.user.current_project_id
-    project.admin.set_network_quotas(demo, **limits)
-    try:
-        yield
-    finally:
-        project.admin.delete_network_quotas(demo)
 
 
 def test_quotas_are_told_before_anything_is_made(standing: Project, bare: dict[str, list[str]], tmp_path: Path) -> None:

@@ -23,7 +23,7 @@ def other(*applications: Part) -> Part:
     return host(*applications) | {"name": "bax"}
 
 
-async def test_at_23_other_hosts_finish_when_one_fails_and_a_retry_continues(lab: Applications) -> None:
+async def test_other_hosts_finish_when_one_fails_and_a_retry_continues(lab: Applications) -> None:
     two, three = application("two", port(8081)), application("three", port(8082))
     absent = application("bad", port(8083), image="example.org/no-such-image:1")
     outcome = await lab.deploy(document(host(ONE, absent, two), other(three)))
@@ -82,8 +82,8 @@ MISTAKES: dict[str, tuple[list[Part], str]] = {
         [host(ONE | {"volumes": {"/data": {"kind": "host-path", "path": "/etc"}}})],
         "a path inside one of `host_paths` in the settings file: /srv",
     ),
-    "the dashboard (AT-22)": ([CLUSTER | {"dashboard": True}], "the Kubernetes dashboard was retired upstream"),
-    "the same port twice in a pod (AT-9)": (
+    "the dashboard": ([CLUSTER | {"dashboard": True}], "the Kubernetes dashboard was retired upstream"),
+    "the same port twice in a pod": (
         [CLUSTER, pod("web", application("one", port(80)), application("two", port(80)))],
         "port 80/TCP in pod web, where application one has it already",
     ),
@@ -124,7 +124,7 @@ async def test_a_missing_secret_is_refused_before_anything_is_created(lab: Appli
     assert await machines(lab.client) == before
 
 
-async def test_at_25_abandoning_keeps_machines_and_destroying_removes_them(lab: Applications, home: Path) -> None:
+async def test_abandoning_keeps_machines_and_destroying_removes_them(lab: Applications, home: Path) -> None:
     alone = Applications(home, lab.backend.store, "alone")
     assert (await alone.deploy(document(host(), environment="alone"))).good
     assert "its machines stay as they are: box" in await alone.backend.runs.abandon("alone")

@@ -55,21 +55,21 @@ async def of_container(lab: Applications, name: str) -> dict[str, str]:
     return {name: env[name] for name in ADDRESS}
 
 
-async def test_at_16_grafana_reaches_influxdb_in_the_same_pod_over_the_loopback(lab: Applications) -> None:
+async def test_grafana_reaches_influxdb_in_the_same_pod_over_the_loopback(lab: Applications) -> None:
     assert await of_pod(lab, "both") == {"INFLUXDB_HOST": "127.0.0.1", "INFLUXDB_PORT": "8086"}
 
 
-async def test_at_16_grafana_reaches_influxdb_in_the_same_cluster_at_its_internal_address(lab: Applications) -> None:
+async def test_grafana_reaches_influxdb_in_the_same_cluster_at_its_internal_address(lab: Applications) -> None:
     internal = await lab.endpoint("metrics", "internal")
     assert await of_pod(lab, "boards") == {"INFLUXDB_HOST": internal.address, "INFLUXDB_PORT": str(internal.port)}
 
 
-async def test_at_16_grafana_on_a_docker_host_reaches_influxdb_at_its_cloud_address(lab: Applications) -> None:
+async def test_grafana_on_a_docker_host_reaches_influxdb_at_its_cloud_address(lab: Applications) -> None:
     cloud = await lab.endpoint("metrics", "cloud")
     assert await of_container(lab, "grafana") == {"INFLUXDB_HOST": cloud.address, "INFLUXDB_PORT": str(cloud.port)}
 
 
-async def test_at_16_grafana_reaches_influxdb_on_the_same_docker_host_at_its_container_address(
+async def test_grafana_reaches_influxdb_on_the_same_docker_host_at_its_container_address(
     lab: Applications,
 ) -> None:
     inside = await lab.endpoint("box", "host", "local")
@@ -95,7 +95,7 @@ async def _secret_of(lab: Applications, name: str) -> str:
     return str(found["valueFrom"]["secretKeyRef"]["name"])
 
 
-async def test_at_18_the_second_application_with_port_80_gets_the_next_free_port(lab: Applications) -> None:
+async def test_the_second_application_with_port_80_gets_the_next_free_port(lab: Applications) -> None:
     first, second = await lab.endpoint("box", "public", "one"), await lab.endpoint("box", "public", "two")
     one = first_free(80)
     assert (first.port, second.port) == (one, first_free(80, one))
@@ -103,7 +103,7 @@ async def test_at_18_the_second_application_with_port_80_gets_the_next_free_port
         assert (await asyncio.to_thread(opened, each))[0] == 200
 
 
-async def test_at_18_udp_ports_are_published_and_the_volume_is_mounted(lab: Applications) -> None:
+async def test_udp_ports_are_published_and_the_volume_is_mounted(lab: Applications) -> None:
     shown = await lab.container("names")
     assert set(shown["HostConfig"]["PortBindings"]) == {"5353/tcp", "5353/udp"}
     place = next(
@@ -118,7 +118,7 @@ async def test_at_18_udp_ports_are_published_and_the_volume_is_mounted(lab: Appl
     assert "/srv/one:/data" in mounts["Binds"]
 
 
-async def test_at_17_guestbook_has_three_pods_and_a_second_deployment_no_changes(
+async def test_guestbook_has_three_pods_and_a_second_deployment_no_changes(
     lab: Applications,
 ) -> None:
     await lab.backend.catalogue.add("lab", AdditionRequest(entry_of("guestbook"), "book", cluster="alpha"))

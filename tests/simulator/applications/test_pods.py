@@ -36,7 +36,7 @@ async def test_a_second_plan_has_no_changes(lab: Applications) -> None:
     assert await lab.plan() == []
 
 
-async def test_at_6_two_replicas_become_a_deployment_with_a_service_and_endpoints(
+async def test_two_replicas_become_a_deployment_with_a_service_and_endpoints(
     lab: Applications,
 ) -> None:
     deployment = await lab.object("apps/v1", "deployments", "web")
@@ -63,7 +63,7 @@ async def test_the_status_has_the_uids_to_which_actions_are_bound(lab: Applicati
     assert {node.name: node.uid for node in (await lab.component("alpha")).nodes} == nodes
 
 
-async def test_at_7_zero_replicas_become_a_bare_pod_that_can_be_recreated_but_not_scaled(lab: Applications) -> None:
+async def test_zero_replicas_become_a_bare_pod_that_can_be_recreated_but_not_scaled(lab: Applications) -> None:
     assert await lab.object("apps/v1", "deployments", "bare") is None
     assert await lab.object("v1", "pods", "bare")
     before = await lab.uids("bare")
@@ -74,7 +74,7 @@ async def test_at_7_zero_replicas_become_a_bare_pod_that_can_be_recreated_but_no
     assert not before & await lab.uids("bare")
 
 
-async def test_at_8_applications_in_one_pod_connect_over_the_loopback(lab: Applications) -> None:
+async def test_applications_in_one_pod_connect_over_the_loopback(lab: Applications) -> None:
     deployment = await lab.object("apps/v1", "deployments", "pair")
     assert deployment
     front = next(each for each in deployment["spec"]["template"]["spec"]["containers"] if each["name"] == "front")
@@ -83,14 +83,14 @@ async def test_at_8_applications_in_one_pod_connect_over_the_loopback(lab: Appli
     assert await lab.endpoint("pair", "internal", "back")
 
 
-async def test_at_9_a_duplicate_port_in_a_pod_is_refused_before_anything_changes(lab: Applications) -> None:
+async def test_a_duplicate_port_in_a_pod_is_refused_before_anything_changes(lab: Applications) -> None:
     twice = pod("web", application("site", port(80)), application("other", port(80)), replicas=2)
     with pytest.raises(DocumentError, match="port 80/TCP in pod web, where application site has it already"):
         await lab.backend.documents.apply(document(CLUSTER, twice), "lab.yaml")
     assert await lab.plan() == [], "no draft was kept"
 
 
-async def test_at_10_and_11_taken_ports_and_port_22_are_replaced_by_the_next_free_ones(lab: Applications) -> None:
+async def test_taken_ports_and_port_22_are_replaced_by_the_next_free_ones(lab: Applications) -> None:
     twin = {each.container_port: each.port for each in await lab.endpoints("twin") if each.scope == "public"}
     assert twin == {80: TWIN_PORT, 22: first_free(1025, WEB_PORT, TWIN_PORT)}
     assert (await asyncio.to_thread(opened, await lab.endpoint("twin", "public")))[0] == 200
@@ -106,7 +106,7 @@ async def test_udp_ports_are_published_separately_from_tcp(lab: Applications) ->
         assert b"are you there" in await asyncio.to_thread(client.recv, 512)
 
 
-async def test_at_19_unpublished_ports_can_be_reached_only_from_inside(lab: Applications) -> None:
+async def test_unpublished_ports_can_be_reached_only_from_inside(lab: Applications) -> None:
     service = await lab.object("v1", "services", "quiet-inside")
     assert service
     assert service["metadata"]["annotations"]["gondolier.io/publish"] == "none"
@@ -116,7 +116,7 @@ async def test_at_19_unpublished_ports_can_be_reached_only_from_inside(lab: Appl
         assert client.connect_ex(((await lab.machines())["gateway-1"], 8080)) != 0
 
 
-async def test_at_15_replicas_can_be_scaled_and_recreated_and_containers_restarted(lab: Applications) -> None:
+async def test_replicas_can_be_scaled_and_recreated_and_containers_restarted(lab: Applications) -> None:
     assert (await lab.act("web", "scale-pod-up")).good
     assert (await lab.component("web")).ready_replicas == 3
     assert (await lab.act("web", "scale-pod-down")).good
@@ -129,7 +129,7 @@ async def test_at_15_replicas_can_be_scaled_and_recreated_and_containers_restart
     assert not before & await lab.uids("web")
 
 
-async def test_at_12_a_changed_image_or_variable_starts_a_rollout_and_keeps_ports(lab: Applications) -> None:
+async def test_a_changed_image_or_variable_starts_a_rollout_and_keeps_ports(lab: Applications) -> None:
     service, places = await lab.object("v1", "services", "web-site"), await lab.places("web")
     before, others = await lab.uids("web"), await lab.uids("twin")
     changed = application("site", port(80), image="nginx:1.30", env={"COLOUR": "blue"})
@@ -140,7 +140,7 @@ async def test_at_12_a_changed_image_or_variable_starts_a_rollout_and_keeps_port
     assert await lab.object("v1", "services", "web-site") == service
 
 
-async def test_at_13_and_14_services_are_removed_with_their_applications(lab: Applications) -> None:
+async def test_services_are_removed_with_their_applications(lab: Applications) -> None:
     kept = await lab.object("v1", "services", "pair-front")
     alone = pod("pair", application("front", port(8081)))
     await lab.deployed_as(document(CLUSTER, alone, pod("web")))
@@ -172,7 +172,7 @@ async def test_a_missing_image_is_reported_and_other_pods_are_deployed(
     await lab.deployed_as(document(CLUSTER, pair))
 
 
-async def test_at_24_the_second_of_two_drafts_is_outdated(lab: Applications, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_second_of_two_drafts_is_outdated(lab: Applications, monkeypatch: pytest.MonkeyPatch) -> None:
     text = document(CLUSTER, pod("pair", application("front", port(8081)), labels={"tier": "one"}))
     for author in ("ada", "brian"):
         monkeypatch.setenv("LOGNAME", author)

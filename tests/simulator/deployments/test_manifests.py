@@ -11,6 +11,7 @@ from core.environment.context import EnvironmentContext
 from core.kube.client import paths
 from core.model.document import parse
 from core.store.store import Store
+from tests.outliving import DEFINITION
 from tests.simulator.lab import Lab, is_ready
 
 Object = dict[str, Any]
@@ -23,26 +24,6 @@ CLUSTER: Object = {
     "gateways": {"count": 1, "max": 1},
 }
 NAMESPACE: Object = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "team"}}
-DEFINITION: Object = {
-    "apiVersion": "apiextensions.k8s.io/v1",
-    "kind": "CustomResourceDefinition",
-    "metadata": {"name": "boats.example.org"},
-    "spec": {
-        "group": "example.org",
-        "scope": "Namespaced",
-        "names": {"plural": "boats", "singular": "boat", "kind": "Boat"},
-        "versions": [
-            {
-                "name": "v1",
-                "served": True,
-                "storage": True,
-                "schema": {
-                    "openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True},
-                },
-            }
-        ],
-    },
-}
 
 
 def boat(seats: int) -> Object:
