@@ -29,8 +29,8 @@ def place(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="session")
 def config(place: Path) -> Iterator[dict[str, Any]]:
-    with running(place) as found:
-        yield found
+    with running(place) as kubeconfig:
+        yield kubeconfig
 
 
 @pytest.fixture

@@ -31,8 +31,8 @@ class Issuer:
 
     def token(self, **claims: object) -> str:
         now = int(time.time())
-        known = {"iss": self.url, "aud": "kubernetes", "iat": now, "exp": now + 600}
-        signed = f"{_json({'alg': 'ES256', 'kid': 'one'})}.{_json(known | claims)}"
+        standard_claims = {"iss": self.url, "aud": "kubernetes", "iat": now, "exp": now + 600}
+        signed = f"{_json({'alg': 'ES256', 'kid': 'one'})}.{_json(standard_claims | claims)}"
         halves = decode_dss_signature(self._key.sign(signed.encode(), ec.ECDSA(hashes.SHA256())))
         return f"{signed}.{_text(b''.join(_bytes(half) for half in halves))}"
 
@@ -41,8 +41,8 @@ class Issuer:
         if path == "/.well-known/openid-configuration":
             supported = {"id_token_signing_alg_values_supported": ["ES256"], "response_types_supported": ["id_token"]}
             return {"issuer": self.url, "jwks_uri": f"{self.url}/keys", **supported}
-        place = self._key.public_key().public_numbers()
-        point = {"x": _text(_bytes(place.x)), "y": _text(_bytes(place.y))}
+        numbers = self._key.public_key().public_numbers()
+        point = {"x": _text(_bytes(numbers.x)), "y": _text(_bytes(numbers.y))}
         return {"keys": [{"kty": "EC", "crv": "P-256", "alg": "ES256", "use": "sig", "kid": "one", **point}]}
 
 

@@ -70,12 +70,12 @@ def _write_plugin(path: Path, pki: Pki) -> None:
 @asynccontextmanager
 async def http_proxy() -> AsyncIterator[tuple[str, list[str]]]:
     """A proxy that only tunnels: its address, and the places it was asked for."""
-    asked: list[str] = []
+    targets: list[str] = []
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        head = (await reader.readuntil(b"\r\n\r\n")).decode()
-        asked.append(head.split()[1])
-        host, _, port = asked[-1].rpartition(":")
+        header = (await reader.readuntil(b"\r\n\r\n")).decode()
+        targets.append(header.split()[1])
+        host, _, port = targets[-1].rpartition(":")
         far_reader, far_writer = await asyncio.open_connection(host, int(port))
         writer.write(b"HTTP/1.1 200 OK\r\n\r\n")
         await asyncio.gather(_copy(reader, far_writer), _copy(far_reader, writer))
@@ -83,7 +83,7 @@ async def http_proxy() -> AsyncIterator[tuple[str, list[str]]]:
     server = await asyncio.start_server(serve, "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
     try:
-        yield f"http://127.0.0.1:{port}", asked
+        yield f"http://127.0.0.1:{port}", targets
     finally:
         server.close()
 

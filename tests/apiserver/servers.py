@@ -51,9 +51,9 @@ def running(directory: Path, minor: str = "", flags: Sequence[str] = ()) -> Iter
         etcd = _etcd(directory, ports)
         component = f"kubernetes-{minor}" if minor else "kubernetes"
         others = () if minor else _others(directory)
-        for words in (etcd, [*_api_server(directory, ports, component), *flags], *others):
-            stack.enter_context(_process(directory, words))
-            if "kube-apiserver" in words[0]:
+        for command in (etcd, [*_api_server(directory, ports, component), *flags], *others):
+            stack.enter_context(_process(directory, command))
+            if "kube-apiserver" in command[0]:
                 asyncio.run(_answers(config))
         yield config
 
@@ -141,9 +141,9 @@ def _others(directory: Path) -> list[list[str]]:
 
 
 @contextmanager
-def _process(directory: Path, words: list[str]) -> Iterator[None]:
-    with (directory / f"{Path(words[0]).name}.log").open("wb") as log:
-        process = subprocess.Popen(["nice", *words], stdout=log, stderr=log)
+def _process(directory: Path, command: list[str]) -> Iterator[None]:
+    with (directory / f"{Path(command[0]).name}.log").open("wb") as log:
+        process = subprocess.Popen(["nice", *command], stdout=log, stderr=log)
         try:
             yield
         finally:

@@ -53,8 +53,8 @@ class Cloud:
 @pytest.fixture(scope="module")
 def config(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Any]]:
     """A server of its own: a default storage class would change the claims of other tests."""
-    with running(tmp_path_factory.mktemp("addons"), flags=["--allow-privileged=true"]) as found:
-        yield found
+    with running(tmp_path_factory.mktemp("addons"), flags=["--allow-privileged=true"]) as kubeconfig:
+        yield kubeconfig
 
 
 @pytest.fixture
@@ -62,14 +62,14 @@ async def context(make_context: MakeContext, cluster: Cluster) -> AsyncIterator[
     async def api() -> Cluster:
         return cluster
 
-    found = replace(make_context([control_plane(), worker(2)], cloud=Cloud("cinder", "octavia")), api=api)
-    blueprint = found.blueprint
+    cluster_context = replace(make_context([control_plane(), worker(2)], cloud=Cloud("cinder", "octavia")), api=api)
+    blueprint = cluster_context.blueprint
     blueprint.versions = version_table().versions("1.36")
     blueprint.pki.make_authority("ca", "kubernetes")
     blueprint.pki.issue(next(leaf for leaf in cluster_leaves() if leaf.file == "metrics-server"))
     blueprint.pki.make_secret("cloud-secret", b"hunter2")
     kubelet = asyncio.create_task(call_pods_ready(cluster))
-    yield found
+    yield cluster_context
     kubelet.cancel()
 
 
@@ -96,25 +96,34 @@ async def deploy(context: ClusterContext, addons: str) -> None:
 
 async def classes(cluster: Cluster) -> dict[str, str]:
     listed: Any = await cluster.list(CLASSES, dict)
-    return {one["metadata"]["name"]: next(iter(one["metadata"]["annotations"].values())) for one in listed}
+    return {
+        storage_class["metadata"]["name"]: next(iter(storage_class["metadata"]["annotations"].values()))
+        for storage_class in listed
+    }
 
 
 def snapshot(**source: str) -> dict[str, Any]:
-    head = {"apiVersion": "snapshot.storage.k8s.io/v1", "kind": "VolumeSnapshot"}
-    return head | {"metadata": {"name": "night", "namespace": "default"}, "spec": {"source": source}}
+    type_meta = {"apiVersion": "snapshot.storage.k8s.io/v1", "kind": "VolumeSnapshot"}
+    return type_meta | {"metadata": {"name": "night", "namespace": "default"}, "spec": {"source": source}}
 
 
-async def test_cinder_is_the_default_and_only_two_pods_see_the_login(context: ClusterContext, cluster: Cluster) -> None:
+async def test_cinder_is_the_default_and_only_two_containers_mount_the_credentials(
+    context: ClusterContext, cluster: Cluster
+) -> None:
     await deploy(context, "octavia: true")
     assert await classes(cluster) == {"cinder": "true", "local-path": "false"}
-    seeing = []
+    with_credentials = []
     for kind in ("deployments", "daemonsets"):
         workloads: Any = await cluster.list(paths.collection("apps/v1", kind), dict)
-        for spec in (one["spec"]["template"]["spec"] for one in workloads):
-            names = [one["name"] for one in spec["containers"] if "/etc/kubernetes/cloud" in json.dumps(one)]
+        for spec in (workload["spec"]["template"]["spec"] for workload in workloads):
+            names = [
+                container["name"]
+                for container in spec["containers"]
+                if "/etc/kubernetes/cloud" in json.dumps(container)
+            ]
             assert not names or spec["nodeSelector"] == {"node-role.kubernetes.io/control-plane": ""}
-            seeing += names
-    assert seeing == ["cinder", "octavia"]
+            with_credentials += names
+    assert with_credentials == ["cinder", "octavia"]
     assert await cluster.list("/api/v1/secrets", dict) == []
 
 
@@ -128,7 +137,7 @@ async def test_snapshots_outlive_the_add_on(context: ClusterContext, cluster: Cl
     assert await cluster.get(await cluster.path_of(snapshot())) is not None
 
 
-async def test_a_driver_of_the_users_takes_precedence(context: ClusterContext, cluster: Cluster) -> None:
+async def test_a_csi_driver_installed_by_the_user_takes_precedence(context: ClusterContext, cluster: Cluster) -> None:
     await deploy(context, "cinder: false")
     metadata = {"name": "cinder.csi.openstack.org"}
     await cluster.apply({"apiVersion": "storage.k8s.io/v1", "kind": "CSIDriver", "metadata": metadata, "spec": {}})
@@ -136,7 +145,9 @@ async def test_a_driver_of_the_users_takes_precedence(context: ClusterContext, c
     assert "cinder" not in await classes(cluster)
 
 
-async def test_a_service_that_the_cloud_lacks(context: ClusterContext, cluster: Cluster) -> None:
+async def test_a_missing_cloud_service_is_skipped_unless_it_is_requested(
+    context: ClusterContext, cluster: Cluster
+) -> None:
     bare = replace(context, cloud=Cloud())  # type: ignore[arg-type]
     await deploy(bare, "")
     assert await classes(cluster) == {"local-path": "true"}

@@ -30,28 +30,28 @@ def _web(image: str) -> dict[str, object]:
     return {"replicas": 2, "selector": {"matchLabels": {"app": "web"}}, "template": template}
 
 
-def _told(timeline: Timeline) -> set[tuple[str, str, str]]:
+def _entries(timeline: Timeline) -> set[tuple[str, str, str]]:
     return {(change.what, change.subject, change.text) for change in timeline.changes}
 
 
-async def _until(changes: Changes, query: ChangesQuery, done: Callable[[Timeline], bool]) -> Timeline:
+async def _until(changes: Changes, query: ChangesQuery, condition: Callable[[Timeline], bool]) -> Timeline:
     async with aclosing(changes.timeline(query)) as timelines:
         async for timeline in timelines:
-            if done(timeline):
+            if condition(timeline):
                 return timeline
     raise AssertionError("the timeline ended")
 
 
-async def test_what_others_did_is_told_and_remembered(cluster: Cluster, tmp_path: Path) -> None:
+async def test_changes_by_others_are_reported_and_stored(cluster: Cluster, tmp_path: Path) -> None:
     await cluster.create("/api/v1/namespaces", {"metadata": {"name": SPACE}})
     await cluster.create("/api/v1/nodes", {"metadata": {"name": "kube-7", "labels": {"a": "b"}}})
     await cluster.create(_DEPLOYMENTS, {"metadata": {"name": "web"}, "spec": _web("nginx:1.29")})
     await cluster.create(_SETTINGS, {"metadata": {"name": "settings"}, "data": {"level": "info"}})
-    here, everywhere = ChangesQuery((REAL,), (SPACE,)), ChangesQuery((REAL,))
+    in_namespace, everywhere = ChangesQuery((REAL,), (SPACE,)), ChangesQuery((REAL,))
     with Store(tmp_path) as store:
         changes = Changes(store, SingleConnection(cluster))
-        first = await changes.read(here)
-        assert ("create", "Deployment web", "2 × nginx:1.29") in _told(first)
+        first = await changes.read(in_namespace)
+        assert ("create", "Deployment web", "2 × nginx:1.29") in _entries(first)
 
         async with aclosing(changes.timeline(everywhere)) as timelines:
             async for timeline in timelines:
@@ -69,21 +69,21 @@ async def test_what_others_did_is_told_and_remembered(cluster: Cluster, tmp_path
                 ("node", "Node kube-7", "cordoned"),
             }
             async for timeline in timelines:
-                if expected <= _told(timeline):
+                if expected <= _entries(timeline):
                     break
         changes.close()
 
         # Another console, after the objects that could tell are gone.
         await cluster.delete(f"{_DEPLOYMENTS}/web")
         later = Changes(store, SingleConnection(cluster))
-        told = _told(await later.read(here))
-        assert ("delete", "ConfigMap settings", "deleted") in told
-        assert ("delete", "Deployment web", "deleted while no console was watching") in told
-        assert any(what == "rollout" and "nginx:1.29 → 1.30" in text for what, _, text in told)
+        entries = _entries(await later.read(in_namespace))
+        assert ("delete", "ConfigMap settings", "deleted") in entries
+        assert ("delete", "Deployment web", "deleted while no console was watching") in entries
+        assert any(verb == "rollout" and "nginx:1.29 → 1.30" in text for verb, _, text in entries)
         later.close()
 
 
-async def test_an_object_is_compared_with_what_it_was(cluster: Cluster, tmp_path: Path) -> None:
+async def test_an_object_is_compared_with_its_previous_version(cluster: Cluster, tmp_path: Path) -> None:
     await cluster.create("/api/v1/namespaces", {"metadata": {"name": "comparing"}})
     path = paths.collection("apps/v1", "deployments", "comparing")
     await cluster.create(path, {"metadata": {"name": "web"}, "spec": _web("nginx:1.29")})
@@ -99,7 +99,7 @@ async def test_an_object_is_compared_with_what_it_was(cluster: Cluster, tmp_path
 
 
 @pytest.mark.parametrize("namespaces", [(), ("default",)])
-async def test_what_may_not_be_read_is_named(stranger: Cluster, tmp_path: Path, namespaces: tuple[str, ...]) -> None:
+async def test_a_forbidden_cluster_is_reported(stranger: Cluster, tmp_path: Path, namespaces: tuple[str, ...]) -> None:
     with Store(tmp_path) as store:
         changes = Changes(store, SingleConnection(stranger))
         (source,) = (await changes.read(ChangesQuery((REAL,), namespaces))).sources

@@ -51,19 +51,21 @@ async def test_only_what_was_declared_differently_is_a_difference(cluster: Clust
             await cluster.apply(manifest)
     connection = Real(cluster)
     comparison = Comparison(connection)
-    found = [one async for one in comparison.namespaces(NamespaceRef(REAL, "left"), NamespaceRef(REAL, "right"))]
-    assert not [unread for one in found for unread in one.unread]
-    pairs = {pair.target.name + pair.kind.kind: pair for one in found for pair in one.pairs}
+    updates = [
+        progress async for progress in comparison.namespaces(NamespaceRef(REAL, "left"), NamespaceRef(REAL, "right"))
+    ]
+    assert not [unread for progress in updates for unread in progress.unread]
+    pairs = {pair.target.name + pair.kind.kind: pair for progress in updates for pair in progress.pairs}
     assert pairs.keys() >= {"webDeployment", "webService", "dataPersistentVolumeClaim", "barePod", "onceJob"}
     assert [(name, [field.path for field in pair.fields]) for name, pair in pairs.items() if not pair.equal] == [
         ("webDeployment", ["spec.template.spec.containers[site].image"])
     ]
     web = Target(REAL, DEPLOYMENT, "web", "left")
     await cluster.patch(paths.item("apps/v1", "deployments", "left", "web"), {"spec": {"replicas": 3}})
-    shown = await comparison.applied(web)
-    assert shown.left_title == "applied by gondolier"
-    assert [(field.path, field.right) for field in shown.fields] == [("spec.replicas", "3")]
-    results = [one async for one in Search(connection).find(SearchQuery("web", (REAL,), ("left",)))]
-    assert not [unread for one in results for unread in one.unread]
-    best = min((result for one in results for result in one.hits), key=lambda result: result.rank)
+    applied = await comparison.applied(web)
+    assert applied.left_title == "applied by gondolier"
+    assert [(field.path, field.right) for field in applied.fields] == [("spec.replicas", "3")]
+    results = [progress async for progress in Search(connection).find(SearchQuery("web", (REAL,), ("left",)))]
+    assert not [unread for progress in results for unread in progress.unread]
+    best = min((result for progress in results for result in progress.hits), key=lambda result: result.rank)
     assert str(best.target) == "Deployment left/web"

@@ -23,16 +23,16 @@ BINDING = "/apis/rbac.authorization.k8s.io/v1/namespaces/payments/rolebindings"
 
 
 @pytest.fixture
-async def asked(
+async def proxy_requests(
     tmp_path: Path, place: Path, config: dict[str, Any], cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> AsyncIterator[list[str]]:
     """The user's kubeconfig is in place; the value is what its proxy was asked for."""
     await _make_payments(cluster)
-    async with http_proxy() as (address, asked):
+    async with http_proxy() as (address, proxy_requests):
         monkeypatch.setenv("KUBECONFIG", str(write_kubeconfig(place, config, address)))
         monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path))
         monkeypatch.setenv("GONDOLIER_CONFIG", str(tmp_path / "config.toml"))
-        yield asked
+        yield proxy_requests
 
 
 async def _make_payments(cluster: Cluster) -> None:
@@ -57,7 +57,7 @@ async def pods(backend: Backend, name: str, *namespaces: str) -> set[str]:
     raise AssertionError
 
 
-async def test_every_way_in(asked: list[str]) -> None:
+async def test_certificate_plugin_and_proxy_contexts_connect(proxy_requests: list[str]) -> None:
     async with Backend.open() as backend:
         assert [context.name for context in await backend.contexts.list() if context.current] == ["kim"]
         for name in ("admin", "plugin", "proxied"):
@@ -65,12 +65,12 @@ async def test_every_way_in(asked: list[str]) -> None:
             assert (details.limited, {"default", "payments"} <= {*details.namespaces}) == (False, True)
             assert all(details.uids[namespace] for namespace in details.namespaces)
             assert {"payments/bill", "default/bill"} <= await pods(backend, name)
-            assert bool(asked) == (name == "proxied")
+            assert bool(proxy_requests) == (name == "proxied")
         with pytest.raises(Unreachable, match="@away"):
             await backend.contexts.details(ClusterRef.of_context("away"))
 
 
-async def test_an_editor_of_one_namespace(asked: list[str]) -> None:
+async def test_an_editor_of_one_namespace(proxy_requests: list[str]) -> None:
     kim = ClusterRef.of_context("kim")
     async with Backend.open() as backend:
         details = await backend.contexts.details(kim)
@@ -79,12 +79,12 @@ async def test_an_editor_of_one_namespace(asked: list[str]) -> None:
         assert await backend.live.namespaces(kim) == ("payments",)
 
 
-async def test_where_the_whole_cluster_may_not_be_read_one_sees_the_own_namespace(asked: list[str]) -> None:
+async def test_a_user_without_cluster_wide_access_sees_their_namespace(proxy_requests: list[str]) -> None:
     kim = ClusterRef.of_context("kim")
     async with Backend.open() as backend:
         assert await pods(backend, "kim") == {"payments/bill"}
-        found = [one async for progress in backend.search.find(SearchQuery("bill", (kim,))) for one in progress.hits]
-        assert [(one.target.namespace, one.target.name) for one in found] == [("payments", "bill")]
+        hits = [hit async for progress in backend.search.find(SearchQuery("bill", (kim,))) for hit in progress.hits]
+        assert [(hit.target.namespace, hit.target.name) for hit in hits] == [("payments", "bill")]
         async for timeline in backend.changes.timeline(ChangesQuery((kim,))):
             if timeline.complete:
                 break
@@ -93,7 +93,7 @@ async def test_where_the_whole_cluster_may_not_be_read_one_sees_the_own_namespac
 
 
 @pytest.mark.parametrize("size", [(80, 24), (160, 45)])
-async def test_the_console_of_an_editor_shows_no_error(asked: list[str], size: tuple[int, int]) -> None:
+async def test_the_console_of_an_editor_shows_no_error(proxy_requests: list[str], size: tuple[int, int]) -> None:
     async def connect() -> Backend:
         return Backend()
 

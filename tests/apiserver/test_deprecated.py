@@ -23,11 +23,11 @@ def old(tmp_path: Path) -> Iterator[dict[str, Any]]:
         yield config
 
 
-async def test_an_api_that_ends_with_the_next_minor_is_found_with_its_user(old: dict[str, Any]) -> None:
+async def test_an_api_removed_in_the_next_minor_is_reported_with_its_client(old: dict[str, Any]) -> None:
     async with Cluster(old, "real") as cluster:
         spec = {"cidrs": ["10.33.0.0/24"]}
         await cluster.apply({"apiVersion": OLD, "kind": "ServiceCIDR", "metadata": {"name": "more"}, "spec": spec})
         (metrics,) = await cluster.fetch_from_all("/metrics")
-        (api,) = [one for one in requested_apis(metrics.decode()) if one.is_removed_in("1.37")]
+        (api,) = [requested for requested in requested_apis(metrics.decode()) if requested.is_removed_in("1.37")]
         assert (api.api_version, api.resource, api.removed) == (OLD, "servicecidrs", "1.37")
         assert "more by gondolier" in await describe_users(cluster, api)

@@ -24,11 +24,11 @@ NAMESPACE = "why"
 @pytest.fixture
 async def why(cluster: Cluster, place: Path) -> AsyncIterator[Diagnoses]:
     """A node with 1 GiB that is ready for pods, and a scheduler."""
-    room = {"cpu": "2", "memory": "1Gi", "pods": "10"}
+    capacity = {"cpu": "2", "memory": "1Gi", "pods": "10"}
     await cluster.create("/api/v1/namespaces", {"metadata": {"name": NAMESPACE}})
     await cluster.create("/api/v1/nodes", {"metadata": {"name": "small"}})
     await cluster.patch("/api/v1/nodes/small", {"spec": {"taints": None}})
-    await cluster.patch("/api/v1/nodes/small/status", {"status": {"capacity": room, "allocatable": room}})
+    await cluster.patch("/api/v1/nodes/small/status", {"status": {"capacity": capacity, "allocatable": capacity}})
     with scheduling(place):
         yield Diagnoses(SingleConnection(cluster))
     await cluster.delete("/api/v1/nodes/small")
@@ -42,32 +42,32 @@ async def create_pod(cluster: Cluster, name: str, memory: str = "10Mi", **spec: 
     return Target(ALPHA, POD, name, NAMESPACE)
 
 
-async def told(why: Diagnoses, target: Target, cause: str) -> Diagnosis:
+async def wait_for_cause(why: Diagnoses, target: Target, cause: str) -> Diagnosis:
     """The diagnosis as soon as the controllers have looked at the object."""
     async with asyncio.timeout(60):
         while True:
-            found = await why.explain(target)
-            if found.findings and found.findings[0].cause == cause:
-                return found
+            diagnosis = await why.explain(target)
+            if diagnosis.findings and diagnosis.findings[0].cause == cause:
+                return diagnosis
             await asyncio.sleep(0.2)
 
 
 async def test_pods_without_a_node_and_claims_without_a_volume(cluster: Cluster, why: Diagnoses) -> None:
     big = await create_pod(cluster, "big", "2Gi")
-    found = await told(why, big, "unschedulable")
-    assert found.reason.startswith("no node fits big: ")
-    assert "too little memory (needs 2Gi)" in found.reason
+    diagnosis = await wait_for_cause(why, big, "unschedulable")
+    assert diagnosis.reason.startswith("no node fits big: ")
+    assert "too little memory (needs 2Gi)" in diagnosis.reason
 
     volumes = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
     lost = await create_pod(cluster, "lost", volumes=volumes)
-    found = await told(why, lost, "claim-missing")
-    assert found.reason == "lost cannot start: its claim data does not exist"
+    diagnosis = await wait_for_cause(why, lost, "claim-missing")
+    assert diagnosis.reason == "lost cannot start: its claim data does not exist"
 
     claim = {"accessModes": ["ReadWriteOnce"], "storageClassName": "fast"}
     claim["resources"] = {"requests": {"storage": "1Gi"}}  # type: ignore[assignment]
     path = paths.collection("v1", "persistentvolumeclaims", NAMESPACE)
     await cluster.create(path, {"metadata": {"name": "data"}, "spec": claim})
-    found = await told(why, lost, "class-missing")
-    assert found.reason == "lost waits for the volume data: its StorageClass fast does not exist"
-    found = await told(why, Target(ALPHA, CLAIM, "data", NAMESPACE), "class-missing")
-    assert "its StorageClass fast does not exist" in found.reason
+    diagnosis = await wait_for_cause(why, lost, "class-missing")
+    assert diagnosis.reason == "lost waits for the volume data: its StorageClass fast does not exist"
+    diagnosis = await wait_for_cause(why, Target(ALPHA, CLAIM, "data", NAMESPACE), "class-missing")
+    assert "its StorageClass fast does not exist" in diagnosis.reason

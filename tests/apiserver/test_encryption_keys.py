@@ -54,7 +54,7 @@ class Servers:
 
 
 @pytest.mark.timeout(600)
-def test_a_secret_goes_from_a_borrowed_key_to_its_namesake(tmp_path: Path) -> None:
+def test_a_secret_is_reencrypted_from_a_borrowed_key_to_one_of_the_same_name(tmp_path: Path) -> None:
     servers, keyring, former, present = Servers(tmp_path), Keyring(tmp_path), new_key(1), new_key(1)
     with _process(tmp_path, _etcd(tmp_path, servers.ports)):
         keyring.configure([former])

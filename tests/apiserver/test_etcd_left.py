@@ -27,9 +27,9 @@ class Left(RealMembers):
 
     async def ctl(self, command: str) -> str:
         """Run etcdctl on the first member until it succeeds."""
-        while (done := await self.run(_command(Asked(command)))).status:
+        while (completed := await self.run(_command(Asked(command)))).status:
             await asyncio.sleep(0.2)
-        return done.stdout
+        return completed.stdout
 
     async def kill(self) -> None:
         """End all members as a power cut does."""
@@ -41,13 +41,13 @@ class Left(RealMembers):
     def here(self, text: str) -> str:
         """A command or script with its paths below the folder."""
         (self.folder / "etcd.env").write_text(self._settings("a"))
-        for path, own in {
+        for path, replacement in {
             "/etc/etcd/pki": "",
             "/etc/etcd/": "/",
             "/var/lib/etcd/data": "/a",
             "/var/lib/etcd/": "/",
         }.items():
-            text = text.replace(path, f"{self.folder}{own}")
+            text = text.replace(path, f"{self.folder}{replacement}")
         return text.replace("systemctl", "true")
 
 
@@ -63,15 +63,15 @@ async def test_the_state_of_the_last_member_is_saved_and_restored(tmp_path: Path
         saved = await members.run(members.here(_SCRIPT.replace('"$1"', SNAPSHOT_PATH)))
         assert (saved.status, "Snapshot saved" in saved.stdout) == (0, True), saved.stderr
         restore = Restore("", "a", "5f3a9c", "")
-        made = await members.run(members.here(restore.command(peer)))
-        assert made.status == 0, made.stderr
+        restored = await members.run(members.here(restore.command(peer)))
+        assert restored.status == 0, restored.stderr
         (tmp_path / "a").rename(tmp_path / "before")
         Path(members.here(restore.new_data_directory)).rename(tmp_path / "a")
         await members.begin("a", existing=False)
         header = json.loads(await members.ctl("member list -w json"))["header"]
         assert header["cluster_id"] == restore.cluster_id(peer)
-        found = json.loads(await members.ctl("get /x -w json"))
-        assert found["header"]["revision"] > REVISION_BUMP
-        assert found["count"] == 1
+        response = json.loads(await members.ctl("get /x -w json"))
+        assert response["header"]["revision"] > REVISION_BUMP
+        assert response["count"] == 1
     finally:
         await members.close()

@@ -92,14 +92,16 @@ async def _names(cluster: Cluster) -> set[str]:
     return {row.metadata.name for rows in lists for row in rows}
 
 
-async def test_the_whole_life_of_an_environment_needs_only_the_role_edit(shop: Lab, cluster: Cluster) -> None:
-    theirs = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "theirs", "namespace": SPACE}}
-    await cluster.apply(theirs)
+async def test_the_whole_lifecycle_needs_only_the_edit_role(shop: Lab, cluster: Cluster) -> None:
+    foreign = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "theirs", "namespace": SPACE}}
+    await cluster.apply(foreign)
     before = await _names(cluster)
     assert (await shop.deploy(document(publish="NodePort"))).good, shop.report.texts
     assert await shop.plan() == []
-    endpoints = [one for one in await shop.backend.environments.endpoints("shop") if one.scope == "public"]
-    assert [one.address for one in endpoints] == ["192.0.2.7"]
+    endpoints = [
+        endpoint for endpoint in await shop.backend.environments.endpoints("shop") if endpoint.scope == "public"
+    ]
+    assert [endpoint.address for endpoint in endpoints] == ["192.0.2.7"]
     assert endpoints[0].port >= 30000
 
     changed = document(2, colour="grey", publish="NodePort")
@@ -126,25 +128,25 @@ async def test_a_load_balancer_is_waited_for_while_the_cluster_works_on_it(shop:
         await cluster.patch(f"{path}/status", {"status": address})
     assert (await deploying).good, shop.report.texts
     endpoints = await shop.backend.environments.endpoints("shop")
-    public = {(one.address, one.port) for one in endpoints if one.scope == "public"}
+    public = {(endpoint.address, endpoint.port) for endpoint in endpoints if endpoint.scope == "public"}
     assert public == {("203.0.113.9", 80), ("shop.example.org", 80)}
     await shop.backend.foreground.destroy("shop", shop.report)
 
 
-async def test_what_others_have_under_the_same_name_is_named_and_stays(shop: Lab, cluster: Cluster) -> None:
+async def test_a_foreign_object_of_the_same_name_is_reported_and_kept(shop: Lab, cluster: Cluster) -> None:
     pod = {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "a", "image": "a"}]}}
     spec = {"replicas": 0, "selector": {"matchLabels": {"app": "web"}}, "template": pod}
-    theirs = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web", "namespace": SPACE}}
-    made = await cluster.apply(theirs | {"spec": spec})
+    foreign = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web", "namespace": SPACE}}
+    created = await cluster.apply(foreign | {"spec": spec})
     outcome = await shop.deploy(document(publish="NodePort"))
     assert f"not created by Gondolier: Deployment web in namespace {SPACE}" in outcome.message
     await shop.backend.foreground.destroy("shop", shop.report)
     path = paths.item("apps/v1", "deployments", SPACE, "web")
-    assert (await cluster.get(path) or {})["metadata"]["uid"] == made["metadata"]["uid"]
+    assert (await cluster.get(path) or {})["metadata"]["uid"] == created["metadata"]["uid"]
     await cluster.delete(path)
 
 
-async def test_a_namespace_out_of_reach_is_refused_with_the_reason(shop: Lab) -> None:
+async def test_a_forbidden_namespace_is_refused_with_the_reason(shop: Lab) -> None:
     outcome = await shop.deploy(document(namespace="default"))
     assert 'cannot list resource "configmaps" in API group "" in the namespace "default"' in outcome.message
 

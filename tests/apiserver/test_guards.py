@@ -35,11 +35,11 @@ async def test_ephemeral_containers_of_every_profile_are_accepted(cluster: Clust
     pod = await _pod(cluster, "debugged")
     for profile in PROFILES:
         await add_container(cluster, pod, await debug_container("busybox", profile, "main"))  # type: ignore[arg-type]
-    found = await cluster.get(paths.pod("default", "debugged"))
-    assert found is not None
-    added = found["spec"]["ephemeralContainers"]
+    stored = await cluster.get(paths.pod("default", "debugged"))
+    assert stored is not None
+    added = stored["spec"]["ephemeralContainers"]
     assert len(added) == len(PROFILES), "an earlier one stays"
-    assert {one["targetContainerName"] for one in added} == {"main"}
+    assert {container["targetContainerName"] for container in added} == {"main"}
     with pytest.raises(Refusal, match="privileged: Forbidden"):
         await add_container(cluster, pod, await debug_container("busybox", "sysadmin", "main"))
     with pytest.raises(Refusal, match="targetContainerName"):
@@ -48,17 +48,19 @@ async def test_ephemeral_containers_of_every_profile_are_accepted(cluster: Clust
 
 async def test_debug_pods_of_every_profile_are_accepted(cluster: Cluster) -> None:
     for profile in PROFILES:
-        made = await cluster.create(paths.pods("default"), await node_pod("kube-1", "busybox", profile))  # type: ignore[arg-type]
-        assert made["spec"]["nodeName"] == "kube-1"
-        await cluster.delete(paths.pod("default", made["metadata"]["name"]), grace=0)
+        created = await cluster.create(paths.pods("default"), await node_pod("kube-1", "busybox", profile))  # type: ignore[arg-type]
+        assert created["spec"]["nodeName"] == "kube-1"
+        await cluster.delete(paths.pod("default", created["metadata"]["name"]), grace=0)
 
 
-async def test_a_stranger_may_only_review_himself(cluster: Cluster, stranger: Cluster) -> None:
+async def test_an_unprivileged_user_may_review_their_access_but_not_use_pods(
+    cluster: Cluster, stranger: Cluster
+) -> None:
     everything = await read_access_rules(cluster, "default")
     assert ("*", ("*",)) in [(rule.resource, rule.verbs) for rule in everything.rules]
-    mine = {rule.resource: rule.verbs for rule in (await read_access_rules(stranger, "default")).rules}
-    assert mine["selfsubjectaccessreviews.authorization.k8s.io"] == ("create",)
-    assert "pods" not in mine
+    verbs_by_resource = {rule.resource: rule.verbs for rule in (await read_access_rules(stranger, "default")).rules}
+    assert verbs_by_resource["selfsubjectaccessreviews.authorization.k8s.io"] == ("create",)
+    assert "pods" not in verbs_by_resource
 
 
 async def test_a_report_has_no_secret_and_says_what_could_not_be_read(cluster: Cluster, stranger: Cluster) -> None:

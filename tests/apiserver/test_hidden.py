@@ -70,22 +70,20 @@ async def applied(cluster: Cluster, place: Path, tmp_path: Path) -> None:
 def test_incidents_hide_what_kubectl_applied(config: dict[str, Any], place: Path, tmp_path: Path) -> None:
     runner = CliRunner(env={"GONDOLIER_HOME": str(tmp_path / "home"), "KUBECONFIG": str(place / "kubeconfig")})
     for name in ("", "statefulset/db", "configmap/db", "secret/db"):
-        done = runner.invoke(main, f"incident @real/planted {name} -o -")
-        assert (done.exit_code, leaks(done.output)) == (0, [])
-        assert "could not be read" not in done.stderr
-        assert "name: MYSQL_PWD" in done.stdout or name != "statefulset/db"
-    assert [runner.invoke(main, f"{word} @real/nope").exit_code for word in ("incident", "changes")] == [5, 5]
+        invocation = runner.invoke(main, f"incident @real/planted {name} -o -")
+        assert (invocation.exit_code, leaks(invocation.output)) == (0, [])
+        assert "could not be read" not in invocation.stderr
+        assert "name: MYSQL_PWD" in invocation.stdout or name != "statefulset/db"
+    assert [runner.invoke(main, f"{command} @real/nope").exit_code for command in ("incident", "changes")] == [5, 5]
 
 
 @pytest.mark.usefixtures("applied")
-def test_the_terminal_is_told_that_secrets_could_not_be_read(
-    config: dict[str, Any], place: Path, tmp_path: Path
-) -> None:
+def test_unreadable_secrets_are_reported_on_stderr(config: dict[str, Any], place: Path, tmp_path: Path) -> None:
     (tmp_path / "guest").write_text(json.dumps(guest(place, config)))
     runner = CliRunner(env={"GONDOLIER_HOME": str(tmp_path / "home"), "KUBECONFIG": str(tmp_path / "guest")})
-    done = runner.invoke(main, ["incident", "@real/planted", "statefulset/db", "-o", str(tmp_path / "report.md")])
-    assert done.exit_code == 0
-    assert "The Secrets of the namespace could not be read" in done.stderr
+    invocation = runner.invoke(main, ["incident", "@real/planted", "statefulset/db", "-o", str(tmp_path / "report.md")])
+    assert invocation.exit_code == 0
+    assert "The Secrets of the namespace could not be read" in invocation.stderr
 
 
 @pytest.mark.usefixtures("applied")

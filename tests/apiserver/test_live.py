@@ -71,18 +71,18 @@ def _listing(cluster: Cluster, kind: Kind) -> Listing:
     return Listing(TableQuery((REAL,), kind.id), kind, opened)
 
 
-async def _until(listing: Listing, done: Callable[[], bool]) -> None:
+async def _until(listing: Listing, condition: Callable[[], bool]) -> None:
     async with asyncio.timeout(60), aclosing(listing.changes()) as changes:
         async for _ in changes:
-            if done():
+            if condition():
                 return
 
 
-async def _eventually(done: Callable[[], Any], seconds: float = 60) -> Any:
+async def _eventually(condition: Callable[[], Any], seconds: float = 60) -> Any:
     async with asyncio.timeout(seconds):
-        while not (found := await done()):
+        while not (answer := await condition()):
             await asyncio.sleep(0.1)
-        return found
+        return answer
 
 
 def _template(image: str = "nginx:1.29", **spec: Any) -> dict[str, Any]:
@@ -107,7 +107,7 @@ async def _deploy(cluster: Cluster, name: str, replicas: int = 2, **spec: Any) -
     return _target(DEPLOYMENT, name)
 
 
-@pytest.mark.parametrize("kind", [one.kind for one in TYPED], ids=lambda kind: str(kind.id))
+@pytest.mark.parametrize("kind", [typed.kind for typed in TYPED], ids=lambda kind: str(kind.id))
 async def test_every_typed_table_reads_what_a_real_server_sends(cluster: Cluster, kind: Kind) -> None:
     listing = _listing(cluster, kind)
     async with listing.running():
@@ -124,7 +124,9 @@ async def test_every_other_kind_is_listed_and_watched_as_the_servers_table(clust
         if typed_kind(kind) is None and kind.id != "widgets.example.org":
             listing = _listing(cluster, kind)
             async with listing.running():
-                await _until(listing, lambda one=listing: one.sources[0].synced or bool(one.sources[0].trouble))  # type: ignore[misc]
+                await _until(
+                    listing, lambda current=listing: current.sources[0].synced or bool(current.sources[0].trouble)
+                )  # type: ignore[misc]
                 if listing.sources[0].trouble:
                     failed[kind.id] = listing.sources[0].trouble
                 for row in listing.rows.values():
@@ -132,7 +134,7 @@ async def test_every_other_kind_is_listed_and_watched_as_the_servers_table(clust
     assert failed == {}
 
 
-async def test_custom_resources_come_and_go_in_their_own_table(cluster: Cluster) -> None:
+async def test_the_table_of_a_custom_resource_follows_its_changes(cluster: Cluster) -> None:
     await cluster.apply(CRD)
     kinds = Kinds(cluster)
 
@@ -185,7 +187,7 @@ async def test_a_watch_reports_each_change_once(cluster: Cluster) -> None:
     assert sorted(key for batch in batches for key in batch.gone if key in before) == sorted(before - after)
 
 
-async def test_an_edit_meets_the_real_servers_conflict(cluster: Cluster) -> None:
+async def test_a_conflicting_edit_is_detected_and_merged(cluster: Cluster) -> None:
     path = paths.collection("v1", "configmaps", "default")
     await cluster.create(path, {"metadata": {"name": "edited"}, "data": {"a": "1", "b": "1"}})
     target = _target(CONFIG_MAP, "edited")
@@ -196,26 +198,26 @@ async def test_an_edit_meets_the_real_servers_conflict(cluster: Cluster) -> None
     assert isinstance(clash, EditConflict)
     assert "modified" in clash.message
     assert clash.merged is not None
-    again = await replace_yaml(cluster, target, clash.theirs, clash.merged)
-    assert isinstance(again, Replaced)
+    merged = await replace_yaml(cluster, target, clash.theirs, clash.merged)
+    assert isinstance(merged, Replaced)
     assert (await cluster.get(f"{path}/edited") or {})["data"] == {"a": "mine", "b": "other"}
     with pytest.raises(Refusal, match=r"strict|unknown|cannot|invalid|unmarshal"):
-        await replace_yaml(cluster, target, again.text, again.text.replace("a: mine", "a: [1]"))
+        await replace_yaml(cluster, target, merged.text, merged.text.replace("a: mine", "a: [1]"))
     managed = (await cluster.get(f"{path}/edited") or {})["metadata"]["managedFields"]
     assert {entry["manager"] for entry in managed} == {"gondolier"}
 
 
-async def test_rollouts_have_revisions_and_go_back(cluster: Cluster) -> None:
+async def test_a_deployment_has_revisions_and_is_rolled_back(cluster: Cluster) -> None:
     web = await _deploy(cluster, "rolled")
 
     async def kept(count: int) -> bool:
-        return len([one for one in await rollout.revisions(cluster, web) if one.number]) == count
+        return len([revision for revision in await rollout.revisions(cluster, web) if revision.number]) == count
 
     await _eventually(lambda: kept(1))
     change = {"op": "replace", "path": "/spec/template/spec/containers/0/image", "value": "nginx:1.30"}
     await cluster.patch_json(paths.item("apps/v1", "deployments", "default", "rolled"), [change])
     await _eventually(lambda: kept(2))
-    assert [one.images for one in await rollout.revisions(cluster, web)] == ["nginx:1.29", "nginx:1.30"]
+    assert [revision.images for revision in await rollout.revisions(cluster, web)] == ["nginx:1.29", "nginx:1.30"]
     assert (await rollout.undo(cluster, web)).number == 1
     spec = (await cluster.get(paths.item("apps/v1", "deployments", "default", "rolled")) or {})["spec"]
     assert spec["template"]["spec"]["containers"][0]["image"] == "nginx:1.29"
@@ -226,13 +228,13 @@ async def test_rollouts_have_revisions_and_go_back(cluster: Cluster) -> None:
 
 
 @pytest.mark.parametrize("kind", ["daemonsets", "statefulsets"])
-async def test_other_rollouts_go_back_too(cluster: Cluster, kind: str) -> None:
-    found = await Kinds(cluster).find(kind)
+async def test_daemon_sets_and_stateful_sets_are_rolled_back(cluster: Cluster, kind: str) -> None:
+    workload_kind = await Kinds(cluster).find(kind)
     extra = {"serviceName": "x"} if kind == "statefulsets" else {}
     body = {"selector": {"matchLabels": {"app": "web"}}, "template": _template(), **extra}
     path = paths.collection("apps/v1", kind, "default")
     await cluster.create(path, {"metadata": {"name": "other"}, "spec": body})
-    target = _target(found, "other")
+    target = _target(workload_kind, "other")
 
     async def kept(count: int) -> bool:
         return len(await rollout.revisions(cluster, target)) == count
@@ -253,16 +255,16 @@ async def test_owners_and_users_are_found(cluster: Cluster) -> None:
     await cluster.create(paths.services("default"), service)
 
     async def pod() -> Target | None:
-        found = (await cluster.get(paths.pods("default"), [("labelSelector", "app=owned")]) or {})["items"]
-        return _target(POD, found[0]["metadata"]["name"]) if found else None
+        pods = (await cluster.get(paths.pods("default"), [("labelSelector", "app=owned")]) or {})["items"]
+        return _target(POD, pods[0]["metadata"]["name"]) if pods else None
 
-    mine: Target = await _eventually(pod)
-    assert [one.name for one in (await owners(cluster, mine, Kinds(cluster)))[1:]] == [web.name]
-    assert mine.name in {one.name for one in await used_by(cluster, _target(CONFIG_MAP, "used"))}
-    assert {"front", "used"} <= {one.name for one in await used_by(cluster, mine)}
+    replica: Target = await _eventually(pod)
+    assert [owner.name for owner in (await owners(cluster, replica, Kinds(cluster)))[1:]] == [web.name]
+    assert replica.name in {related.name for related in await used_by(cluster, _target(CONFIG_MAP, "used"))}
+    assert {"front", "used"} <= {related.name for related in await used_by(cluster, replica)}
 
 
-async def test_reviews_say_what_a_stranger_may_not(cluster: Cluster, stranger: Cluster) -> None:
+async def test_access_reviews_explain_a_denial(cluster: Cluster, stranger: Cluster) -> None:
     right = Right("delete", "pods", namespace="default")
     assert await AccessReviews(cluster).answers([right]) == {right: None}
     refused = (await AccessReviews(stranger).answers([right]))[right]
@@ -279,7 +281,7 @@ async def test_a_newer_object_of_the_name_is_not_deleted(cluster: Cluster) -> No
     assert not await cluster.delete(f"{path}/newer")
 
 
-async def test_a_secrets_values_stay_where_they_are(cluster: Cluster) -> None:
+async def test_secret_values_are_not_in_tables_or_descriptions(cluster: Cluster) -> None:
     path = paths.collection("v1", "secrets", "default")
     await cluster.create(path, {"metadata": {"name": "hidden"}, "stringData": {"password": "hunter2"}})
     listing = _listing(cluster, SECRET)
@@ -292,25 +294,23 @@ async def test_a_secrets_values_stay_where_they_are(cluster: Cluster) -> None:
     assert "password: 7 bytes" in await describe(cluster, _target(SECRET, "hidden"))
 
 
-async def test_without_metrics_that_is_told(cluster: Cluster) -> None:
-    async with aclosing(watch_usage(cluster)) as looks:
-        look = await anext(looks)
-    assert not look.available
-    assert "no metrics server" in look.reason
+async def test_a_missing_metrics_server_is_reported(cluster: Cluster) -> None:
+    async with aclosing(watch_usage(cluster)) as samples:
+        usage = await anext(samples)
+    assert not usage.available
+    assert "no metrics server" in usage.reason
 
 
-async def test_every_object_there_is_can_be_described(cluster: Cluster) -> None:
+async def test_objects_of_every_kind_can_be_described(cluster: Cluster) -> None:
     for kind in await discover(cluster):
-        found = await cluster.get(paths.collection(kind.version, kind.resource), [("limit", "2")]) or {}
-        for item in found.get("items") or ():
+        page = await cluster.get(paths.collection(kind.version, kind.resource), [("limit", "2")]) or {}
+        for item in page.get("items") or ():
             metadata = item["metadata"]
             target = Target(REAL, kind, metadata["name"], metadata.get("namespace", ""))
             assert metadata["name"] in await describe(cluster, target), kind.id
 
 
-async def test_operations_go_through_with_their_journal(
-    cluster: Cluster, config: dict[str, Any], tmp_path: Path
-) -> None:
+async def test_actions_on_a_deployment_succeed(cluster: Cluster, config: dict[str, Any], tmp_path: Path) -> None:
     await _deploy(cluster, "operated", 1)
     with Store(tmp_path) as store:
         store.environments.create("lab")
@@ -324,9 +324,9 @@ async def test_operations_go_through_with_their_journal(
             ("hold", {}),
             ("delete", {"grace": 0}),
         ):
-            told = [one async for one in live.perform(action, [_target(DEPLOYMENT, "operated")], arguments)]
-            assert isinstance(told[-1], Finished)
-            assert told[-1].failed == 0, told
+            events = [event async for event in live.perform(action, [_target(DEPLOYMENT, "operated")], arguments)]
+            assert isinstance(events[-1], Finished)
+            assert events[-1].failed == 0, events
         await live.close()
 
 
@@ -366,7 +366,7 @@ def _several() -> list[dict[str, Any]]:
     ]
 
 
-async def test_columns_say_what_the_servers_own_table_says(cluster: Cluster) -> None:
+async def test_columns_match_the_servers_table(cluster: Cluster) -> None:
     for manifest in _several():
         named = {"name": "several", "namespace": "default"} | manifest.get("metadata", {})
         await cluster.apply(manifest | {"metadata": named})
@@ -405,9 +405,9 @@ async def test_a_tree_shows_what_the_user_may_see(cluster: Cluster, stranger: Cl
     listing = TreeListing(query, [DEPLOYMENT], opened)
     async with listing.running():
         await _until(listing, lambda: any(row.what == "container" for row in _lines(listing)))
-    said = [(row.what, row.status) for row in _lines(listing)]
-    assert said[:3] == [("Deployment", "0/1 ready"), ("ConfigMap", "missing"), ("Secret", "unchecked")]
-    assert [what for what, _ in said[3:]] == ["ReplicaSet", "Pod", "container"]
+    lines = [(row.what, row.status) for row in _lines(listing)]
+    assert lines[:3] == [("Deployment", "0/1 ready"), ("ConfigMap", "missing"), ("Secret", "unchecked")]
+    assert [what for what, _ in lines[3:]] == ["ReplicaSet", "Pod", "container"]
     assert not any(source.trouble for source in listing.sources)
 
 

@@ -57,7 +57,7 @@ async def test_a_claim_is_not_deleted_to_change_it(stage: Stage) -> None:
     assert await stage.uids(claim("fixed")) == before
 
 
-async def test_a_definition_stays_for_an_object_of_others_whose_owner_stays(stage: Stage) -> None:
+async def test_a_crd_is_kept_for_a_foreign_object_with_a_surviving_owner(stage: Stage) -> None:
     await stage.deploy(manifest("kinds", DEFINITION))
     owner = await stage.cluster.apply(raw("ConfigMap", "harbour", "default"))
     boat = raw("Boat", "theirs", "default", "example.org/v1")
@@ -66,8 +66,8 @@ async def test_a_definition_stays_for_an_object_of_others_whose_owner_stays(stag
     await stage.cluster.apply(boat)
     await stage.deploy()
     assert await stage.live(boat)
-    for thing in (DEFINITION, owner):
-        await stage.cluster.delete(await stage.cluster.path_of(thing))
+    for leftover in (DEFINITION, owner):
+        await stage.cluster.delete(await stage.cluster.path_of(leftover))
 
 
 def _stateful_set(replicas: int, policy: str) -> Object:

@@ -42,33 +42,33 @@ def _manifest(kind: str, name: str, **labels: str) -> Object:
 
 
 @pytest.mark.parametrize("kind", SPECS)
-async def test_only_what_was_looked_at_is_written_over(cluster: Cluster, kind: str) -> None:
-    mine = _manifest(kind, "mine", **SOLE_TENANT.labels("mine"))
-    made = await cluster.apply(mine, over="")
-    assert made["metadata"]["resourceVersion"] != "1"
+async def test_an_apply_requires_the_observed_version(cluster: Cluster, kind: str) -> None:
+    owned = _manifest(kind, "mine", **SOLE_TENANT.labels("mine"))
+    created = await cluster.apply(owned, over="")
+    assert created["metadata"]["resourceVersion"] != "1"
     with pytest.raises(Conflict):
-        await cluster.apply(mine, over="")
-    mine["metadata"]["annotations"] = {"changed": "yes"}
-    changed = await apply_owned(cluster, mine, SOLE_TENANT.owned_by("mine"))
-    assert changed["metadata"]["uid"] == made["metadata"]["uid"]
+        await cluster.apply(owned, over="")
+    owned["metadata"]["annotations"] = {"changed": "yes"}
+    changed = await apply_owned(cluster, owned, SOLE_TENANT.owned_by("mine"))
+    assert changed["metadata"]["uid"] == created["metadata"]["uid"]
     with pytest.raises(Conflict):
-        await cluster.apply(mine, over=made["metadata"]["resourceVersion"])
+        await cluster.apply(owned, over=created["metadata"]["resourceVersion"])
 
 
 @pytest.mark.parametrize("kind", SPECS)
-async def test_what_others_made_stays_as_it_is(cluster: Cluster, kind: str) -> None:
-    theirs = await cluster.apply(_manifest(kind, "theirs"))
+async def test_a_foreign_object_is_not_adopted(cluster: Cluster, kind: str) -> None:
+    foreign = await cluster.apply(_manifest(kind, "theirs"))
     with pytest.raises(Refusal, match=f"{kind.rpartition('/')[2]} theirs in namespace default"):
         await apply_owned(
             cluster, _manifest(kind, "theirs", **SOLE_TENANT.labels("mine")), SOLE_TENANT.owned_by("mine")
         )
-    path = await cluster.path_of(theirs)
+    path = await cluster.path_of(foreign)
     assert not SOLE_TENANT.owns(labels_of(await cluster.get(path) or {}))
 
 
-async def test_an_object_is_deleted_and_scaled_only_as_it_was_looked_at(cluster: Cluster) -> None:
-    seen = await cluster.apply(_manifest("apps/v1/Deployment", "seen"))
-    path, metadata = await cluster.path_of(seen), seen["metadata"]
+async def test_deleting_and_scaling_check_their_preconditions(cluster: Cluster) -> None:
+    deployment = await cluster.apply(_manifest("apps/v1/Deployment", "seen"))
+    path, metadata = await cluster.path_of(deployment), deployment["metadata"]
     assert await scale(cluster, "Deployment", "default", "seen", 1, uid=metadata["uid"]) == 0
     with pytest.raises(Conflict, match="replaced by a new object"):
         await scale(cluster, "Deployment", "default", "seen", 0, uid="another")
@@ -77,7 +77,7 @@ async def test_an_object_is_deleted_and_scaled_only_as_it_was_looked_at(cluster:
     assert await cluster.delete(path, uid=metadata["uid"])
 
 
-async def test_a_drain_goes_on_beside_a_namespace_that_ends(cluster: Cluster) -> None:
+async def test_a_drain_completes_despite_a_terminating_namespace(cluster: Cluster) -> None:
     """The pods are bound to a node without a kubelet, whose part the test plays."""
     node = "kube-9"
     await cluster.create("/api/v1/nodes", {"metadata": {"name": node}})
@@ -89,28 +89,28 @@ async def test_a_drain_goes_on_beside_a_namespace_that_ends(cluster: Cluster) ->
     await cluster.delete("/api/v1/namespaces/old")
     with pytest.raises(NamespaceTerminating, match="its namespace is being deleted"):
         await cluster.evict("old", "moving")
-    told: list[str] = []
+    messages: list[str] = []
 
     def report(text: str, level: Level = "info") -> None:
-        told.append(text)
+        messages.append(text)
 
-    kubelet = asyncio.create_task(_let_go(cluster, node, told))
+    kubelet = asyncio.create_task(_let_go(cluster, node, messages))
     try:
         await drain(cluster, node, report, deadline=60)
     finally:
         kubelet.cancel()
         with contextlib.suppress(asyncio.CancelledError):
             await kubelet
-    assert {"pod default/moving evicted", "pod old/moving evicted"} <= set(told)
+    assert {"pod default/moving evicted", "pod old/moving evicted"} <= set(messages)
     await cluster.delete(paths.node(node))
 
 
-async def _let_go(cluster: Cluster, node: str, told: list[str]) -> None:
+async def _let_go(cluster: Cluster, node: str, messages: list[str]) -> None:
     """End what was asked to leave, as a kubelet does, once the refused eviction was told."""
     while True:
         await asyncio.sleep(0.2)
         for pod in await cluster.list(paths.pods(), PodRow, fields=f"spec.nodeName={node}"):
-            if pod.metadata.deletion_timestamp and any("old/moving cannot be evicted yet" in line for line in told):
+            if pod.metadata.deletion_timestamp and any("old/moving cannot be evicted yet" in line for line in messages):
                 path = paths.pod(pod.metadata.namespace, pod.metadata.name)
                 await cluster.patch(path, {"metadata": {"finalizers": None}})
                 await cluster.delete(path, grace=0)

@@ -69,16 +69,16 @@ async def test_a_release_is_listed_compared_rolled_back_and_uninstalled(
     listing = ReleaseListing(TableQuery((ALPHA,), "releases"), opened)
     async with listing.running(), aclosing(listing.changes()) as changes:
         async for _ in changes:
-            found = {row.name: (row.row.revision, row.row.chart) for row in listing.rows.values()}
-            if found.get("site") == (2, "site-1.0.0"):
+            revisions = {row.name: (row.row.revision, row.row.chart) for row in listing.rows.values()}
+            if revisions.get("site") == (2, "site-1.0.0"):
                 break
     with Store(tmp_path) as store:
         releases = Releases(connection, Journal(store))
         before, after = await releases.compare(SITE, 1, 2)
         assert "greeting: Hello" in before
         assert "greeting: Ahoy" in after
-        wanted, live = await releases.compare_live(SITE, 2)
-        assert wanted == live
+        desired, live = await releases.compare_live(SITE, 2)
+        assert desired == live
         assert "password: '[hidden]'" in await releases.text(SITE, 2, "computed")
     await run(connection, "rollback-release", revision=1)
     newest, *_ = await read_history(cluster, "default", "site")

@@ -36,8 +36,8 @@ def write(api: Api, directory: Path) -> list[str]:
 
 @pytest.fixture(scope="module")
 def issuer(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Issuer]:
-    with issuing(tmp_path_factory.mktemp("issuer")) as found:
-        yield found
+    with issuing(tmp_path_factory.mktemp("issuer")) as started:
+        yield started
 
 
 @pytest.fixture(scope="module")
@@ -73,15 +73,15 @@ async def test_a_user_logs_in_with_a_token_of_an_issuer_that_was_added_later(
     oidc = {"issuer": issuer.url, "client_id": "kubernetes", "ca": str(issuer.ca)}
     write(Api.model_validate({"oidc": oidc, "pod_security": "baseline"}), folder)
     async with asyncio.timeout(90):
-        while (found := await answer(ada)) is None:
+        while (user := await answer(ada)) is None:
             await asyncio.sleep(0.5)
-    assert found == {"username": "oidc:ada", "groups": ["oidc:staff", "system:authenticated"]}
+    assert user == {"username": "oidc:ada", "groups": ["oidc:staff", "system:authenticated"]}
 
     # Without prefixes, the issuer still cannot name the cluster's own users and groups.
     plain = {"username_prefix": "", "groups_prefix": ""}
     write(Api.model_validate({"oidc": oidc | plain, "pod_security": "baseline"}), folder)
     async with asyncio.timeout(90):
-        while (await answer(ada) or found)["username"] != "ada":
+        while (await answer(ada) or user)["username"] != "ada":
             await asyncio.sleep(0.5)
     for claims in ({"sub": "system:admin"}, {"sub": "ada", "groups": ["gondolier:administrators"]}):
         assert await answer(bearer(**claims)) is None
@@ -116,15 +116,15 @@ async def test_the_audit_log_has_changes_but_no_confidential_content(secured: di
     text = (folder / "audit.log").read_text(encoding="utf-8")
     assert WORD not in text
     events = [json.loads(line) for line in text.splitlines()]
-    mine = [event for event in events if event["user"].get("username") == "admin"]
-    seen = [(event["verb"], event.get("objectRef", {}).get("name"), event["level"]) for event in mine]
-    assert [entry for entry in seen if entry[1] in ("hidden", "team")] == [
+    by_admin = [event for event in events if event["user"].get("username") == "admin"]
+    requests = [(event["verb"], event.get("objectRef", {}).get("name"), event["level"]) for event in by_admin]
+    assert [entry for entry in requests if entry[1] in ("hidden", "team")] == [
         ("patch", "hidden", "Metadata"),
         ("patch", "hidden", "Metadata"),
         ("patch", "team", "Request"),
         ("get", "hidden", "Metadata"),
     ]
-    change = next(event for event in mine if event.get("objectRef", {}).get("name") == "team")
+    change = next(event for event in by_admin if event.get("objectRef", {}).get("name") == "team")
     assert change["requestObject"]["metadata"]["labels"] == {"owner": "ada"}
     noise = {event.get("objectRef", {}).get("resource", event["requestURI"]) for event in events}
     assert not noise & {"leases", "events", "subjectaccessreviews", "/readyz", "/api"}
@@ -135,5 +135,5 @@ async def test_pods_above_the_default_level_are_refused_outside_kube_system(secu
         with pytest.raises(Forbidden, match='violates PodSecurity "baseline:latest": privileged'):
             await cluster.apply(pod("root", "default", privileged=True), dry_run=True)
         assert await cluster.apply(pod("root", "kube-system", privileged=True), dry_run=True)
-        made = await cluster.apply(pod("web", "default"), dry_run=True)
-    assert made["spec"]["containers"][0]["imagePullPolicy"] == "Always"
+        admitted = await cluster.apply(pod("web", "default"), dry_run=True)
+    assert admitted["spec"]["containers"][0]["imagePullPolicy"] == "Always"

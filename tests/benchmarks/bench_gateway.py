@@ -18,7 +18,7 @@ from pathlib import Path
 
 import psutil  # type: ignore[import-untyped]
 
-from tests.kubernetes.asking import Requests
+from tests.kubernetes.steady_requests import Requests
 from tests.unit.agent.certificates import Authority
 from tests.unit.agent.conftest import Agent, until
 from tests.unit.agent.fake_api import FakeApi

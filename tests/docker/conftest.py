@@ -66,8 +66,8 @@ class DockerLab(Lab):
     def ports(self, application: str) -> set[tuple[int, str]]:
         """The machine's ports that lead to an application."""
         rows = self.json("endpoints", ENVIRONMENT)
-        mine = (row for row in rows if row["application"] == application and row["scope"] == "cloud")
-        return {(row["port"], row["protocol"]) for row in mine}
+        matching = (row for row in rows if row["application"] == application and row["scope"] == "cloud")
+        return {(row["port"], row["protocol"]) for row in matching}
 
 
 @pytest.fixture(scope="session")
@@ -75,9 +75,9 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[DockerLab]:
     """A home and a registry; at the end nothing of either is left."""
     home = tmp_path_factory.mktemp("home")
     with registry_running() as url:
-        found = DockerLab(home, url)
-        found.configure()
-        yield found
-        for entry in found.json("environments"):
-            found.run("destroy", entry["environment"], "--yes", code=None)
+        new_lab = DockerLab(home, url)
+        new_lab.configure()
+        yield new_lab
+        for entry in new_lab.json("environments"):
+            new_lab.run("destroy", entry["environment"], "--yes", code=None)
     shutil.rmtree(home, ignore_errors=True)

@@ -13,7 +13,7 @@ from core.machines.ssh.connection import Connection
 from core.workloads.docker.engine import open_engine
 from core.workloads.docker.labels import Owner
 from tests.docker.conftest import ENVIRONMENT, MACHINE, DockerLab
-from tests.kubernetes.company import MIRROR, proxy_running
+from tests.kubernetes.http_proxy import MIRROR, proxy_running
 from tests.kubernetes.lab import HOST_LINK, Wire
 
 WEB = {"image": "nginx:1.29", "ports": [{"port": 80, "scope": "public"}], "probe": {"kind": "http", "port": 80}}
@@ -64,14 +64,14 @@ def identity(lab: DockerLab, name: str) -> str:
     return lab.on_machine(f"docker inspect --format '{{{{.Id}}}}' {name}").strip()
 
 
-def test_two_that_want_port_80_both_answer(lab: DockerLab) -> None:
+def test_two_applications_with_port_80_both_answer(lab: DockerLab) -> None:
     lab.deploy(site(), other(), echo())
     assert lab.ports("site") == {(80, "TCP")}
     assert lab.ports("other") == {(1025, "TCP")}
     assert "nginx" in page(80)
     assert "nginx" in page(1025)
     assert lab.plan(ENVIRONMENT) == []
-    assert all(one["status"] == "True" for one in lab.component(ENVIRONMENT, "box")["conditions"])
+    assert all(condition["status"] == "True" for condition in lab.component(ENVIRONMENT, "box")["conditions"])
 
 
 def test_the_engine_listens_on_no_tcp_port(lab: DockerLab) -> None:
@@ -94,19 +94,19 @@ def test_a_directory_of_the_machine_is_really_mounted(lab: DockerLab) -> None:
 
 
 def test_one_application_reaches_the_other_at_its_fixed_address(lab: DockerLab) -> None:
-    place = lab.on_machine("docker exec other sh -c 'echo $SITE'").strip()
-    assert place.startswith("172.29.240.")
-    assert "nginx" in lab.on_machine(f"docker exec other wget -q -O - http://{place}/")
+    address = lab.on_machine("docker exec other sh -c 'echo $SITE'").strip()
+    assert address.startswith("172.29.240.")
+    assert "nginx" in lab.on_machine(f"docker exec other wget -q -O - http://{address}/")
 
 
-def test_a_generated_credential_is_nowhere_but_where_it_belongs(lab: DockerLab) -> None:
+def test_a_generated_credential_is_not_in_the_history_or_the_database(lab: DockerLab) -> None:
     secret = lab.on_machine("docker exec other sh -c 'echo $KEY'").strip()
     assert len(secret) == 24
     assert secret not in lab.run("history", ENVIRONMENT, "1")
     assert secret.encode() not in (lab.home / "gondolier.db").read_bytes()
 
 
-def test_a_changed_image_or_variable_renews_that_one_only_and_keeps_its_port(lab: DockerLab) -> None:
+def test_a_changed_variable_recreates_only_its_container_and_keeps_the_port(lab: DockerLab) -> None:
     before = identity(lab, "site"), identity(lab, "other")
     env = other()["env"] | {"COLOUR": "blue"}
     lab.deploy(site(), other(env=env), echo())
@@ -124,7 +124,7 @@ def test_containers_survive_a_reboot(lab: DockerLab) -> None:
     assert "nginx" in page_soon(1025)
 
 
-def test_what_someone_stopped_or_removed_comes_back(lab: DockerLab) -> None:
+def test_stopped_and_removed_containers_are_restored(lab: DockerLab) -> None:
     lab.on_machine("docker stop -t 1 site && docker rm -f other")
     assert {step["phase"] for step in lab.plan(ENVIRONMENT)} >= {"container"}
     lab.run("deploy", ENVIRONMENT)
@@ -132,7 +132,7 @@ def test_what_someone_stopped_or_removed_comes_back(lab: DockerLab) -> None:
     assert "nginx" in page(1025)
 
 
-def test_a_container_that_does_not_live_is_restarted(lab: DockerLab) -> None:
+def test_a_container_that_fails_its_liveness_probe_is_restarted(lab: DockerLab) -> None:
     # What is in shared memory is gone after a restart.
     command = ["sh", "-c", "! test -e /dev/shm/ill"]
     lab.deploy(site(liveness={"kind": "command", "command": command, "period": 1, "failures": 2}))
@@ -157,13 +157,13 @@ def test_somebody_elses_container_is_not_touched(lab: DockerLab) -> None:
     assert set(lab.on_machine("docker ps --format '{{.Names}}'").split()) == {"site", "mine"}
 
 
-def test_an_image_that_does_not_exist_is_a_sentence(lab: DockerLab) -> None:
+def test_a_missing_image_is_reported(lab: DockerLab) -> None:
     text = lab.deploy(site(), {"name": "bad", "image": "no-such-image:1"}, code=1)
     assert "pulling no-such-image:1" in text
     assert "nginx" in page(80), "the other one goes on"
 
 
-def test_one_that_never_answers_says_what_it_wrote(lab: DockerLab) -> None:
+def test_a_crashing_container_is_reported_with_its_log(lab: DockerLab) -> None:
     words = ["sh", "-c", "echo cannot find my settings; exit 1"]
     lab.declare(site(), {"name": "bad", "image": "busybox:1.36", "command": words})
     text = lab.run("deploy", ENVIRONMENT, code=1)
@@ -171,7 +171,7 @@ def test_one_that_never_answers_says_what_it_wrote(lab: DockerLab) -> None:
     assert "cannot find my settings" in text
 
 
-def test_two_that_log_in_as_root_and_as_another_reach_the_engine(lab: DockerLab) -> None:
+def test_root_and_a_sudo_user_both_reach_the_engine(lab: DockerLab) -> None:
     lab.on_machine(
         "DEBIAN_FRONTEND=noninteractive apt-get install -qq -y sudo python3 >&2 && useradd -m -s /bin/bash ops && "
         "echo 'ops ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/ops && install -d -o ops -m 700 /home/ops/.ssh && "
@@ -181,8 +181,8 @@ def test_two_that_log_in_as_root_and_as_another_reach_the_engine(lab: DockerLab)
 
     async def containers(user: str) -> list[str]:
         connection = Connection(lab.access(user))
-        async with open_engine(connection) as found:
-            names = [each.name for each in await found.containers(Owner(ENVIRONMENT, "box"))]
+        async with open_engine(connection) as engine:
+            names = [container.name for container in await engine.containers(Owner(ENVIRONMENT, "box"))]
         await connection.close()
         return names
 
@@ -214,10 +214,10 @@ def test_networks_move_and_nothing_is_left_in_the_old_ranges(lab: DockerLab) -> 
     # A container of somebody else would hold Docker's own network where it is.
     lab.on_machine("docker ps -q --filter name=mine | xargs -r docker stop -t 1")
     lab.deploy(site(), container_cidr="10.9.0.0/24", bridge_cidr="10.8.0.0/24")
-    places = lab.on_machine("ip -4 -o address")
-    assert "10.8.0.1/24" in places
-    assert "10.9.0.1/24" in places
-    assert "172." not in places
+    addresses = lab.on_machine("ip -4 -o address")
+    assert "10.8.0.1/24" in addresses
+    assert "10.9.0.1/24" in addresses
+    assert "172." not in addresses
     assert "nginx" in page_soon(80)
     assert lab.plan(ENVIRONMENT) == []
 
@@ -231,8 +231,8 @@ def test_a_new_name_keeps_the_volumes(lab: DockerLab) -> None:
     assert "box/ledger" not in report
     assert lab.machines(ENVIRONMENT) == {"second"}
     (node,) = lab.component(ENVIRONMENT, "box")["nodes"]
-    look = "docker exec site sh -c 'cat /data/f'; stat -c %u:%g /var/lib/docker/volumes/ledger/_data/f"
-    assert lab.ssh(ENVIRONMENT, node["address"], look).split() == ["rows", "70:71"]
+    inspect = "docker exec site sh -c 'cat /data/f'; stat -c %u:%g /var/lib/docker/volumes/ledger/_data/f"
+    assert lab.ssh(ENVIRONMENT, node["address"], inspect).split() == ["rows", "70:71"]
     assert lab.plan(ENVIRONMENT) == []
 
 

@@ -41,16 +41,16 @@ def backup(lab: DockerLab) -> Path:
     return lab.home / "dock.backup"
 
 
-def test_the_writer_runs_on_and_both_volumes_are_of_one_moment(lab: DockerLab, backup: Path) -> None:
+def test_the_writer_keeps_running_and_both_volumes_are_consistent(lab: DockerLab, backup: Path) -> None:
     assert "verified" in with_passphrase(lab, "backups", backup, "--verify").split()
     assert len(set(lab.on_machine(f"stat -c %s {LOG}/rows; sleep 1; stat -c %s {LOG}/rows").split())) == 2
     assert (
         lab.on_machine("systemctl is-active gondolier-liveness; ls -A /var/lib/docker/volumes/log") == "active\n_data\n"
     )
-    carried = UnlockedExport(verify_checksum(backup), "open sesame")
+    export = UnlockedExport(verify_checksum(backup), "open sesame")
     sizes = []
-    for volume in saved_volumes(carried):
-        with carried.member(volume.member) as content, tarfile.open(fileobj=content, mode="r|") as archive:
+    for volume in saved_volumes(export):
+        with export.member(volume.member) as content, tarfile.open(fileobj=content, mode="r|") as archive:
             sizes += [entry.size for entry in archive if entry.name == "./rows"]
     assert sizes[1] > 0
     assert sizes[0] - sizes[1] in (0, len("row\n"))

@@ -76,18 +76,21 @@ def declared(lab: Lab, *pods: Part) -> str:
 def every_manifest(folder: Path) -> list[Manifest]:
     """What every entry of the catalogue becomes in cluster alpha; `folder` keeps the credentials made for it."""
     environment = expand_applications(_everything())
-    around = ValueSources(environment, recorded=lambda name: _endpoints(environment, name), vault=Vault(folder))
-    found: list[Manifest] = []
-    for one in environment.pods():
-        values = Resolver(around, one, generate=True).all(one.applications)
-        found += [each.manifest for each in desired_services(environment, "alpha", one, [])]
-        for application in one.applications:
-            kept = secret_manifest(one, application, values[application.name]), files_manifest(one, application)
-            found += [each for each in kept if each is not None]
-        for claim in claim_manifests(one):
-            found += [claim, local_volume(claim, "kube-2")]
-        found += [each for each in (workload_manifest(one, values),) if each is not None]
-    return found
+    sources = ValueSources(environment, recorded=lambda name: _endpoints(environment, name), vault=Vault(folder))
+    manifests: list[Manifest] = []
+    for workload in environment.pods():
+        values = Resolver(sources, workload, generate=True).all(workload.applications)
+        manifests += [service.manifest for service in desired_services(environment, "alpha", workload, [])]
+        for application in workload.applications:
+            optional = (
+                secret_manifest(workload, application, values[application.name]),
+                files_manifest(workload, application),
+            )
+            manifests += [manifest for manifest in optional if manifest is not None]
+        for claim in claim_manifests(workload):
+            manifests += [claim, local_volume(claim, "kube-2")]
+        manifests += [manifest for manifest in (workload_manifest(workload, values),) if manifest is not None]
+    return manifests
 
 
 def _everything() -> Environment:
@@ -96,20 +99,27 @@ def _everything() -> Environment:
     parts: list[Part] = [{"kind": "KubernetesCluster", "name": "alpha", "version": "1.36"}]
     for entry in entries.values():
         if entry.listed:
-            order = AdditionRequest(entry, entry.id, cluster="alpha", parameters=REQUIRED.get(entry.id, {}))
-            parts += build_addition(order, entries).components
+            request = AdditionRequest(entry, entry.id, cluster="alpha", parameters=REQUIRED.get(entry.id, {}))
+            parts += build_addition(request, entries).components
     provider = {"kind": "nspawn"}
     text = json.dumps({"environment": "all", "provider": provider, "components": parts})
     return parse(text, extra_check=find_mistakes)
 
 
 def _endpoints(environment: Environment, name: str) -> list[Endpoint]:
-    return list(_internal(next(one for one in environment.pods() if one.name == name)))
+    return list(_internal(next(workload for workload in environment.pods() if workload.name == name)))
 
 
-def _internal(one: KubernetesPod) -> Iterator[Endpoint]:
-    for application in one.applications:
+def _internal(workload: KubernetesPod) -> Iterator[Endpoint]:
+    for application in workload.applications:
         for port in application.ports:
             yield Endpoint(
-                one.name, application.name, "10.32.0.9", port.port, Scope.INTERNAL, port.scope, port.port, port.protocol
+                workload.name,
+                application.name,
+                "10.32.0.9",
+                port.port,
+                Scope.INTERNAL,
+                port.scope,
+                port.port,
+                port.protocol,
             )

@@ -46,11 +46,11 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
     """A home and a registry; at the end nothing of either is left."""
     home = tmp_path_factory.mktemp("home")
     with registry_running() as url:
-        found = Lab(home, url)
-        found.configure()
-        yield found
-        for entry in found.json("environments"):
-            found.run("destroy", entry["environment"], "--yes", code=None)
+        new_lab = Lab(home, url)
+        new_lab.configure()
+        yield new_lab
+        for entry in new_lab.json("environments"):
+            new_lab.run("destroy", entry["environment"], "--yes", code=None)
     shutil.rmtree(home, ignore_errors=True)
 
 

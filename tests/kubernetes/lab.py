@@ -74,7 +74,7 @@ class Lab:
 
     def run(self, *arguments: str, code: int | None = 0, timeout: float = 600) -> str:
         """Run a command to its end and give what it printed; it must end with `code`, None for any."""
-        done = subprocess.run(
+        completed = subprocess.run(
             [*self.enter, sys.executable, "-m", "core", *arguments],
             env=self.environment,
             stdin=subprocess.DEVNULL,
@@ -83,25 +83,27 @@ class Lab:
             timeout=timeout,
             check=False,
         )
-        text = done.stdout + done.stderr
-        assert code is None or done.returncode == code, f"gondolier {' '.join(arguments)}: {done.returncode}\n{text}"
-        return text if done.returncode or "--json" not in arguments else done.stdout
+        text = completed.stdout + completed.stderr
+        assert code is None or completed.returncode == code, (
+            f"gondolier {' '.join(arguments)}: {completed.returncode}\n{text}"
+        )
+        return text if completed.returncode or "--json" not in arguments else completed.stdout
 
     def json(self, *arguments: str) -> Any:
         """What a command prints as JSON."""
         return json.loads(self.run(*arguments, "--json"))
 
     def plan(self, environment: str) -> list[dict[str, Any]]:
-        found: list[dict[str, Any]] = self.json("plan", environment)
-        for step in found:
+        steps: list[dict[str, Any]] = self.json("plan", environment)
+        for step in steps:
             print(f"planned: {step['id']} {step['trouble']} {json.dumps(step['changes'])[:1000]}")
-        return found
+        return steps
 
     def component(self, environment: str, name: str) -> dict[str, Any]:
         """A component's part of the status."""
         parts = self.json("status", environment)["components"]
-        found: dict[str, Any] = next(part for part in parts if part["name"] == name)
-        return found
+        component: dict[str, Any] = next(part for part in parts if part["name"] == name)
+        return component
 
     def machines(self, environment: str) -> set[str]:
         """The machines that the provider has on disk."""
@@ -112,43 +114,59 @@ class Lab:
 
     def ssh(self, environment: str, address: str, command: str, check: bool = True) -> str:
         """Run a command on a machine with the operator's key; the host key is pinned by the lab's own file."""
-        known = self.home / "known_hosts"
+        known_hosts = self.home / "known_hosts"
         host_keys = sorted((self.home / "keys" / environment / "hosts").iterdir())
         lines = []
         for key in host_keys:
             public = subprocess.run(["ssh-keygen", "-y", "-f", key], capture_output=True, text=True, check=True).stdout
             lines.append(f"{address} {public.strip()}")
-        known.write_text("\n".join(lines) + "\n")
+        known_hosts.write_text("\n".join(lines) + "\n")
         login = self.home / "keys" / environment / "login"
-        words = ["ssh", "-o", f"UserKnownHostsFile={known}", "-o", "StrictHostKeyChecking=yes", "-o", "LogLevel=ERROR"]
-        done = subprocess.run(
+        words = [
+            "ssh",
+            "-o",
+            f"UserKnownHostsFile={known_hosts}",
+            "-o",
+            "StrictHostKeyChecking=yes",
+            "-o",
+            "LogLevel=ERROR",
+        ]
+        completed = subprocess.run(
             [*words, "-i", str(login), f"root@{address}", command], capture_output=True, text=True, check=False
         )
-        assert not check or done.returncode == 0, f"{command}: {done.stderr}"
-        return done.stdout
+        assert not check or completed.returncode == 0, f"{command}: {completed.stderr}"
+        return completed.stdout
 
     def shell(self, entry: dict[str, object], command: str) -> str:
         """Run a command on a machine of an inventory."""
-        known = self.home / "known_hosts"
-        known.write_text(f"{entry['address']} {entry['host_key']}\n")
-        words = ["ssh", "-o", f"UserKnownHostsFile={known}", "-o", "StrictHostKeyChecking=yes", "-o", "LogLevel=ERROR"]
+        known_hosts = self.home / "known_hosts"
+        known_hosts.write_text(f"{entry['address']} {entry['host_key']}\n")
+        words = [
+            "ssh",
+            "-o",
+            f"UserKnownHostsFile={known_hosts}",
+            "-o",
+            "StrictHostKeyChecking=yes",
+            "-o",
+            "LogLevel=ERROR",
+        ]
         target = [*self.enter, *words, "-i", str(entry["key_file"]), f"root@{entry['address']}", command]
         return subprocess.run(target, capture_output=True, text=True, check=True).stdout
 
     def kubectl(self, kubeconfig: Path, *arguments: str, program: str = "", check: bool = True) -> str:
         """Run kubectl, the current one by default."""
         words = [program or str(current_kubectl()), "--kubeconfig", str(kubeconfig), *arguments]
-        done = subprocess.run(words, capture_output=True, text=True, timeout=180, check=False)
-        assert not check or done.returncode == 0, f"kubectl {' '.join(arguments)}: {done.stderr}"
-        return done.stdout
+        completed = subprocess.run(words, capture_output=True, text=True, timeout=180, check=False)
+        assert not check or completed.returncode == 0, f"kubectl {' '.join(arguments)}: {completed.stderr}"
+        return completed.stdout
 
 
 def current_kubectl() -> Path:
     """The kubectl that was built with the components, as a program."""
     version = json.loads(Path(registry.__file__).with_name("versions.json").read_text())["kubernetes"]
-    found = store.cache() / "mirror/dl.k8s.io/release" / f"v{version}" / "bin/linux/amd64/kubectl"
-    found.chmod(0o755)
-    return found
+    program = store.cache() / "mirror/dl.k8s.io/release" / f"v{version}" / "bin/linux/amd64/kubectl"
+    program.chmod(0o755)
+    return program
 
 
 def document(lab_registry: str, **changes: object) -> str:
@@ -222,11 +240,13 @@ def remove_namespace(wire: Wire) -> None:
 
 
 def _ip(*words: str) -> str:
-    done: subprocess.CompletedProcess[str] = subprocess.run(["ip", *words], capture_output=True, text=True, check=True)
-    return done.stdout
+    completed: subprocess.CompletedProcess[str] = subprocess.run(
+        ["ip", *words], capture_output=True, text=True, check=True
+    )
+    return completed.stdout
 
 
 def public_url(endpoints: Sequence[dict[str, Any]]) -> str:
     """The URL of the first public endpoint."""
-    found = next(endpoint for endpoint in endpoints if endpoint["scope"] == "public")
-    return f"http://{found['address']}:{found['port']}/"
+    public = next(endpoint for endpoint in endpoints if endpoint["scope"] == "public")
+    return f"http://{public['address']}:{public['port']}/"

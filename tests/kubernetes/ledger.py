@@ -56,6 +56,6 @@ class Ledger:
 
     def _ask(self, query: str) -> str:
         words = (*self._client, query)
-        done = subprocess.run(words, env=self._environ, capture_output=True, text=True, timeout=20, check=False)
-        assert done.returncode == 0, f"{query}: {done.stderr}"
-        return done.stdout
+        completed = subprocess.run(words, env=self._environ, capture_output=True, text=True, timeout=20, check=False)
+        assert completed.returncode == 0, f"{query}: {completed.stderr}"
+        return completed.stdout

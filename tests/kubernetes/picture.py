@@ -19,14 +19,14 @@ async def draw(environment: str, cluster: str, size: tuple[int, int]) -> str:
     """The SVG once the environment was looked at."""
     app = GondolierApp(connect)
     async with app.run_test(size=size) as pilot:
-        await until(pilot, lambda: any(_looked_at(app, environment, cluster)))
+        await until(pilot, lambda: any(_has_nodes(app, environment, cluster)))
         app.main.environments.select((environment, cluster))
         await pilot.pause()
         await until(pilot, lambda: not app.main.refreshing)
         return screenshot(app)
 
 
-def _looked_at(app: GondolierApp, environment: str, cluster: str) -> list[bool]:
+def _has_nodes(app: GondolierApp, environment: str, cluster: str) -> list[bool]:
     return [
         bool(component.nodes)
         for branch in app.main.board

@@ -7,11 +7,11 @@ import urllib.request
 from collections.abc import Callable
 
 
-def eventually(check: Callable[[], bool], what: str, seconds: float = 60) -> None:
+def eventually(check: Callable[[], bool], description: str, seconds: float = 60) -> None:
     """Wait until something holds, or say what does not."""
     end = time.monotonic() + seconds
     while not check():
-        assert time.monotonic() < end, f"not within {seconds:.0f} s: {what}"
+        assert time.monotonic() < end, f"not within {seconds:.0f} s: {description}"
         time.sleep(0.5)
 
 

@@ -35,8 +35,16 @@ def test_every_condition_holds(deployed: Lab) -> None:
         for condition in part["conditions"]
     }
     assert {condition["status"] for condition in conditions.values()} == {"True"}
-    wanted = {"Ready", "NodesReady", "EtcdHealthy", "NetworkReady", "DnsReady", "GatewaysServing", "CertificatesValid"}
-    assert {kind for name, kind in conditions if name == "alpha"} == wanted | {"VersionsMatch"}
+    expected = {
+        "Ready",
+        "NodesReady",
+        "EtcdHealthy",
+        "NetworkReady",
+        "DnsReady",
+        "GatewaysServing",
+        "CertificatesValid",
+    }
+    assert {kind for name, kind in conditions if name == "alpha"} == expected | {"VersionsMatch"}
     assert all({"type", "status", "reason", "message"} <= condition.keys() for condition in conditions.values())
 
 
@@ -105,12 +113,12 @@ def test_logs_follow_what_the_pods_write(deployed: Lab) -> None:
     try:
         assert process.stdout is not None
         fetch(f"{url}?mark-of-this-test")
-        seen: list[str] = []
-        while not any("mark-of-this-test" in line for line in seen):
+        lines: list[str] = []
+        while not any("mark-of-this-test" in line for line in lines):
             line = process.stdout.readline()
-            assert line, f"the log ended: {seen}"
-            seen.append(line)
-        assert seen[-1].startswith("web-")
+            assert line, f"the log ended: {lines}"
+            lines.append(line)
+        assert lines[-1].startswith("web-")
     finally:
         process.terminate()
         process.wait(20)
@@ -134,35 +142,35 @@ def _answers(url: str) -> bool:
 
 def test_a_second_service_with_a_port_that_is_taken_leaves_the_cluster_ready(deployed: Lab, kubeconfig: Path) -> None:
     deployed.kubectl(kubeconfig, "create", "service", "clusterip", "late", "--tcp=80:80")
-    said = "service default/late is not published: 80/TCP is already published for default/web-site"
+    warning = "service default/late is not published: 80/TCP is already published for default/web-site"
     for _ in range(60):
-        conditions = {one["type"]: one for one in deployed.component("lab", "alpha")["conditions"]}
-        if said in conditions["GatewaysServing"]["message"]:
+        conditions = {condition["type"]: condition for condition in deployed.component("lab", "alpha")["conditions"]}
+        if warning in conditions["GatewaysServing"]["message"]:
             break
         time.sleep(0.5)
-    assert said in conditions["GatewaysServing"]["message"]
+    assert warning in conditions["GatewaysServing"]["message"]
     assert conditions["Ready"]["status"] == "True"
     deployed.run("deploy", "lab")
     deployed.kubectl(kubeconfig, "delete", "service", "late")
 
 
-def test_no_part_of_the_network_starts_again_and_again(deployed: Lab) -> None:
+def test_no_calico_process_is_in_a_restart_loop(deployed: Lab) -> None:
     for node in deployed.component("lab", "alpha")["nodes"]:
-        said = deployed.ssh("lab", node["address"], "journalctl -q --no-pager --since -20s -u calico-node")
+        journal = deployed.ssh("lab", node["address"], "journalctl -q --no-pager --since -20s -u calico-node")
         # Once in two minutes is the tests' own build: without cgo, Go ends what only waits (runtime, checkdead).
-        assert said.count("starting it again") <= 1, f"{node['name']}: {said}"
+        assert journal.count("starting it again") <= 1, f"{node['name']}: {journal}"
 
 
-def test_a_machine_that_the_network_forgot_is_no_secret(deployed: Lab) -> None:
+def test_a_node_missing_from_calico_is_reported(deployed: Lab) -> None:
     addresses = {node["name"]: node["address"] for node in deployed.component("lab", "alpha")["nodes"]}
     # calico-node looks once a minute whether it is still known: this look begins its minute anew.
     deployed.ssh("lab", addresses["gateway-1"], "pkill -f -- -monitor-addresses")
     command = "set -a; . /etc/kubernetes/network/calico.env; calicoctl delete node gateway-1"
     deployed.ssh("lab", addresses["kube-1"], command)
-    told = ("False", "gateway-1: the other nodes have no route to it yet")
+    expected = ("False", "gateway-1: the other nodes have no route to it yet")
     try:
         # Felix starts anew when its node is gone, and says nothing meanwhile.
-        eventually(lambda: _network(deployed) == told, "the network misses the gateway", seconds=40)
+        eventually(lambda: _network(deployed) == expected, "the network misses the gateway", seconds=40)
     finally:
         deployed.ssh("lab", addresses["gateway-1"], "systemctl restart calico-node")
     # If the tunnel gets another address, the kernel drops its routes with the old one. Felix puts them back at its
@@ -174,8 +182,8 @@ def test_a_machine_that_the_network_forgot_is_no_secret(deployed: Lab) -> None:
 
 def _network(lab: Lab) -> tuple[str, str]:
     conditions = lab.component("lab", "alpha")["conditions"]
-    found = next(condition for condition in conditions if condition["type"] == "NetworkReady")
-    return found["status"], found["message"]
+    network = next(condition for condition in conditions if condition["type"] == "NetworkReady")
+    return network["status"], network["message"]
 
 
 def test_secrets_are_not_in_clear_in_etcd(deployed: Lab, kubeconfig: Path) -> None:
@@ -195,11 +203,11 @@ def test_secrets_are_not_in_clear_in_etcd(deployed: Lab, kubeconfig: Path) -> No
 
 
 def _decoded(text: str) -> str:
-    done = subprocess.run(["base64", "-d"], input=text, capture_output=True, text=True, check=True)
-    return done.stdout
+    completed = subprocess.run(["base64", "-d"], input=text, capture_output=True, text=True, check=True)
+    return completed.stdout
 
 
-def test_the_networks_key_does_not_open_the_cluster_state(deployed: Lab) -> None:
+def test_the_networks_etcd_certificate_cannot_read_the_cluster_state(deployed: Lab) -> None:
     worker = deployed.component("lab", "alpha")["nodes"][1]["address"]
     command = (
         "/usr/local/bin/etcdctl --endpoints=https://127.0.0.1:2379 --cacert=/etc/kubernetes/network/etcd-ca.crt "
@@ -210,7 +218,7 @@ def test_the_networks_key_does_not_open_the_cluster_state(deployed: Lab) -> None
     assert "/calico/" in deployed.ssh("lab", worker, command.format("/calico/resources"))
 
 
-def test_no_port_of_any_machine_lets_a_stranger_in(deployed: Lab) -> None:
+def test_every_unpublished_port_rejects_anonymous_requests(deployed: Lab) -> None:
     for node in deployed.component("lab", "alpha")["nodes"]:
         listening = deployed.ssh("lab", node["address"], "ss -Hlnt")
         ports = {_port(line) for line in listening.splitlines() if not _local(line).startswith(LOOPBACK)}
@@ -254,7 +262,7 @@ def _status(address: str, port: int, path: str) -> bytes:
     return words[1] if len(words) > 1 else b"".join(words)
 
 
-def test_no_secret_is_in_the_report_the_database_or_a_command_line(deployed: Lab) -> None:
+def test_private_keys_are_only_in_owner_readable_files_not_in_report_or_database(deployed: Lab) -> None:
     report = deployed.run("history", "lab", "1")
     assert "PRIVATE KEY" not in report
     stored = b"".join(path.read_bytes() for path in deployed.home.glob("gondolier.db*"))

@@ -37,10 +37,10 @@ async def live(deployed: Lab, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[
         await backend.live.close()
 
 
-async def _until(listing: Listing, done: Callable[[], bool]) -> None:
+async def _until(listing: Listing, condition: Callable[[], bool]) -> None:
     async with asyncio.timeout(120), aclosing(listing.changes()) as changes:  # type: ignore[type-var]
         async for _ in changes:
-            if done():
+            if condition():
                 return
 
 
@@ -61,21 +61,21 @@ def _workload(pod: Target) -> Target:
 
 
 async def _perform(live: LiveApi, action: str, target: Target, **arguments: str | int) -> str:
-    told = [one async for one in live.perform(action, [target], arguments)]
-    last = told[-1]
+    events = [event async for event in live.perform(action, [target], arguments)]
+    last = events[-1]
     assert isinstance(last, Finished)
-    assert last.failed == 0, told
+    assert last.failed == 0, events
     return last.text
 
 
 async def test_a_command_runs_in_a_terminal(live: LiveApi) -> None:
     pod = (await _pods(live))[0]
-    said = b""
+    output = b""
     async with asyncio.timeout(60), live.shell(pod) as terminal:
         await terminal.write(b"echo over-$((40+2)); exit 3\n")
         async for piece in terminal.output():
-            said += piece
-    assert b"over-42" in said, said
+            output += piece
+    assert b"over-42" in output, output
     assert terminal.status == 3
 
 
@@ -92,38 +92,38 @@ def _opened(url: str) -> int:
         return int(answer.status)
 
 
-async def test_a_port_leads_to_a_workload_and_survives_its_pod(live: LiveApi) -> None:
+async def test_a_port_forward_to_a_workload_survives_its_pod(live: LiveApi) -> None:
     old = (await _pods(live))[0]
-    made = await live.forward(_workload(old), 80)
-    assert await asyncio.to_thread(_opened, made.url) == 200
+    forward = await live.forward(_workload(old), 80)
+    assert await asyncio.to_thread(_opened, forward.url) == 200
     assert "replaced: " in await _perform(
-        live, "recreate", next(iter([one for one in await _pods(live) if one.name == made.pod]))
+        live, "recreate", next(iter([pod for pod in await _pods(live) if pod.name == forward.pod]))
     )
-    assert await asyncio.to_thread(_opened, made.url) == 200
-    assert next(iter(live.forwards())).pod != made.pod
+    assert await asyncio.to_thread(_opened, forward.url) == 200
+    assert next(iter(live.forwards())).pod != forward.pod
 
 
-async def test_logs_come_from_every_pod_and_go_on_over_a_restart(live: LiveApi) -> None:
+async def test_a_workloads_logs_continue_after_a_container_restart(live: LiveApi) -> None:
     pods = await _pods(live)
     web = _workload(pods[0])
-    made = await live.forward(pods[0], 80)
-    found: list[LogRecord] = []
+    forward = await live.forward(pods[0], 80)
+    records: list[LogRecord] = []
     async with asyncio.timeout(240), aclosing(live.logs(LogQuery((web,), tail=20))) as batches:  # type: ignore[type-var]
-        asked = restarted = False
+        requested = restarted = False
         async for batch in batches:
-            found += batch
-            if not asked:
-                asked = True
-                await asyncio.to_thread(_opened, f"{made.url}/?one")
-            if not restarted and any("?one" in record.text for record in found):
+            records += batch
+            if not requested:
+                requested = True
+                await asyncio.to_thread(_opened, f"{forward.url}/?one")
+            if not restarted and any("?one" in record.text for record in records):
                 restarted = True
                 await _perform(live, "restart-instance", pods[0])
-                await asyncio.to_thread(_opened, f"{made.url}/?two")
-            if any("?two" in record.text for record in found):
+                await asyncio.to_thread(_opened, f"{forward.url}/?two")
+            if any("?two" in record.text for record in records):
                 break
-    texts = [record.text for record in found]
+    texts = [record.text for record in records]
     assert sum("?one" in text for text in texts) == 1
-    kinds = [record.kind for record in found if record.source.pod == pods[0].name]
+    kinds = [record.kind for record in records if record.source.pod == pods[0].name]
     assert "restarted" in kinds
 
 
@@ -131,27 +131,27 @@ async def test_logs_come_from_every_pod_and_go_on_over_a_restart(live: LiveApi) 
     ("machine", "unit"),
     [("kube-2", "kubelet"), ("kube-2", "containerd"), ("kube-1", "etcd"), ("gateway-1", "haproxy")],
 )
-async def test_journals_of_units_are_read_and_followed(live: LiveApi, machine: str, unit: str) -> None:
+async def test_journals_of_units_are_read(live: LiveApi, machine: str, unit: str) -> None:
     log = live.service_logs(ALPHA, machine, unit, tail=5, follow=False)
-    found = [record async for batch in log for record in batch]
-    assert found
-    assert all(record.time > 1_600_000_000 * 10**9 for record in found), found
+    records = [record async for batch in log for record in batch]
+    assert records
+    assert all(record.time > 1_600_000_000 * 10**9 for record in records), records
 
 
-async def test_the_gateway_tells_what_goes_through_it(live: LiveApi, deployed: Lab) -> None:
-    public = next(one for one in deployed.json("endpoints", "lab") if one["scope"] == "public")
+async def test_the_gateway_reports_its_traffic(live: LiveApi, deployed: Lab) -> None:
+    public = next(endpoint for endpoint in deployed.json("endpoints", "lab") if endpoint["scope"] == "public")
     await asyncio.to_thread(_opened, f"http://{public['address']}:{public['port']}/")
     view = await live.gateway(ALPHA, "gateway-1")
     assert view.trouble == ""
     assert view.version.startswith("2.")
-    proxy = next(one for one in view.proxies if one.bind == f":{public['port']}")
+    proxy = next(frontend for frontend in view.proxies if frontend.bind == f":{public['port']}")
     assert proxy.sessions_total >= 1
     assert {server.status for server in proxy.servers} == {"UP"}
     assert view.reload_reason
     assert view.reloaded
 
 
-async def test_etcd_tells_of_its_members(live: LiveApi) -> None:
+async def test_etcd_reports_its_members(live: LiveApi) -> None:
     view = await live.etcd(ALPHA)
     assert len(view.members) >= 3
     assert sum(member.leader for member in view.members) == 1
@@ -159,20 +159,20 @@ async def test_etcd_tells_of_its_members(live: LiveApi) -> None:
     assert view.alarms == ()
 
 
-async def test_ssh_lets_in_as_told(live: LiveApi) -> None:
+async def test_the_ssh_command_logs_in(live: LiveApi) -> None:
     words = [*await live.ssh(ALPHA, "kube-2"), "hostname"]
-    done = await asyncio.to_thread(subprocess.run, words, capture_output=True, text=True, timeout=30, check=False)
-    assert done.stdout == "kube-2\n", done.stderr
+    completed = await asyncio.to_thread(subprocess.run, words, capture_output=True, text=True, timeout=30, check=False)
+    assert completed.stdout == "kube-2\n", completed.stderr
 
 
-async def test_a_node_is_drained_and_open_again(live: LiveApi) -> None:
+async def test_a_node_is_drained_and_uncordoned(live: LiveApi) -> None:
     node = Target(ALPHA, NODE, "kube-2")
     assert await _perform(live, "drain", node, timeout=120) == "node kube-2 is drained"
     assert await _perform(live, "uncordon", node) == "node kube-2 is uncordoned"
     assert await _pods(live)
 
 
-async def test_everything_was_written_down(live: LiveApi) -> None:
+async def test_the_actions_are_in_the_journal(live: LiveApi) -> None:
     entries = await live.journal(JournalQuery(environment="lab"))
     actions = {entry.action for entry in entries}
     assert {"shell", "copy-to", "forward", "recreate", "restart-instance", "drain", "ssh"} <= actions

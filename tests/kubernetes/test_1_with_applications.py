@@ -37,18 +37,18 @@ def test_every_entrys_manifests_are_accepted_by_the_api_server(deployed: Lab, ku
     file = tmp_path / "manifests.json"
     file.write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": manifests}))
     words = ("apply", "--server-side", "--dry-run=server", "--validate=strict", "--field-manager=test", "-o", "name")
-    said = deployed.kubectl(kubeconfig, *words, "-f", str(file)).splitlines()
-    assert len(said) == len(manifests)
-    assert sum(line.startswith("deployment.apps/") for line in said) >= 22
+    accepted = deployed.kubectl(kubeconfig, *words, "-f", str(file)).splitlines()
+    assert len(accepted) == len(manifests)
+    assert sum(line.startswith("deployment.apps/") for line in accepted) >= 22
 
 
 def test_they_are_all_deployed_at_once(deployed: Lab) -> None:
     started = time.monotonic()
     _apply(deployed, declared(deployed, *DATA, *OTHERS, pod("pair", site(), SIDE, replicas=2)))
     deployed.run("catalogue", "add", "lab", "guestbook", "--name", "book", "--cluster", "alpha")
-    said = _deploy(deployed)
+    output = _deploy(deployed)
     print(f"eleven applications in nine pods: {time.monotonic() - started:.1f} s")
-    assert f"Redis redis: redis://{_place(deployed, 'cache')[0]}:6379" in said
+    assert f"Redis redis: redis://{_public_endpoint(deployed, 'cache')[0]}:6379" in output
     # Nine pods that start on two processors may make etcd wait for a moment.
     eventually(lambda: deployed.plan("lab") == [], "a plan that finds nothing")
 
@@ -67,15 +67,15 @@ def _deploy(lab: Lab) -> str:
 @cache
 def _endpoints(lab: Lab) -> list[dict[str, Any]]:
     """The endpoints since the last deployment."""
-    found: list[dict[str, Any]] = lab.json("endpoints", "lab")
-    return found
+    endpoints: list[dict[str, Any]] = lab.json("endpoints", "lab")
+    return endpoints
 
 
-def _place(lab: Lab, component: str, application: str = "") -> tuple[str, int]:
+def _public_endpoint(lab: Lab, component: str, application: str = "") -> tuple[str, int]:
     """Where the world reaches a component's application."""
     rows = (row for row in _endpoints(lab) if row["component"] == component and row["scope"] == "public")
-    found = next(row for row in rows if application in ("", row["application"]))
-    return found["address"], found["port"]
+    endpoint = next(row for row in rows if application in ("", row["application"]))
+    return endpoint["address"], endpoint["port"]
 
 
 def _credential(lab: Lab, component: str, application: str, variable: str) -> str:
@@ -84,26 +84,26 @@ def _credential(lab: Lab, component: str, application: str, variable: str) -> st
 
 def _client(*words: str, **environ: str) -> str:
     """Run a database's own client; its password comes by the environment, as people's should."""
-    done = subprocess.run(words, env=os.environ | environ, capture_output=True, text=True, timeout=60, check=False)
-    assert done.returncode == 0, f"{' '.join(words)}: {done.stdout}{done.stderr}"
-    return done.stdout.strip()
+    completed = subprocess.run(words, env=os.environ | environ, capture_output=True, text=True, timeout=60, check=False)
+    assert completed.returncode == 0, f"{' '.join(words)}: {completed.stdout}{completed.stderr}"
+    return completed.stdout.strip()
 
 
 def _redis(lab: Lab, *words: str, password: str | None = None) -> str:
-    address, port = _place(lab, "cache")
+    address, port = _public_endpoint(lab, "cache")
     secret = _credential(lab, "cache", "redis", "REDIS_PASSWORD") if password is None else password
     return _client("redis-cli", "-h", address, "-p", str(port), *words, REDISCLI_AUTH=secret)
 
 
 def _psql(lab: Lab, query: str) -> str:
-    address, port = _place(lab, "sql")
+    address, port = _public_endpoint(lab, "sql")
     secret = _credential(lab, "sql", "postgresql", "POSTGRES_PASSWORD")
     words = ("psql", "-h", address, "-p", str(port), "-U", "postgres", "-At", "-c", query)
     return _client(*words, PGPASSWORD=secret)
 
 
 def _mariadb(lab: Lab, query: str) -> str:
-    address, port = _place(lab, "tables")
+    address, port = _public_endpoint(lab, "tables")
     secret = _credential(lab, "tables", "mariadb", "MARIADB_ROOT_PASSWORD")
     return _client("mariadb", "-h", address, "-P", str(port), "-u", "root", "-N", "-e", query, MYSQL_PWD=secret)
 
@@ -134,7 +134,7 @@ def test_data_survives_when_pods_are_replaced(deployed: Lab, kubeconfig: Path) -
 def _answers(lab: Lab) -> bool:
     try:
         for component in ("cache", "sql", "tables"):
-            with socket.create_connection(_place(lab, component), timeout=5) as link:
+            with socket.create_connection(_public_endpoint(lab, component), timeout=5) as link:
                 link.settimeout(2)
                 # MariaDB greets; the others wait. A gateway without a back end hangs up at once.
                 if component == "tables" and not link.recv(1):
@@ -145,7 +145,7 @@ def _answers(lab: Lab) -> bool:
 
 
 def test_apache_answers_on_the_next_free_port(deployed: Lab) -> None:
-    address, port = _place(deployed, "apache")
+    address, port = _public_endpoint(deployed, "apache")
     assert port >= 1025
     assert "It works!" in _client("curl", "-sS", "--max-time", "10", f"http://{address}:{port}/")
 
@@ -153,7 +153,7 @@ def test_apache_answers_on_the_next_free_port(deployed: Lab) -> None:
 def test_visitors_leave_lines_in_the_guestbook(deployed: Lab) -> None:
     ready = {name: deployed.component("lab", f"book-{name}")["ready_replicas"] for name in _GUESTBOOK}
     assert ready == _GUESTBOOK
-    address, port = _place(deployed, "book-frontend")
+    address, port = _public_endpoint(deployed, "book-frontend")
     url, line = f"http://{address}:{port}/", "A line <of> a visitor"
     with urllib.request.urlopen(url, data=urllib.parse.urlencode({"line": line}).encode(), timeout=10) as answer:
         assert answer.status == 200
@@ -166,7 +166,7 @@ _GUESTBOOK = {"redis-master": 1, "redis-slave": 2, "frontend": 3}
 def test_datagrams_come_through_the_gateway_and_back(deployed: Lab) -> None:
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
         client.settimeout(5)
-        client.connect(_place(deployed, "names"))
+        client.connect(_public_endpoint(deployed, "names"))
         client.send(b"are you there")
         assert client.recv(64) == b"are you there"
 
@@ -184,7 +184,7 @@ def test_a_changed_variable_rolls_and_an_application_leaves_with_its_own_service
     deployed: Lab, kubeconfig: Path
 ) -> None:
     before, services = _uids(deployed, kubeconfig, "pair"), _services(deployed, kubeconfig)
-    place = _place(deployed, "pair", "site")
+    endpoint = _public_endpoint(deployed, "pair", "site")
     _apply(deployed, declared(deployed, *DATA, *OTHERS, pod("pair", site(env={"COLOUR": "blue"}), replicas=2)))
     _deploy(deployed)
     assert not before & _uids(deployed, kubeconfig, "pair")
@@ -192,13 +192,13 @@ def test_a_changed_variable_rolls_and_an_application_leaves_with_its_own_service
     assert after["pair-site"] == services["pair-site"]
     assert "pair-side" in services and "pair-side" not in after
     assert not any(name.startswith("book-") for name in after)
-    assert _place(deployed, "pair", "site") == place
-    assert "pair-" in fetch(f"http://{place[0]}:{place[1]}/")
+    assert _public_endpoint(deployed, "pair", "site") == endpoint
+    assert "pair-" in fetch(f"http://{endpoint[0]}:{endpoint[1]}/")
     assert _redis(deployed, "get", "word") == "kept"
 
 
 def test_when_the_last_application_goes_nothing_of_it_is_left_but_data(deployed: Lab, kubeconfig: Path) -> None:
-    address, port = _place(deployed, "pair", "site")
+    address, port = _public_endpoint(deployed, "pair", "site")
     _apply(deployed, document(deployed.registry))
     _deploy(deployed)
     assert {row["component"] for row in _endpoints(deployed)} == {"web"}
@@ -215,11 +215,11 @@ def test_when_the_last_application_goes_nothing_of_it_is_left_but_data(deployed:
 
 def _uids(lab: Lab, kubeconfig: Path, name: str) -> set[str]:
     """The uids of a pod's replicas, those on their way out apart."""
-    said = lab.kubectl(kubeconfig, "get", "pods", "-l", f"id={name}", "-o", "json")
-    found = (each["metadata"] for each in json.loads(said)["items"])
-    return {each["uid"] for each in found if "deletionTimestamp" not in each}
+    output = lab.kubectl(kubeconfig, "get", "pods", "-l", f"id={name}", "-o", "json")
+    replicas = (pod["metadata"] for pod in json.loads(output)["items"])
+    return {metadata["uid"] for metadata in replicas if "deletionTimestamp" not in metadata}
 
 
 def _services(lab: Lab, kubeconfig: Path) -> dict[str, Any]:
-    said = lab.kubectl(kubeconfig, "get", "services", "-o", "json")
-    return {each["metadata"]["name"]: (each["metadata"]["uid"], each["spec"]) for each in json.loads(said)["items"]}
+    output = lab.kubectl(kubeconfig, "get", "services", "-o", "json")
+    return {pod["metadata"]["name"]: (pod["metadata"]["uid"], pod["spec"]) for pod in json.loads(output)["items"]}

@@ -18,9 +18,9 @@ from core.cluster.daemons.gateway import STATUS
 from core.cluster.spec.pki import Leaf, Pki
 from core.cluster.volumes.local import node_affinity
 from tests.kubernetes.applications import pod
-from tests.kubernetes.asking import Requests
 from tests.kubernetes.lab import Lab, document, public_url
 from tests.kubernetes.probes import eventually, fetch
+from tests.kubernetes.steady_requests import Requests
 
 pytestmark = pytest.mark.long
 
@@ -116,7 +116,7 @@ def test_helm_waits_for_a_load_balancer_and_a_claim(deployed: Lab, kubeconfig: P
     eventually(lambda: "chart/data" not in kubectl("get", "pv"), "the volume's removal")
 
 
-def test_every_node_has_figures(deployed: Lab, kubeconfig: Path) -> None:
+def test_every_node_has_metrics(deployed: Lab, kubeconfig: Path) -> None:
     def measured() -> set[str]:
         lines = deployed.kubectl(kubeconfig, "top", "nodes", "--no-headers", check=False).splitlines()
         return {line.split()[0] for line in lines if "unknown" not in line}
@@ -127,11 +127,11 @@ def test_every_node_has_figures(deployed: Lab, kubeconfig: Path) -> None:
 @pytest.fixture(scope="module")
 def shop(deployed: Lab) -> Iterator[Lab]:
     """The README's page under a host name, on two gateways with one address, beside a pod that is always too busy."""
-    wish: Any = json.loads(document(deployed.registry, gateways={"count": 2, "max": 2, "address": SHARED}))
-    wish["components"][1]["applications"][0]["ports"][0]["host"] = HOST
-    wish["components"].append(pod("busy", BUSY) | {"replicas": {"min": 1, "max": 2, "cpu": 10}})
+    declaration: Any = json.loads(document(deployed.registry, gateways={"count": 2, "max": 2, "address": SHARED}))
+    declaration["components"][1]["applications"][0]["ports"][0]["host"] = HOST
+    declaration["components"].append(pod("busy", BUSY) | {"replicas": {"min": 1, "max": 2, "cpu": 10}})
     try:
-        deploy(deployed, json.dumps(wish))
+        deploy(deployed, json.dumps(declaration))
         yield deployed
     finally:
         deploy(deployed, document(deployed.registry))
@@ -162,13 +162,13 @@ def test_the_address_leaves_a_gateway_that_does_not_serve(shop: Lab) -> None:
     gateways = [address for name, address in addresses(shop).items() if name.startswith("gateway")]
 
     def holders() -> list[str]:
-        return [one for one in gateways if f"{SHARED}/" in shop.ssh("lab", one, "ip -o address")]
+        return [gateway for gateway in gateways if f"{SHARED}/" in shop.ssh("lab", gateway, "ip -o address")]
 
     eventually(lambda: len(holders()) == 1, "one gateway with the address")
     first = holders()[0]
     shop.ssh("lab", first, "systemctl stop gondolier-gateway haproxy")
     try:
         eventually(lambda: "web-" in curl("-H", f"Host: {HOST}", f"http://{SHARED}/"), "the page on the other gateway")
-        assert holders() == [one for one in gateways if one != first]
+        assert holders() == [gateway for gateway in gateways if gateway != first]
     finally:
         shop.ssh("lab", first, "systemctl start gondolier-gateway haproxy")

@@ -30,7 +30,7 @@ LEDGER = {
     },
 }
 
-LOOK = "cd /data; sha256sum rows; stat -c '%u:%g %a %Y' rows; readlink latest"
+INSPECT = "cd /data; sha256sum rows; stat -c '%u:%g %a %Y' rows; readlink latest"
 
 
 def test_a_claim_keeps_its_files_when_its_worker_is_replaced(deployed: Lab, kubeconfig: Path, tmp_path: Path) -> None:
@@ -48,14 +48,14 @@ def test_a_claim_keeps_its_files_when_its_worker_is_replaced(deployed: Lab, kube
     (tmp_path / "ledger.json").write_text(json.dumps(LEDGER))
     kubectl("apply", "-f", str(tmp_path / "ledger.json"))
     in_pod("cd /data && head -c 20000000 /dev/urandom > rows && chmod 600 rows && ln -s rows latest")
-    files, bound = in_pod(LOOK), claim()
+    files, bound = in_pod(INSPECT), claim()
     node = kubectl("get", "pod", "ledger-0", "-o", "jsonpath={.spec.nodeName}")
 
     report = deployed.run("action", f"lab/alpha/{node}", "replace-node")
 
     assert "claim default/data-ledger-0: its data is on" in report
     assert "lost for good" not in report
-    assert (in_pod(LOOK), claim()) == (files, bound)
+    assert (in_pod(INSPECT), claim()) == (files, bound)
     assert deployed.plan("lab") == []
     volume = kubectl("get", "pvc", "data-ledger-0", "-o", "jsonpath={.spec.volumeName}")
     kubectl("delete", "statefulset/ledger", "pvc/data-ledger-0", "--timeout=120s")

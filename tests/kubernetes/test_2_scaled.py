@@ -28,7 +28,7 @@ def _scale(lab: Lab, action: str) -> None:
     print(f"{action}: {time.monotonic() - started:.1f} s")
 
 
-def test_a_worker_more_is_a_node_and_the_voters_are_five(deployed: Lab) -> None:
+def test_an_added_worker_is_ready_and_etcd_grows_to_five_voters(deployed: Lab) -> None:
     _scale(deployed, "scale-workers-up")
     assert ("kube-4", True) in _nodes(deployed)
     assert _voters(deployed) == {"kube-1", "kube-2", "kube-3", "kube-4", "gateway-1"}
@@ -42,8 +42,8 @@ def test_a_new_node_runs_pods_that_every_machine_can_reach(deployed: Lab, kubeco
 def _reach_a_pod_on(lab: Lab, kubeconfig: Path, node: str) -> None:
     _run_on(lab, kubeconfig, node)
     address = lab.kubectl(kubeconfig, "get", "pod", "probe", "-o", "jsonpath={.status.podIP}")
-    for each in lab.component("lab", "alpha")["nodes"]:
-        assert "probe" in lab.ssh("lab", each["address"], f"curl -sS --max-time 10 http://{address}/")
+    for machine in lab.component("lab", "alpha")["nodes"]:
+        assert "probe" in lab.ssh("lab", machine["address"], f"curl -sS --max-time 10 http://{address}/")
     lab.kubectl(kubeconfig, "delete", "pod", "probe", "--wait=true", "--grace-period=1")
 
 
@@ -58,14 +58,14 @@ def test_a_leaving_node_is_drained_and_leaves_nothing(deployed: Lab, kubeconfig:
     for node in ("kube-2", "kube-3"):
         deployed.kubectl(kubeconfig, "cordon", node)
     deployed.kubectl(kubeconfig, "delete", "pods", "-l", "id=web", "--wait=true", "--grace-period=1")
-    eventually(lambda: _places(deployed, ready=True) == ["kube-4", "kube-4"], "both replicas on kube-4", 120)
+    eventually(lambda: _replica_nodes(deployed, ready=True) == ["kube-4", "kube-4"], "both replicas on kube-4", 120)
     for node in ("kube-2", "kube-3"):
         deployed.kubectl(kubeconfig, "uncordon", node)
 
     _scale(deployed, "scale-workers-down")
 
     assert [name for name, _ in _nodes(deployed)] == ["kube-1", "kube-2", "kube-3", "gateway-1"]
-    assert set(_places(deployed, ready=True)) <= {"kube-2", "kube-3"}
+    assert set(_replica_nodes(deployed, ready=True)) <= {"kube-2", "kube-3"}
     assert "web-" in fetch(public_url(deployed.json("endpoints", "lab")))
     assert _voters(deployed) == {"kube-1", "kube-2", "kube-3"}
     assert "kube-4" not in deployed.kubectl(kubeconfig, "get", "nodes", "-o", "name")
@@ -74,12 +74,12 @@ def test_a_leaving_node_is_drained_and_leaves_nothing(deployed: Lab, kubeconfig:
     assert deployed.plan("lab") == []
 
 
-def _places(lab: Lab, *, ready: bool) -> list[str]:
+def _replica_nodes(lab: Lab, *, ready: bool) -> list[str]:
     replicas = lab.component("lab", "web")["instances"]
     return [replica["node"] for replica in replicas if replica["ready"] or not ready]
 
 
-def test_a_node_made_again_is_networked(deployed: Lab, kubeconfig: Path) -> None:
+def test_a_recreated_node_runs_pods(deployed: Lab, kubeconfig: Path) -> None:
     _scale(deployed, "scale-workers-up")
     assert ("kube-4", True) in _nodes(deployed)
     _run_on(deployed, kubeconfig, "kube-4")
@@ -88,7 +88,7 @@ def test_a_node_made_again_is_networked(deployed: Lab, kubeconfig: Path) -> None
     assert deployed.plan("lab") == []
 
 
-def test_gateways_come_and_go_with_the_endpoints(deployed: Lab) -> None:
+def test_endpoints_follow_the_number_of_gateways(deployed: Lab) -> None:
     _scale(deployed, "scale-gateways-up")
     public = {e["address"] for e in deployed.json("endpoints", "lab") if e["scope"] == "public"}
     assert len(public) == 2
@@ -146,7 +146,7 @@ def test_replicas_are_recreated_and_containers_restarted(deployed: Lab) -> None:
 
 def test_kubectl_drains_a_node(deployed: Lab, kubeconfig: Path) -> None:
     deployed.kubectl(kubeconfig, "drain", "kube-3", "--ignore-daemonsets", "--delete-emptydir-data", "--timeout=120s")
-    eventually(lambda: _places(deployed, ready=True) == ["kube-2", "kube-2"], "both replicas on kube-2", 120)
+    eventually(lambda: _replica_nodes(deployed, ready=True) == ["kube-2", "kube-2"], "both replicas on kube-2", 120)
     deployed.kubectl(kubeconfig, "uncordon", "kube-3")
 
 

@@ -12,24 +12,24 @@ def _traces() -> dict[str, str]:
     """Where an environment could leave something: mounts, interfaces, firewall rules, cgroups, processes."""
     return {
         "mounts": Path("/proc/self/mountinfo").read_text(),
-        "links": _said("ip", "-o", "link"),
-        "rules": _said("iptables-save"),
+        "links": _output("ip", "-o", "link"),
+        "rules": _output("iptables-save"),
         "cgroups": "\n".join(str(path) for path in Path("/sys/fs/cgroup").glob("*/gondolier*")),
-        "processes": _said("ps", "-eo", "args"),
+        "processes": _output("ps", "-eo", "args"),
     }
 
 
-def _said(*command: str) -> str:
+def _output(*command: str) -> str:
     return subprocess.run(command, capture_output=True, text=True, check=True).stdout
 
 
-def test_the_api_server_ends_by_itself_although_it_is_watched(deployed: Lab) -> None:
+def test_the_api_server_stops_gracefully_despite_open_watches(deployed: Lab) -> None:
     address = deployed.component("lab", "alpha")["nodes"][0]["address"]
     stop = "systemctl stop kube-apiserver; systemctl show -p Result kube-apiserver; systemctl start kube-apiserver"
     assert deployed.ssh("lab", address, stop).split() == ["Result=success"]
 
 
-def test_destroy_asks_for_the_name(deployed: Lab) -> None:
+def test_destroy_without_confirmation_removes_nothing(deployed: Lab) -> None:
     assert "lab" in deployed.run("destroy", "lab", code=None)
     assert [entry["environment"] for entry in deployed.json("environments")] == ["lab"]
     assert len(deployed.machines("lab")) == 4

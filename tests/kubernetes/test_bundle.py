@@ -12,9 +12,9 @@ from typing import Any
 import pytest
 
 from tests.kubernetes.applications import pod
-from tests.kubernetes.closed import ClosedNetwork, closed_network
+from tests.kubernetes.closed_network import ClosedNetwork, closed_network
+from tests.kubernetes.inventory_machines import Entry, machines
 from tests.kubernetes.lab import Lab, document
-from tests.kubernetes.someone import Entry, machines
 from tests.mirror import store
 
 pytestmark = pytest.mark.long
@@ -29,37 +29,37 @@ class Inside(Lab):
 
     @property
     def environment(self) -> dict[str, str]:
-        own = {name: value for name, value in super().environment.items() if not name.lower().endswith("_proxy")}
-        return own | {"GONDOLIER_CACHE": str(self.home / "cache")}
+        variables = {name: value for name, value in super().environment.items() if not name.lower().endswith("_proxy")}
+        return variables | {"GONDOLIER_CACHE": str(self.home / "cache")}
 
 
 @pytest.fixture(scope="module")
 def hosts(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Entry]]:
-    with machines("closed", tmp_path_factory.mktemp("closed"), SUBNET, ("one", "two", "three", "four")) as found:
-        for entry in found.values():
+    with machines("closed", tmp_path_factory.mktemp("closed"), SUBNET, ("one", "two", "three", "four")) as entries:
+        for entry in entries.values():
             lab.shell(entry, "echo nameserver 10.86.0.1 >/etc/resolv.conf")
-        yield list(found.values())
+        yield list(entries.values())
 
 
 @pytest.fixture(scope="module")
 def network(hosts: list[Entry]) -> Iterator[ClosedNetwork]:
-    with closed_network("lab-closed", SUBNET) as found:
-        yield found
+    with closed_network("lab-closed", SUBNET) as closed:
+        yield closed
 
 
-def wish(hosts: list[Entry], mirror: str = "") -> dict[str, Any]:
+def declaration(hosts: list[Entry], mirror: str = "") -> dict[str, Any]:
     """The base image lacks keepalived and Docker; one image is named by its digest."""
-    one = {"count": 1, "max": 1}
-    found: dict[str, Any] = json.loads(
-        document(mirror, workers=one, gateways=one | {"address": SHARED}, nameservers=[NOBODY])
+    single = {"count": 1, "max": 1}
+    base: dict[str, Any] = json.loads(
+        document(mirror, workers=single, gateways=single | {"address": SHARED}, nameservers=[NOBODY])
     )
     digest = json.loads((store.image_layout("busybox") / "index.json").read_text())["manifests"][0]["digest"]
     idle = {"name": "idle", "image": f"busybox:1.36@{digest}", "command": ["sleep", "3600"]}
     box: dict[str, Any] = {"kind": "DockerStandaloneHost", "name": "box", "applications": [SITE]}
-    found["components"] += [box, pod("idle", idle)]
-    for part in (found["components"][0], box):
+    base["components"] += [box, pod("idle", idle)]
+    for part in (base["components"][0], box):
         part["registry"] = {"mirror": mirror} if mirror else {}
-    return found | {"environment": "closed", "provider": {"kind": "inventory", "machines": hosts}}
+    return base | {"environment": "closed", "provider": {"kind": "inventory", "machines": hosts}}
 
 
 def apply(lab: Lab, declared: dict[str, Any]) -> None:
@@ -70,11 +70,11 @@ def apply(lab: Lab, declared: dict[str, Any]) -> None:
 @pytest.fixture(scope="module")
 def bundle(lab: Lab, hosts: list[Entry], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
     file = tmp_path_factory.mktemp("carried") / "closed.bundle"
-    apply(lab, wish(hosts, lab.registry))
-    said = lab.run("bundle", "closed", str(file), "--image", "redis:8.2")
+    apply(lab, declaration(hosts, lab.registry))
+    output = lab.run("bundle", "closed", str(file), "--image", "redis:8.2")
     lab.run("abandon", "closed")
-    print(said)
-    assert subprocess.check_output(["sha256sum", file], text=True).split()[0] in said
+    print(output)
+    assert subprocess.check_output(["sha256sum", file], text=True).split()[0] in output
     assert list(file.parent.iterdir()) == [file]
     yield file
     file.unlink()
@@ -82,17 +82,19 @@ def bundle(lab: Lab, hosts: list[Entry], tmp_path_factory: pytest.TempPathFactor
 
 @pytest.fixture(scope="module")
 def inside(bundle: Path, hosts: list[Entry], network: ClosedNetwork, tmp_path_factory: pytest.TempPathFactory) -> Lab:
-    found = Inside(tmp_path_factory.mktemp("inside"), "", network.enter)
-    apply(found, wish(hosts) | {"bundle": str(bundle)})
-    found.run("deploy", "closed")
-    return found
+    offline = Inside(tmp_path_factory.mktemp("inside"), "", network.enter)
+    apply(offline, declaration(hosts) | {"bundle": str(bundle)})
+    offline.run("deploy", "closed")
+    return offline
 
 
-def test_everything_is_deployed_and_nothing_wants_out(inside: Lab, network: ClosedNetwork) -> None:
+def test_everything_is_deployed_without_outbound_traffic(inside: Lab, network: ClosedNetwork) -> None:
     pages = {
-        one["component"]: network.run("curl", "-sf", "--noproxy", "*", f"http://{one['address']}:{one['port']}/")
-        for one in inside.json("endpoints", "closed")
-        if one["scope"] == "cloud"
+        endpoint["component"]: network.run(
+            "curl", "-sf", "--noproxy", "*", f"http://{endpoint['address']}:{endpoint['port']}/"
+        )
+        for endpoint in inside.json("endpoints", "closed")
+        if endpoint["scope"] == "cloud"
     }
     assert "web-" in pages["web"]
     assert "It works!" in pages["box"]
@@ -100,29 +102,29 @@ def test_everything_is_deployed_and_nothing_wants_out(inside: Lab, network: Clos
     assert network.attempts() == []
 
 
-def test_images_are_kept_from_the_kubelets_collection(inside: Lab, hosts: list[Entry]) -> None:
+def test_images_are_pinned_against_garbage_collection(inside: Lab, hosts: list[Entry]) -> None:
     images = json.loads(inside.shell(hosts[1], "crictl images -o json"))["images"]
     assert all(image["pinned"] for image in images)
     assert ["docker.io/library/redis:8.2"] in [image["repoTags"] for image in images]
 
 
 def test_a_document_that_needs_more_is_refused(inside: Lab, bundle: Path, hosts: list[Entry]) -> None:
-    more = wish(hosts) | {"bundle": str(bundle)}
-    more["components"][1]["applications"][0]["image"] = "postgres:17"
-    apply(inside, more)
+    larger = declaration(hosts) | {"bundle": str(bundle)}
+    larger["components"][1]["applications"][0]["image"] = "postgres:17"
+    apply(inside, larger)
     assert "the bundle lacks the image docker.io/library/postgres:17" in inside.run("deploy", "closed", code=4)
 
 
-def test_an_image_that_is_no_longer_needed_may_go(inside: Lab, bundle: Path, hosts: list[Entry]) -> None:
-    less = wish(hosts) | {"bundle": str(bundle)}
-    less["components"][0]["addons"] = {"metrics": False}
-    apply(inside, less)
+def test_an_image_that_is_no_longer_needed_is_unpinned(inside: Lab, bundle: Path, hosts: list[Entry]) -> None:
+    smaller = declaration(hosts) | {"bundle": str(bundle)}
+    smaller["components"][0]["addons"] = {"metrics": False}
+    apply(inside, smaller)
     inside.run("deploy", "closed")
     images = json.loads(inside.shell(hosts[1], "crictl images -o json"))["images"]
     assert ["metrics-server" in image["repoTags"][0] for image in images if not image["pinned"]] == [True]
 
 
-def test_the_network_notes_a_machine_that_wants_out(inside: Lab, network: ClosedNetwork, hosts: list[Entry]) -> None:
+def test_the_closed_network_records_outbound_traffic(inside: Lab, network: ClosedNetwork, hosts: list[Entry]) -> None:
     assert network.attempts() == []
     inside.shell(hosts[0], "curl -s --max-time 1 http://192.0.2.1/ || true")
     assert network.attempts() == ["192.0.2.1:80"]

@@ -54,8 +54,12 @@ def _let_expire(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def _certificates(lab: Lab) -> tuple[str, str]:
-    found = lab.component("lab", "alpha")["conditions"]
-    return next((each["status"], each["message"]) for each in found if each["type"] == "CertificatesValid")
+    conditions = lab.component("lab", "alpha")["conditions"]
+    return next(
+        (condition["status"], condition["message"])
+        for condition in conditions
+        if condition["type"] == "CertificatesValid"
+    )
 
 
 def test_expired_certificates_are_repaired_by_a_deployment(aged: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -74,15 +78,15 @@ def test_secrets_are_encrypted_with_a_new_key(aged: Lab) -> None:
     pki_files = "--cacert=/etc/etcd/pki/ca.crt --cert=/etc/etcd/pki/operator.crt --key=/etc/etcd/pki/operator.key"
     values = f"etcdctl {pki_files} get /registry/secrets/ --prefix --print-value-only"
     address = aged.component("lab", "alpha")["nodes"][0]["address"]
-    found = aged.ssh("lab", address, f"{values} | grep -a -o '^k8s:enc:secretbox:v1:key-[0-9]*:' | sort -u")
-    assert found.split() == ["k8s:enc:secretbox:v1:key-2:"]
+    prefixes = aged.ssh("lab", address, f"{values} | grep -a -o '^k8s:enc:secretbox:v1:key-[0-9]*:' | sort -u")
+    assert prefixes.split() == ["k8s:enc:secretbox:v1:key-2:"]
 
 
 def test_new_authorities_leave_pods_as_they_are(aged: Lab) -> None:
     before = aged.component("lab", "web")["instances"]
     aged.run("rotate", "lab", "authorities")
-    assert {one["name"]: one["restarts"] for one in aged.component("lab", "web")["instances"]} == {
-        one["name"]: one["restarts"] for one in before
+    assert {replica["name"]: replica["restarts"] for replica in aged.component("lab", "web")["instances"]} == {
+        replica["name"]: replica["restarts"] for replica in before
     }
     aged.run("maintain", "lab")
     assert aged.plan("lab") == []

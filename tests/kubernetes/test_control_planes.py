@@ -55,15 +55,15 @@ The last line is the end.
 
 
 def _deploy(lab: Lab, planes: int) -> None:
-    wish = json.loads(
+    declaration = json.loads(
         document(lab.registry, name="gamma", workers={"count": 2, "max": 2}, gateways={"count": 1, "max": 1})
     )
-    wish["environment"] = "planes"
-    wish["provider"]["subnet"] = SUBNET
-    wish["components"][0]["control_plane"] = {"count": planes}
-    wish["components"][1] |= {"cluster": "gamma"}
+    declaration["environment"] = "planes"
+    declaration["provider"]["subnet"] = SUBNET
+    declaration["components"][0]["control_plane"] = {"count": planes}
+    declaration["components"][1] |= {"cluster": "gamma"}
     file = lab.home / "planes.yaml"
-    file.write_text(json.dumps(wish))
+    file.write_text(json.dumps(declaration))
     lab.run("apply", str(file))
     started = time.monotonic()
     lab.run("deploy", "planes")
@@ -167,7 +167,7 @@ def _cut_power(lab: Lab, name: str) -> None:
 
 @pytest.mark.usefixtures("revived")
 @pytest.mark.parametrize("name", PLANES)
-def test_a_control_plane_dies_and_nobody_waits_for_long(planes: Lab, name: str) -> None:
+def test_the_api_fails_over_when_a_control_plane_dies(planes: Lab, name: str) -> None:
     worker = next(node["address"] for node in planes.component("planes", "gamma")["nodes"] if node["name"] == "kube-2")
     url = public_url(planes.json("endpoints", "planes"))
     inside: list[float] = []
@@ -213,7 +213,7 @@ def test_a_worker_dies_and_its_requests_go_to_the_other_replica(planes: Lab) -> 
     assert set(later) == {""}
 
 
-def test_three_become_one(planes: Lab) -> None:
+def test_three_control_planes_are_scaled_down_to_one(planes: Lab) -> None:
     _deploy(planes, 1)
     assert _voters(planes) == {"kube-1", "kube-2", "kube-3"}
     assert planes.machines("planes") == {"kube-1", "kube-2", "kube-3", "gateway-1"}

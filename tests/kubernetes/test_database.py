@@ -54,7 +54,7 @@ def years(lab: Lab) -> Iterator[Lab]:
 
 @pytest.fixture(scope="module")
 def ledger(years: Lab) -> Iterator[Ledger]:
-    endpoint = next(each for each in years.json("endpoints", "years") if each["scope"] == "public")
+    endpoint = next(endpoint for endpoint in years.json("endpoints", "years") if endpoint["scope"] == "public")
     password = (years.home / "keys/years/secrets/sql/postgresql/POSTGRES_PASSWORD").read_text()
     with Ledger(endpoint["address"], endpoint["port"], password) as writing:
         writing.wait_for_writes()

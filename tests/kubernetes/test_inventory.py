@@ -8,10 +8,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.kubernetes.company import MIRROR, proxy_running
+from tests.kubernetes.http_proxy import MIRROR, proxy_running
+from tests.kubernetes.inventory_machines import machines
 from tests.kubernetes.lab import Lab, Wire, document, public_url
 from tests.kubernetes.probes import fetch
-from tests.kubernetes.someone import machines
 
 pytestmark = pytest.mark.long
 
@@ -25,13 +25,13 @@ def owned(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[s
     their own, to which this box has no way.
     """
     home = tmp_path_factory.mktemp("someone")
-    with machines("someone", home, SUBNET, NAMES) as found:
-        for number, (name, entry) in enumerate(found.items(), start=1):
+    with machines("someone", home, SUBNET, NAMES) as entries:
+        for number, (name, entry) in enumerate(entries.items(), start=1):
             entry["node_address"] = f"{INSIDE}.{number}"
             enter = ("nsenter", f"--net={home}/nspawn/someone/{name}/network")
             add = ("ip", "address", "add", f"{INSIDE}.{number}/24", "dev", "host0")
             subprocess.run([*enter, *add], check=True)
-        yield found
+        yield entries
 
 
 @pytest.fixture(scope="module")
@@ -43,18 +43,18 @@ def company(lab: Lab) -> Iterator[dict[str, object]]:
         yield {"http_proxy": url, "registry": {"mirror": f"{MIRROR}/v2/project", "mirror_login": login}}
 
 
-def test_a_cluster_on_machines_someone_has(
+def test_a_cluster_is_deployed_on_existing_machines(
     lab: Lab, owned: dict[str, dict[str, object]], company: dict[str, object]
 ) -> None:
-    wish = json.loads(
+    declaration = json.loads(
         document(
             lab.registry, workers={"count": 1, "max": 1}, gateways={"count": 1, "max": 1}, network="flannel", **company
         )
     )
-    wish["environment"] = "owned"
-    wish["provider"] = {"kind": "inventory", "machines": list(owned.values())}
+    declaration["environment"] = "owned"
+    declaration["provider"] = {"kind": "inventory", "machines": list(owned.values())}
     file = lab.home / "owned.yaml"
-    file.write_text(json.dumps(wish))
+    file.write_text(json.dumps(declaration))
     lab.run("apply", str(file))
     lab.run("deploy", "owned")
     assert "web-" in fetch(public_url(lab.json("endpoints", "owned")))
@@ -68,8 +68,8 @@ def test_the_control_plane_moves_to_another_address(lab: Lab, owned: dict[str, d
     entry, file, new = owned["one"], lab.home / "owned.yaml", f"{INSIDE}.11"
     lab.shell(entry, f"ip address del {entry['node_address']}/24 dev host0 && ip address add {new}/24 dev host0")
     entry["node_address"] = new
-    wish = json.loads(file.read_text())
-    file.write_text(json.dumps(wish | {"provider": {"kind": "inventory", "machines": list(owned.values())}}))
+    declaration = json.loads(file.read_text())
+    file.write_text(json.dumps(declaration | {"provider": {"kind": "inventory", "machines": list(owned.values())}}))
     lab.run("apply", str(file))
     assert "has moved from" in lab.run("deploy", "owned")
     assert "web-" in fetch(public_url(lab.json("endpoints", "owned")))
@@ -99,9 +99,9 @@ def test_a_second_home_is_refused_and_the_first_goes_on(
 ) -> None:
     before = running(lab, owned)
     for command in ("plan", "deploy"):
-        said = second.run(command, "owned", code=4)
-        assert "one, two, three belong to cluster alpha of environment owned" in said
-        assert str(lab.home) in said
+        output = second.run(command, "owned", code=4)
+        assert "one, two, three belong to cluster alpha of environment owned" in output
+        assert str(lab.home) in output
     assert running(lab, owned) == before
     assert lab.plan("owned") == []
 
@@ -123,7 +123,7 @@ def test_an_export_brings_the_cluster_to_the_second_home_untouched(
     lab.run("abandon", "owned")
 
 
-def test_machines_given_back_run_nothing_of_the_cluster(
+def test_released_machines_run_nothing_of_the_cluster(
     lab: Lab, second: Lab, owned: dict[str, dict[str, object]]
 ) -> None:
     second.run("destroy", "owned", "--yes")
@@ -137,8 +137,8 @@ def test_machines_given_back_run_nothing_of_the_cluster(
 
 def test_a_wrong_host_key_is_a_hard_stop(lab: Lab, owned: dict[str, dict[str, object]]) -> None:
     strange = json.loads((lab.home / "owned.yaml").read_text())
-    one, two, _ = strange["provider"]["machines"]
-    one["host_key"], two["host_key"] = two["host_key"], one["host_key"]
+    first_host, second_host, _ = strange["provider"]["machines"]
+    first_host["host_key"], second_host["host_key"] = second_host["host_key"], first_host["host_key"]
     file = lab.home / "strange.yaml"
     file.write_text(json.dumps(strange | {"environment": "strange"}))
     lab.run("apply", str(file))

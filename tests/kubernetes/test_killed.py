@@ -24,7 +24,7 @@ pytestmark = pytest.mark.long
 @pytest.fixture(scope="module")
 def mini(lab: Lab) -> Lab:
     """A second environment, declared and not deployed: 1 + 1 + 1 machines over Flannel, three etcd members."""
-    wish = json.loads(
+    declaration = json.loads(
         document(
             lab.registry,
             name="beta",
@@ -33,27 +33,27 @@ def mini(lab: Lab) -> Lab:
             gateways={"count": 1, "max": 1},
         )
     )
-    wish["environment"] = "mini"
-    wish["provider"]["subnet"] = "10.79.0.0/24"
-    wish["components"][1] |= {"cluster": "beta", "replicas": 1}
+    declaration["environment"] = "mini"
+    declaration["provider"]["subnet"] = "10.79.0.0/24"
+    declaration["components"][1] |= {"cluster": "beta", "replicas": 1}
     file = lab.home / "mini.yaml"
-    file.write_text(json.dumps(wish))
+    file.write_text(json.dumps(declaration))
     lab.run("apply", str(file))
     return lab
 
 
-def _kill_when(lab: Lab, arguments: tuple[str, ...], seen: Callable[[str], bool]) -> None:
+def _kill_when(lab: Lab, arguments: tuple[str, ...], matches: Callable[[str], bool]) -> None:
     """Start a run and kill it, with SIGKILL, as soon as its report says what is waited for."""
     process = lab.start(*arguments)
     assert process.stdout is not None
     lines = []
     for line in process.stdout:
         lines.append(line)
-        if seen(line):
+        if matches(line):
             break
     process.kill()
     process.wait(20)
-    assert lines and seen(lines[-1]), f"the run ended by itself:\n{''.join(lines[-20:])}"
+    assert lines and matches(lines[-1]), f"the run ended by itself:\n{''.join(lines[-20:])}"
 
 
 def test_killed_in_the_bootstrap_of_etcd(mini: Lab) -> None:
@@ -83,7 +83,7 @@ def test_killed_while_a_worker_leaves(mini: Lab) -> None:
     assert mini.plan("mini") == []
 
 
-def test_a_machine_that_dies_is_made_again_and_joins_again(mini: Lab) -> None:
+def test_a_lost_machine_is_recreated_and_rejoins(mini: Lab) -> None:
     """Its etcd member is removed before the new one comes: a dead member must never count twice."""
     _lose(mini, "kube-2")
     assert any(step["phase"] == "create" for step in mini.plan("mini"))
@@ -132,13 +132,13 @@ def test_a_second_run_is_refused_while_one_goes_on(mini: Lab) -> None:
 
 def _hold_up(pid: int, database: Path) -> None:
     """Stop a process where it is not just writing to the database, which would hold up the others, too."""
-    with contextlib.closing(sqlite3.connect(database, timeout=0, isolation_level=None)) as other:
+    with contextlib.closing(sqlite3.connect(database, timeout=0, isolation_level=None)) as connection:
         for _ in range(1000):
             os.kill(pid, signal.SIGSTOP)
             os.waitpid(pid, os.WUNTRACED)
             with contextlib.suppress(sqlite3.OperationalError):
-                other.execute("BEGIN IMMEDIATE")
-                other.execute("ROLLBACK")
+                connection.execute("BEGIN IMMEDIATE")
+                connection.execute("ROLLBACK")
                 return
             os.kill(pid, signal.SIGCONT)
             time.sleep(0.005)

@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 
+from tests.kubernetes.inventory_machines import Entry, machines
 from tests.kubernetes.lab import Lab, document, public_url
 from tests.kubernetes.metrics import check_metrics
 from tests.kubernetes.probes import fetch
-from tests.kubernetes.someone import Entry, machines
 
 pytestmark = pytest.mark.long
 
@@ -38,10 +38,10 @@ sed -i "1i echo Welcome to prod-7" /home/ada/.bashrc
 def people(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Entry]]:
     """Machines with a user ada, whom sudo asks for a password; the others are reached through the first."""
     home = tmp_path_factory.mktemp("people")
-    with machines("people", home, SUBNET, ("one", "two", "three")) as found:
-        for entry in found.values():
+    with machines("people", home, SUBNET, ("one", "two", "three")) as entries:
+        for entry in entries.values():
             lab.shell(entry, f"printf %s {shlex.quote(PASSWORD)} | sh -c {shlex.quote(_ADA)}")
-        yield [_login(entry, home) for entry in found.values()]
+        yield [_login(entry, home) for entry in entries.values()]
 
 
 def _login(entry: Entry, home: Path) -> Entry:
@@ -57,19 +57,21 @@ def _login(entry: Entry, home: Path) -> Entry:
     return entry | secrets | jump | {"user": "ada", "key_file": str(locked)}
 
 
-def test_a_cluster_on_machines_that_nobody_enters_as_root(lab: Lab, people: list[Entry]) -> None:
+def test_a_cluster_is_deployed_without_root_logins(lab: Lab, people: list[Entry]) -> None:
     sizes = {"workers": {"count": 1, "max": 1}, "gateways": {"count": 1, "max": 1}}
     api = {"names": ["api.example.org"], "pod_security": "baseline"}
-    wish = json.loads(document(lab.registry, **sizes, network="flannel", expose_metrics=True, api=api))
+    declaration = json.loads(document(lab.registry, **sizes, network="flannel", expose_metrics=True, api=api))
     file = lab.home / "people.yaml"
-    file.write_text(json.dumps(wish | {"environment": "people", "provider": {"kind": "inventory", "machines": people}}))
+    file.write_text(
+        json.dumps(declaration | {"environment": "people", "provider": {"kind": "inventory", "machines": people}})
+    )
     lab.run("apply", str(file))
     lab.run("deploy", "people")
     assert "web-" in fetch(public_url(lab.json("endpoints", "people")))
     assert lab.plan("people") == []
     assert "https://api.example.org:6443" in lab.run("kubeconfig", "people/alpha")
     check_metrics(lab, "people/alpha", str(people[0]["address"]))
-    said = "".join(path.read_text(encoding="utf-8", errors="replace") for path in (lab.home / "logs").glob("*"))
-    assert PASSWORD not in said
-    assert PASSPHRASE not in said
+    logs = "".join(path.read_text(encoding="utf-8", errors="replace") for path in (lab.home / "logs").glob("*"))
+    assert PASSWORD not in logs
+    assert PASSPHRASE not in logs
     lab.run("destroy", "people", "--yes")

@@ -49,12 +49,12 @@ _SHOP: Sequence[dict[str, object]] = (
 @pytest.fixture(scope="module")
 def kept(lab: Lab) -> Iterator[Lab]:
     """Environment `kept`: 1 + 2 + 1 machines, of which three vote in etcd."""
-    wish = json.loads(document(lab.registry))
-    wish["environment"] = "kept"
-    wish["provider"]["subnet"] = SUBNET
-    wish["components"][1]["replicas"] = 1
+    declaration = json.loads(document(lab.registry))
+    declaration["environment"] = "kept"
+    declaration["provider"]["subnet"] = SUBNET
+    declaration["components"][1]["replicas"] = 1
     file = lab.home / "kept.yaml"
-    file.write_text(json.dumps(wish))
+    file.write_text(json.dumps(declaration))
     (lab.home / "passphrase").write_text("open sesame")
     lab.run("apply", str(file))
     lab.run("deploy", "kept")
@@ -76,21 +76,21 @@ def backup(kept: Lab) -> Path:
 @pytest.fixture(scope="module")
 def elsewhere(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
     """Another home, which knows nothing."""
-    found = Lab(tmp_path_factory.mktemp("elsewhere"), lab.registry)
-    found.configure()
-    (found.home / "passphrase").write_text("open sesame")
-    yield found
-    found.run("destroy", "kept", "--yes", code=None)
+    other_lab = Lab(tmp_path_factory.mktemp("elsewhere"), lab.registry)
+    other_lab.configure()
+    (other_lab.home / "passphrase").write_text("open sesame")
+    yield other_lab
+    other_lab.run("destroy", "kept", "--yes", code=None)
 
 
 def passphrase(lab: Lab) -> tuple[str, str]:
     return "--passphrase-file", str(lab.home / "passphrase")
 
 
-def timed(what: str, lab: Lab, *words: str) -> str:
+def timed(label: str, lab: Lab, *words: str) -> str:
     started = time.monotonic()
     text = lab.run(*words)
-    print(f"{what}: {time.monotonic() - started:.1f} s")
+    print(f"{label}: {time.monotonic() - started:.1f} s")
     return text
 
 
@@ -130,8 +130,8 @@ def test_a_snapshot_is_restored_after_a_new_encryption_key(kept: Lab) -> None:
         assert missing_keys(content, []) == ["key-1"]
     kept.run("rotate", "kept", "encryption-key")
     before = revision(kept)
-    told = timed("restored with a retired key", kept, "restore", str(snapshot), "--yes")
-    assert "Secrets with key-2" in told
+    report = timed("restored with a retired key", kept, "restore", str(snapshot), "--yes")
+    assert "Secrets with key-2" in report
     assert revision(kept) > before
     check_shop(kept)
 
@@ -159,7 +159,7 @@ async def lose(lab: Lab, *names: str) -> None:
         await cloud.delete(name, report)
 
 
-def test_the_file_alone_makes_everything_again(kept: Lab, backup: Path, elsewhere: Lab) -> None:
+def test_the_backup_alone_recreates_the_environment(kept: Lab, backup: Path, elsewhere: Lab) -> None:
     """In another home, after all machines were destroyed with their keys."""
     kept.run("destroy", "kept", "--yes")
     timed("everything made again", elsewhere, "restore", str(backup), "--yes", *passphrase(elsewhere))

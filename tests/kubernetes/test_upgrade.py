@@ -17,8 +17,8 @@ import pytest
 
 from core.cluster.encryption.snapshot_label import read_label
 from core.machines.artifacts import version_table
-from tests.kubernetes.asking import Requests
 from tests.kubernetes.lab import Lab, Wire, document, public_url
+from tests.kubernetes.steady_requests import Requests
 from tests.mirror import images, registry, store
 from tests.mirror.build import BY_HAND, programs_of
 
@@ -35,12 +35,12 @@ BROKEN = "/run/systemd/system/kubelet.service.d/broken.conf"
 
 def declare(lab: Lab, version: str) -> None:
     """Apply the document with a Kubernetes version."""
-    wish = json.loads(document(lab.registry, name="gamma", version=version))
-    wish["environment"] = "years"
-    wish["provider"]["subnet"] = "10.80.0.0/24"
-    wish["components"][1]["cluster"] = "gamma"
+    declaration = json.loads(document(lab.registry, name="gamma", version=version))
+    declaration["environment"] = "years"
+    declaration["provider"]["subnet"] = "10.80.0.0/24"
+    declaration["components"][1]["cluster"] = "gamma"
     file = lab.home / "years.yaml"
-    file.write_text(json.dumps(wish))
+    file.write_text(json.dumps(declaration))
     lab.run("apply", str(file))
 
 
@@ -77,8 +77,8 @@ def requests(years: Lab) -> Iterator[Requests]:
 
 def kubelets(lab: Lab, kubeconfig: Path) -> dict[str, str]:
     """The version of each node's kubelet."""
-    found: dict[str, Any] = json.loads(lab.kubectl(kubeconfig, "get", "nodes", "-o", "json"))
-    return {node["metadata"]["name"]: node["status"]["nodeInfo"]["kubeletVersion"][1:] for node in found["items"]}
+    nodes: dict[str, Any] = json.loads(lab.kubectl(kubeconfig, "get", "nodes", "-o", "json"))
+    return {node["metadata"]["name"]: node["status"]["nodeInfo"]["kubeletVersion"][1:] for node in nodes["items"]}
 
 
 def check(lab: Lab, kubeconfig: Path, version: str) -> None:

@@ -33,10 +33,10 @@ def why_not() -> str:
 def free_subnet() -> str:
     """A random subnet that is not routed on this host, so that concurrent tests do not collide."""
     routes = json.loads(subprocess.run(["ip", "-json", "-4", "route"], check=True, capture_output=True).stdout or "[]")
-    taken = [IPv4Network(route["dst"], strict=False) for route in routes if route["dst"] != "default"]
+    routed = [IPv4Network(route["dst"], strict=False) for route in routes if route["dst"] != "default"]
     while True:
         subnet = IPv4Network(f"10.{random.randrange(160, 220)}.{random.randrange(256)}.0/24")
-        if not any(network.overlaps(subnet) for network in taken):
+        if not any(network.overlaps(subnet) for network in routed):
             return str(subnet)
 
 
@@ -47,7 +47,7 @@ class Box:
     home: Path
     environment: str = field(default_factory=lambda: f"t{uuid.uuid4().hex[:8]}")
     subnet: str = field(default_factory=free_subnet)
-    said: list[str] = field(default_factory=list)
+    messages: list[str] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         for name in ("host", "login"):
@@ -68,13 +68,13 @@ class Box:
         return MachineSpec(self.environment, "alpha", "worker", name, self.home / "host", login, generation, pairs)
 
     def report(self, text: str, level: Level = "info") -> None:
-        self.said.append(text)
+        self.messages.append(text)
 
     async def ssh(self, machine: CloudMachine, command: str) -> str:
         """Run a command over SSH, accepting only the pinned host key; waits until sshd answers."""
-        known = self.home / f"known-{machine.name}"
-        known.write_text(f"{machine.address} {(self.home / 'host.pub').read_text()}")
-        options = ("StrictHostKeyChecking=yes", f"UserKnownHostsFile={known}", "BatchMode=yes", "LogLevel=ERROR")
+        known_hosts = self.home / f"known-{machine.name}"
+        known_hosts.write_text(f"{machine.address} {(self.home / 'host.pub').read_text()}")
+        options = ("StrictHostKeyChecking=yes", f"UserKnownHostsFile={known_hosts}", "BatchMode=yes", "LogLevel=ERROR")
         waiting = ("ConnectTimeout=2", "ConnectionAttempts=30", f"IdentityFile={self.home / 'login'}")
         flags = [word for option in (*options, *waiting) for word in ("-o", option)]
         process = await asyncio.create_subprocess_exec(
@@ -86,7 +86,7 @@ class Box:
             stderr=asyncio.subprocess.PIPE,
         )
         out, err = await process.communicate()
-        known.unlink()
+        known_hosts.unlink()
         assert process.returncode == 0, f"`{command}` on {machine.name}: {err.decode()}{out.decode()}"
         return out.decode().strip()
 

@@ -35,13 +35,13 @@ async def life(box: Box) -> dict[str, object]:
     }
 
 
-async def _reached(box: Box, one: str, other: str) -> bool:
+async def _reached(box: Box, source: str, target: str) -> bool:
     """Whether one machine reaches another while forwarding is denied by default, as a Docker engine sets it."""
     if not under_systemd():
         await run("iptables", "-P", "FORWARD", "DROP")
     machines = await box.cloud().machines()
-    ping = f"ping -c 1 -W 5 -q {machines[other].address} > /dev/null && echo reached || echo lost"
-    return await box.ssh(machines[one], ping) == "reached"
+    ping = f"ping -c 1 -W 5 -q {machines[target].address} > /dev/null && echo reached || echo lost"
+    return await box.ssh(machines[source], ping) == "reached"
 
 
 async def main() -> None:

@@ -29,12 +29,12 @@ HERE = Path(__file__).resolve().parent
 
 @pytest.fixture
 async def box(tmp_path: Path) -> AsyncIterator[Box]:
-    made = Box(tmp_path)
-    yield made
-    await made.cloud().remove_all(made.report)
+    environment = Box(tmp_path)
+    yield environment
+    await environment.cloud().remove_all(environment.report)
 
 
-async def test_preflight_finds_nothing_in_the_way_and_leaves_nothing(box: Box) -> None:
+async def test_preflight_passes_and_leaves_no_files(box: Box) -> None:
     before = traces(box.home, box.names.mark)
     assert await box.cloud().preflight([box.spec("kube-1")]) == []
     assert traces(box.home, box.names.mark)["files"] == before["files"]
@@ -44,8 +44,8 @@ async def test_preflight_refuses_a_subnet_that_another_environment_has(box: Box)
     await box.cloud().create(box.spec("kube-1"), box.report)
     other = Box(box.home, environment="other", subnet=box.subnet)
     obstacles = [obstacle.what for obstacle in await other.cloud().preflight([])]
-    assert any(f"environment {box.environment}" in what for what in obstacles), obstacles
-    assert any(f"on {box.names.bridge}" in what for what in obstacles), obstacles
+    assert any(f"environment {box.environment}" in obstacle_text for obstacle_text in obstacles), obstacles
+    assert any(f"on {box.names.bridge}" in obstacle_text for obstacle_text in obstacles), obstacles
 
 
 async def test_a_machine_answers_ssh_with_the_pinned_key_under_its_own_name(box: Box) -> None:
@@ -56,7 +56,7 @@ async def test_a_machine_answers_ssh_with_the_pinned_key_under_its_own_name(box:
     )
 
 
-async def test_a_strict_umask_here_shuts_nobody_out_there(box: Box) -> None:
+async def test_a_strict_umask_on_the_host_does_not_affect_the_machine(box: Box) -> None:
     umask = os.umask(0o077)
     try:
         machine = await box.cloud().create(box.spec("kube-1"), box.report)
@@ -66,7 +66,7 @@ async def test_a_strict_umask_here_shuts_nobody_out_there(box: Box) -> None:
     assert await box.ssh(machine, f"{nobody} stat -Lc '%a %n' / /var /etc/hosts") == "755 /\n755 /var\n644 /etc/hosts"
 
 
-async def test_an_address_wished_for_is_given_and_others_are_counted_up(box: Box) -> None:
+async def test_a_requested_address_is_assigned_and_others_are_sequential(box: Box) -> None:
     cloud, prefix = box.cloud(), box.subnet.removesuffix(".0/24")
     first, requested = await asyncio.gather(
         cloud.create(box.spec("kube-1"), box.report),
@@ -79,17 +79,17 @@ async def test_an_address_wished_for_is_given_and_others_are_counted_up(box: Box
 
 
 async def test_a_bridge_of_somebody_else_is_neither_used_nor_removed(box: Box) -> None:
-    theirs = f"br-{box.environment}"[:15]
-    await run("ip", "link", "add", theirs, "type", "bridge")
+    foreign_bridge = f"br-{box.environment}"[:15]
+    await run("ip", "link", "add", foreign_bridge, "type", "bridge")
     try:
-        cloud = box.cloud(bridge=theirs)
-        assert f"the interface {theirs} already exists" in str(await cloud.preflight([box.spec("kube-1")]))
+        cloud = box.cloud(bridge=foreign_bridge)
+        assert f"the interface {foreign_bridge} already exists" in str(await cloud.preflight([box.spec("kube-1")]))
         with pytest.raises(Refusal, match="does not belong to environment"):
             await cloud.create(box.spec("kube-1"), box.report)
         await cloud.remove_all(box.report)
-        assert "ifalias" not in (await run("ip", "-json", "link", "show", "dev", theirs)).stdout
+        assert "ifalias" not in (await run("ip", "-json", "link", "show", "dev", foreign_bridge)).stdout
     finally:
-        await run("ip", "link", "delete", theirs)
+        await run("ip", "link", "delete", foreign_bridge)
 
 
 async def test_a_machine_can_do_what_kubernetes_needs(box: Box) -> None:
@@ -100,16 +100,16 @@ async def test_a_machine_can_do_what_kubernetes_needs(box: Box) -> None:
     script = (HERE / "abilities.sh").read_text()
     assert await box.ssh(machine, f"sh -s <<'END'\n{script}\nEND") == "everything works"
     assert await box.ssh(machine, "cat /var/cache/gondolier/a") == "artifact"
-    told = json.loads(await box.ssh(machine, f"cat {facts.PATH}"))
-    assert told["shared_disk"]
-    assert told["artifact_cache"] == "/var/cache/gondolier"
-    assert told["cgroup_driver"] in ("cgroupfs", "systemd")
+    machine_facts = json.loads(await box.ssh(machine, f"cat {facts.PATH}"))
+    assert machine_facts["shared_disk"]
+    assert machine_facts["artifact_cache"] == "/var/cache/gondolier"
+    assert machine_facts["cgroup_driver"] in ("cgroupfs", "systemd")
 
 
 @pytest.mark.skipif(
     bool(cgroups.missing_controllers(cgroups.Limits(memory=1))), reason="not applicable: no memory cgroup controller"
 )
-async def test_memory_is_limited_as_declared_or_as_wished(box: Box) -> None:
+async def test_memory_is_limited_by_the_provider_or_the_machine(box: Box) -> None:
     cloud = box.cloud(memory="3G")
     await asyncio.gather(
         cloud.create(box.spec("kube-1"), box.report), cloud.create(box.spec("kube-2", memory="1G"), box.report)
@@ -188,8 +188,8 @@ async def test_a_removal_killed_at_any_moment_is_completed_by_the_next(box: Box,
     assert _maker(box, moment, "remove") == -signal.SIGKILL
     await box.cloud().remove_all(box.report)
     left = traces(box.home, box.names.mark)
-    own = (box.names.mark, str(box.home / "nspawn"))
-    assert not [line for lines in left.values() for line in lines if any(word in line for word in own)]
+    marks = (box.names.mark, str(box.home / "nspawn"))
+    assert not [line for lines in left.values() for line in lines if any(word in line for word in marks)]
 
 
 async def test_a_machine_of_an_older_generation_is_replaced(box: Box) -> None:
@@ -203,12 +203,12 @@ async def test_a_machine_of_an_older_generation_is_replaced(box: Box) -> None:
 
 async def test_environments_live_side_by_side_and_end_alone(box: Box, tmp_path_factory: pytest.TempPathFactory) -> None:
     other = Box(tmp_path_factory.mktemp("other"), environment=box.environment)
-    mine, theirs = await asyncio.gather(
+    machine, neighbour = await asyncio.gather(
         box.cloud().create(box.spec("kube-1"), box.report), other.cloud().create(other.spec("kube-1"), other.report)
     )
-    assert mine.address != theirs.address
+    assert machine.address != neighbour.address
     await other.cloud().remove_all(other.report)
-    assert await box.ssh(mine, "hostname") == "kube-1"
+    assert await box.ssh(machine, "hostname") == "kube-1"
     left = traces(other.home, other.names.mark)
     assert not [
         line for kind in ("mounts", "links", "rules", "cgroups") for line in left[kind] if other.names.mark in line
@@ -221,14 +221,14 @@ async def test_deleting_a_machine_that_is_gone_succeeds_and_makes_nothing(box: B
     assert traces(box.home, box.names.mark)["files"] == before
 
 
-async def test_an_image_that_boots_nothing_is_refused_by_name(box: Box) -> None:
+async def test_an_image_without_init_is_refused(box: Box) -> None:
     root = box.home / "image"
     root.mkdir()
     with pytest.raises(Refusal, match="has no /sbin/init"):
         await box.cloud(image=str(root)).create(box.spec("kube-1"), box.report)
 
 
-async def test_a_given_archive_is_unpacked_once_for_all_who_ask(
+async def test_an_image_archive_is_unpacked_once_for_concurrent_environments(
     box: Box, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
     cache, archive = box.home / "cache", box.home / "root.tar"
@@ -236,16 +236,19 @@ async def test_a_given_archive_is_unpacked_once_for_all_who_ask(
     await run("tar", "--numeric-owner", "-cf", str(archive), "-C", str(base), ".")
     other = Box(tmp_path_factory.mktemp("other"))
     try:
-        mine, _ = await asyncio.gather(
-            *(one.cloud(image=str(archive), cache=cache).create(one.spec("kube-1"), one.report) for one in (box, other))
+        machine, _ = await asyncio.gather(
+            *(
+                owner.cloud(image=str(archive), cache=cache).create(owner.spec("kube-1"), owner.report)
+                for owner in (box, other)
+            )
         )
-        assert await box.ssh(mine, "hostname") == "kube-1"
+        assert await box.ssh(machine, "hostname") == "kube-1"
     finally:
         await other.cloud().remove_all(other.report)
-    assert sum("unpacking" in text for text in (*box.said, *other.said)) == 1
+    assert sum("unpacking" in text for text in (*box.messages, *other.messages)) == 1
 
 
-async def test_a_machine_that_ends_at_once_is_reported_with_its_last_words(box: Box) -> None:
+async def test_a_machine_that_fails_to_boot_is_reported_with_its_output(box: Box) -> None:
     root = box.home / "image"
     for path in ("sbin/init", "usr/sbin/sshd", "etc/os-release", "usr/bin/x"):
         (root / path).parent.mkdir(parents=True, exist_ok=True)
@@ -273,15 +276,18 @@ def test_destroy_leaves_nothing_behind(tmp_path: Path) -> None:
     """
     private = [] if cgroups.under_systemd() else ["unshare", "--net", "--mount", "--propagation", "private"]
     box = Box(tmp_path)
-    done = subprocess.run([*private, sys.executable, "-m", "tests.machines.nspawn_life", str(tmp_path), box.subnet],
+    process = subprocess.run([*private, sys.executable, "-m", "tests.machines.nspawn_life", str(tmp_path), box.subnet],
                           cwd=HERE.parents[1], check=False, capture_output=True, text=True)  # fmt: skip
-    assert done.returncode == 0, done.stdout + done.stderr
-    told = json.loads(done.stdout)
-    assert told["reached"]
-    assert told["between"]["mounts"] != told["before"]["mounts"]
-    assert told["between"]["rules"] != told["before"]["rules"]
-    assert told["between"]["cgroups"] or not told["own_cgroups"]
-    left = {kind: [line for line in lines if line not in told["before"][kind]] for kind, lines in told["after"].items()}
+    assert process.returncode == 0, process.stdout + process.stderr
+    snapshots = json.loads(process.stdout)
+    assert snapshots["reached"]
+    assert snapshots["between"]["mounts"] != snapshots["before"]["mounts"]
+    assert snapshots["between"]["rules"] != snapshots["before"]["rules"]
+    assert snapshots["between"]["cgroups"] or not snapshots["own_cgroups"]
+    left = {
+        kind: [line for line in lines if line not in snapshots["before"][kind]]
+        for kind, lines in snapshots["after"].items()
+    }
     assert not any(left.values()), left
 
 
@@ -289,10 +295,10 @@ def _memory_limit(box: Box, name: str) -> int:
     """The limit in the kernel of this host."""
     if cgroups.under_systemd() and cgroups.visible_version() == 2:
         unit = f"{box.names.machine_id(name)}.service"
-        shown = subprocess.run(
+        completed = subprocess.run(
             ["systemctl", "show", "-P", "MemoryMax", unit], check=True, capture_output=True, text=True
         )
-        return int(shown.stdout)
+        return int(completed.stdout)
     groups = [tree.root / box.names.cgroup / name for tree in cgroups.hierarchies()]
     files = [group / file for group in groups for file in ("memory.limit_in_bytes", "memory.max")]
     return int(next(file for file in files if file.exists()).read_text())

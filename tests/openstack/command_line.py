@@ -13,8 +13,8 @@ def gondolier(*arguments: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run([sys.executable, "-m", "core", *arguments], capture_output=True, text=True, check=False)
 
 
-def listed(*arguments: str) -> list[dict[str, Any]]:
-    done = gondolier("orphans", "--cloud", "testbed", "--json", *arguments)
-    assert done.returncode == 0, done.stderr
-    found: list[dict[str, Any]] = json.loads(done.stdout)
-    return found
+def list_orphans(*arguments: str) -> list[dict[str, Any]]:
+    completed = gondolier("orphans", "--cloud", "testbed", "--json", *arguments)
+    assert completed.returncode == 0, completed.stderr
+    orphans: list[dict[str, Any]] = json.loads(completed.stdout)
+    return orphans

@@ -41,38 +41,38 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 @pytest.fixture(scope="session")
 def bed(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Testbed]:
-    """The control plane; its hook creates machines only while a test has stored orders."""
+    """The control plane; its hook creates machines only while a test has stored settings."""
     clear(kept())
     remove_namespace(WIRE)
     hook = tmp_path_factory.mktemp("hook") / "hook"
     quick = f'[ -e "$OSTB_DIR/{FILE}" ] || exit 0'
-    given = f"PYTHONPATH={ROOT} GONDOLIER_CACHE={store.cache() / 'product'}"
-    hook.write_text(f'#!/bin/sh\n{quick}\n{given} exec {sys.executable} -m tests.openstack.hook "$@"\n')
+    variables = f"PYTHONPATH={ROOT} GONDOLIER_CACHE={store.cache() / 'product'}"
+    hook.write_text(f'#!/bin/sh\n{quick}\n{variables} exec {sys.executable} -m tests.openstack.hook "$@"\n')
     hook.chmod(0o755)
-    with running(tmp_path_factory.mktemp("testbed"), str(hook), public="10.88.0") as found:
-        yield found
+    with running(tmp_path_factory.mktemp("testbed"), str(hook), public="10.88.0") as testbed:
+        yield testbed
 
 
 @pytest.fixture(scope="session")
-def bare(bed: Testbed) -> dict[str, list[str]]:
+def baseline(bed: Testbed) -> dict[str, list[str]]:
     """The objects of the project `demo` before any test, which must be the same after the tests of each file."""
     return inventory(bed.place.clouds)
 
 
 @pytest.fixture
-def project(bed: Testbed, bare: dict[str, list[str]], tmp_path: Path) -> Iterator[Project]:
+def project(bed: Testbed, baseline: dict[str, list[str]], tmp_path: Path) -> Iterator[Project]:
     """A separate home and the project `demo`, which is cleaned up at the end."""
-    with _at_home(bed, tmp_path) as found:
-        yield found
-    assert inventory(bed.place.clouds) == bare
+    with _at_home(bed, tmp_path) as demo:
+        yield demo
+    assert inventory(bed.place.clouds) == baseline
 
 
 @pytest.fixture(scope="module")
-def standing(bed: Testbed, bare: dict[str, list[str]], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Project]:
+def shared(bed: Testbed, baseline: dict[str, list[str]], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Project]:
     """The same, shared by a file's tests, each of which starts with a deployment of the declared environment."""
-    with _at_home(bed, tmp_path_factory.mktemp("standing")) as found:
-        yield found
-    assert inventory(bed.place.clouds) == bare
+    with _at_home(bed, tmp_path_factory.mktemp("shared")) as demo:
+        yield demo
+    assert inventory(bed.place.clouds) == baseline
 
 
 @contextmanager
@@ -82,6 +82,6 @@ def _at_home(bed: Testbed, directory: Path) -> Iterator[Project]:
         patch.setenv("GONDOLIER_HOME", str(directory / "home"))
         patch.setenv("GONDOLIER_CONFIG", str(directory / "config.toml"))
         with Store() as home:
-            found = Project(bed, home, environment())
-            yield found
-            found.clean()
+            demo = Project(bed, home, environment())
+            yield demo
+            demo.clean()

@@ -42,10 +42,10 @@ Publish = Sequence[OpenPort]
 
 
 # Injected faults end after a number of attempts, not after some time, so the pauses can be short.
-HURRIED = Policy(sleep=lambda seconds: asyncio.sleep(seconds / 4))
+SHORT_PAUSES = Policy(sleep=lambda seconds: asyncio.sleep(seconds / 4))
 
 
-class Unmet(EnvironmentContext):
+class ContextWithoutSsh(EnvironmentContext):
     """An environment without logins to its machines."""
 
     async def _gather_facts(self, context: MachineContext, nodes: Sequence[Node]) -> None:
@@ -53,7 +53,7 @@ class Unmet(EnvironmentContext):
 
 
 @dataclass
-class Told:
+class RunOutcome:
     """The final state and the messages of a run."""
 
     result: Result
@@ -66,7 +66,7 @@ class Told:
     @property
     def text(self) -> str:
         """The report with the errors of failed steps."""
-        failed = [f"{one.target}: {one.title}: {one.text}" for one in self.result.failed]
+        failed = [f"{step.target}: {step.title}: {step.text}" for step in self.result.failed]
         return "\n".join([*self.lines, *failed, self.result.trouble])
 
 
@@ -81,43 +81,49 @@ async def graph(context: EnvironmentContext, publish: Publish = ()) -> Graph:
         steps += [release_machine_step(cluster, node, []) for node in cluster.blueprint.layout.leaving]
     steps = with_network_step(context, steps)
     for cluster in context.clusters.values():
-        made = [cluster.id("create", node) for node in cluster.blueprint.layout.nodes]
-        steps += ports_steps(context, cluster.name, lambda: publish, made)
+        creations = [cluster.id("create", node) for node in cluster.blueprint.layout.nodes]
+        steps += ports_steps(context, cluster.name, lambda: publish, creations)
     return Graph.of([*steps, *removed_component_steps(context)])
 
 
-async def deploy(store: Store, environment: Environment, publish: Publish = ()) -> Told:
+async def deploy(store: Store, environment: Environment, publish: Publish = ()) -> RunOutcome:
     """Deploy the document to the cloud."""
     store.environments.ensure(environment.name)
 
     async def stage(report: Report) -> Graph:
         return await graph(context, publish)
 
-    context = Unmet(store, environment)
+    context = ContextWithoutSsh(store, environment)
     return await _run(store, context, RunRequest(environment.name, "deploy", dump(environment)), stage)
 
 
-async def destroy(store: Store, environment: Environment) -> Told:
+async def destroy(store: Store, environment: Environment) -> RunOutcome:
     """Remove the environment."""
 
     async def stage(report: Report) -> Graph:
         return await destroy_graph(context)
 
-    context = Unmet(store, environment)
+    context = ContextWithoutSsh(store, environment)
     return await _run(store, context, RunRequest(environment.name, "destroy", dump(environment), deleting=True), stage)
 
 
 async def planned(store: Store, environment: Environment, publish: Publish = ()) -> list[PlannedStep]:
     """The steps with changes."""
-    context = Unmet(store, environment)
+    context = ContextWithoutSsh(store, environment)
     try:
-        return [one for one in await plan(await graph(context, publish)) if one.changes or one.trouble]
+        return [
+            planned_step
+            for planned_step in await plan(await graph(context, publish))
+            if planned_step.changes or planned_step.trouble
+        ]
     finally:
         await context.close()
 
 
-async def _run(store: Store, context: EnvironmentContext, order: RunRequest, stage: Callable[[Report], Any]) -> Told:
-    run = Run(store, order, [stage], policy=HURRIED)
+async def _run(
+    store: Store, context: EnvironmentContext, order: RunRequest, stage: Callable[[Report], Any]
+) -> RunOutcome:
+    run = Run(store, order, [stage], policy=SHORT_PAUSES)
     lines: list[str] = []
 
     def hear(event: object) -> None:
@@ -128,7 +134,7 @@ async def _run(store: Store, context: EnvironmentContext, order: RunRequest, sta
 
     run.bus.listen(hear)
     try:
-        return Told(await run.execute(), lines)
+        return RunOutcome(await run.execute(), lines)
     finally:
         await context.close()
 
@@ -140,10 +146,10 @@ def kill_after(writes: int) -> None:
 
     async def execute(self: Calls, work: Any) -> Any:
         def counted(cloud: Any) -> Any:
-            found = work(cloud)
+            response = work(cloud)
             if not getattr(work, "asked", False) and next(counter) >= writes:
                 os.kill(os.getpid(), signal.SIGKILL)
-            return found
+            return response
 
         return await doing(self, counted)
 
@@ -177,11 +183,11 @@ def main() -> None:
     environment = parse(arguments.file.read_text(), str(arguments.file))
     with Store() as store:
         if arguments.order == "deploy":
-            told = asyncio.run(deploy(store, environment, arguments.publish))
+            outcome = asyncio.run(deploy(store, environment, arguments.publish))
         else:
-            told = asyncio.run(destroy(store, environment))
-    print(told.text)
-    sys.exit(0 if told.state == "succeeded" else 1)
+            outcome = asyncio.run(destroy(store, environment))
+    print(outcome.text)
+    sys.exit(0 if outcome.state == "succeeded" else 1)
 
 
 if __name__ == "__main__":

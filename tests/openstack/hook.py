@@ -3,7 +3,7 @@
     python -m tests.openstack.hook spawn|destroy|power_on|power_off|reboot
 
 Called by nova-compute with a description of the server on standard input. Only servers of the environment that
-`Orders` names become machines; firewall rules on this host forward floating addresses to their machines.
+`HookSettings` names become machines; firewall rules on this host forward floating addresses to their machines.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ CHAIN = "GONDOLIER-TEST-FLOAT"
 
 
 @dataclass(frozen=True)
-class Orders:
+class HookSettings:
     """The environment whose servers become machines, their home, and the cache that they can mount."""
 
     environment: str
@@ -42,24 +42,24 @@ class Orders:
         return NspawnCloud(self.environment, Path(self.home), self.subnet, artifacts=Path(self.artifacts))
 
     def write(self, bed: Path) -> None:
-        """Store the orders for the hook."""
+        """Store the settings for the hook."""
         (bed / FILE).write_text(json.dumps(asdict(self)))
 
 
 def clear(place: Path) -> None:
-    """Remove the machines of the stored orders, their bridge, and the rules for floating addresses."""
-    orders = read_orders(place)
-    if orders is None:
+    """Remove the machines of the stored settings, their bridge, and the rules for floating addresses."""
+    settings = read_settings(place)
+    if settings is None:
         return
-    asyncio.run(orders.cloud().remove_all(say))
+    asyncio.run(settings.cloud().remove_all(say))
     close_chain()
     (place / FILE).unlink()
 
 
-def read_orders(bed: Path) -> Orders | None:
-    """The stored orders, None if there are none."""
+def read_settings(bed: Path) -> HookSettings | None:
+    """The stored settings, None if there are none."""
     file = bed / FILE
-    return Orders(**json.loads(file.read_text())) if file.exists() else None
+    return HookSettings(**json.loads(file.read_text())) if file.exists() else None
 
 
 def say(text: str, level: Level = "info") -> None:
@@ -68,46 +68,46 @@ def say(text: str, level: Level = "info") -> None:
 
 def main() -> None:
     """Handle an event of nova-compute."""
-    orders, event, server = read_orders(Path(os.environ["OSTB_DIR"])), sys.argv[1], json.load(sys.stdin)
+    settings, event, server = read_settings(Path(os.environ["OSTB_DIR"])), sys.argv[1], json.load(sys.stdin)
     machine = server["metadata"].get("gondolier-machine")
-    if orders is None or machine is None or not server["name"].startswith(f"{orders.environment}-"):
+    if settings is None or machine is None or not server["name"].startswith(f"{settings.environment}-"):
         return
-    record = Path(orders.home) / f"server-{machine}.json"
+    record = Path(settings.home) / f"server-{machine}.json"
     if event == "spawn":
         record.write_text(json.dumps({"id": server["id"], "floating": _floating(server)}))
-        asyncio.run(_spawn(orders, server))
+        asyncio.run(_spawn(settings, server))
     elif record.exists() and json.loads(record.read_text())["id"] == server["id"]:
-        asyncio.run(_happened(orders, event, machine))
+        asyncio.run(_happened(settings, event, machine))
         if event == "destroy":
             _lead(json.loads(record.read_text())["floating"], "-D")
             record.unlink()
 
 
-async def _spawn(orders: Orders, server: dict[str, Any]) -> None:
-    told = yaml.safe_load(base64.b64decode(server["user_data"]))
-    key = Path(orders.home) / f"key-{told['hostname']}"
+async def _spawn(settings: HookSettings, server: dict[str, Any]) -> None:
+    user_data = yaml.safe_load(base64.b64decode(server["user_data"]))
+    key = Path(settings.home) / f"key-{user_data['hostname']}"
     key.touch(mode=0o600)
-    key.write_text(told["ssh_keys"]["ed25519_private"])
-    (user,) = told["users"]
+    key.write_text(user_data["ssh_keys"]["ed25519_private"])
+    (user,) = user_data["users"]
     address = server["nics"][0]["ips"][0]["address"]
     spec = MachineSpec(
-        environment=orders.environment,
+        environment=settings.environment,
         component="-",
         role="worker",
-        name=told["hostname"],
+        name=user_data["hostname"],
         host_key=key,
         login_key=user["ssh_authorized_keys"][0],
         options=(("address", address),),
     )
-    await orders.cloud().create(spec, say)
-    for file in told["write_files"]:
-        target = Path(orders.home) / "nspawn" / orders.environment / spec.name / "root" / file["path"].lstrip("/")
+    await settings.cloud().create(spec, say)
+    for file in user_data["write_files"]:
+        target = Path(settings.home) / "nspawn" / settings.environment / spec.name / "root" / file["path"].lstrip("/")
         target.write_text(file["content"])
     _lead(_floating(server), "-A")
 
 
-async def _happened(orders: Orders, event: str, machine: str) -> None:
-    cloud = orders.cloud()
+async def _happened(settings: HookSettings, event: str, machine: str) -> None:
+    cloud = settings.cloud()
     if event == "destroy":
         await cloud.delete(machine, say)
     if event in ("power_off", "reboot"):
@@ -119,7 +119,7 @@ async def _happened(orders: Orders, event: str, machine: str) -> None:
 def _floating(server: dict[str, Any]) -> list[tuple[str, str]]:
     """Floating addresses with the addresses that they forward to."""
     addresses = [address for nic in server["nics"] for address in nic["ips"]]
-    return [(floating, one["address"]) for one in addresses for floating in one["floating"]]
+    return [(floating, fixed["address"]) for fixed in addresses for floating in fixed["floating"]]
 
 
 def _lead(pairs: Sequence[Sequence[str]], order: str) -> None:

@@ -21,29 +21,37 @@ def inventory(clouds: Path, cloud: str = "testbed") -> dict[str, list[str]]:
     loader = openstack.config.OpenStackConfig(config_files=[str(clouds)], load_envvars=False)
     connection: Any = openstack.connection.Connection(config=loader.get_one(cloud=cloud))
     try:
-        return _listed(connection)
+        return _list_objects(connection)
     finally:
         connection.close()
 
 
-def _listed(connection: Any) -> dict[str, list[str]]:
+def _list_objects(connection: Any) -> dict[str, list[str]]:
     project = connection.current_project_id
-    found = {
-        "servers": [f"{one.id} {one.name} {one.status}" for one in connection.compute.servers(details=True)],
-        "server_groups": [f"{one.id} {one.name}" for one in connection.compute.server_groups()],
-        "key_pairs": [one.name for one in connection.compute.keypairs()],
+    by_kind = {
+        "servers": [
+            f"{server.id} {server.name} {server.status}" for server in connection.compute.servers(details=True)
+        ],
+        "server_groups": [f"{group.id} {group.name}" for group in connection.compute.server_groups()],
+        "key_pairs": [key_pair.name for key_pair in connection.compute.keypairs()],
     }
     for kind in _NETWORK:
-        found[kind] = [_said(one) for one in getattr(connection.network, kind)(project_id=project)]
+        by_kind[kind] = [_describe(resource) for resource in getattr(connection.network, kind)(project_id=project)]
     rules = connection.network.security_group_rules(project_id=project)
-    found["security_group_rules"] = [
-        f"{one.id} {one.protocol} {one.port_range_min}-{one.port_range_max} {one.remote_ip_prefix}" for one in rules
+    by_kind["security_group_rules"] = [
+        f"{rule.id} {rule.protocol} {rule.port_range_min}-{rule.port_range_max} {rule.remote_ip_prefix}"
+        for rule in rules
     ]
-    return {kind: sorted(rows) for kind, rows in found.items()}
+    return {kind: sorted(rows) for kind, rows in by_kind.items()}
 
 
-def _said(one: Any) -> str:
-    facts = (one.id, one.name, getattr(one, "floating_ip_address", None), getattr(one, "port_id", None))
+def _describe(resource: Any) -> str:
+    facts = (
+        resource.id,
+        resource.name,
+        getattr(resource, "floating_ip_address", None),
+        getattr(resource, "port_id", None),
+    )
     return " ".join(str(fact) for fact in facts if fact)
 
 

@@ -18,7 +18,7 @@ from core.providers.openstack.provider import OpenStackCloud
 from core.store.keys import keys_directory
 from core.store.store import Store
 from tests.openstack import driving
-from tests.openstack.driving import Told
+from tests.openstack.driving import RunOutcome
 from tests.openstack.testbed.services import Testbed
 
 Result = TypeVar("Result")
@@ -38,7 +38,7 @@ class Lines(list[str]):
 def spec(environment: Environment, keys: Path, name: str) -> MachineSpec:
     """The spec of a machine in the environment's cluster; its keys are created in a directory."""
     cluster = environment.clusters()[0]
-    entry = next(one for one in machines(cluster) if one.name == name)
+    entry = next(machine for machine in machines(cluster) if machine.name == name)
     host_key(keys, name)
     options = environment.provider.machine_options(environment.components, cluster, entry)
     return MachineSpec("lab", "alpha", entry.role, name, keys / "hosts" / name, login_key(keys), options=options)
@@ -54,22 +54,22 @@ class Project:
         self.user: Any = bed.connect()
         self.admin: Any = bed.connect("testbed-admin")
 
-    def deploy(self, environment: Environment | None = None, *ports: OpenPort) -> Told:
+    def deploy(self, environment: Environment | None = None, *ports: OpenPort) -> RunOutcome:
         """Deploy the document with these published ports."""
         self.environment = environment or self.environment
         return asyncio.run(driving.deploy(self.store, self.environment, ports))
 
-    def deployed(self, environment: Environment | None = None, *ports: OpenPort) -> Told:
+    def deployed(self, environment: Environment | None = None, *ports: OpenPort) -> RunOutcome:
         """Deploy successfully."""
-        told = self.deploy(environment, *ports)
-        assert told.state == "succeeded", told.text
-        return told
+        outcome = self.deploy(environment, *ports)
+        assert outcome.state == "succeeded", outcome.text
+        return outcome
 
-    def destroyed(self) -> Told:
+    def destroyed(self) -> RunOutcome:
         """Destroy the environment successfully."""
-        told = asyncio.run(driving.destroy(self.store, self.environment))
-        assert told.state == "succeeded", told.text
-        return told
+        outcome = asyncio.run(driving.destroy(self.store, self.environment))
+        assert outcome.state == "succeeded", outcome.text
+        return outcome
 
     def emptied(self) -> None:
         """Destroy the environment."""
@@ -101,18 +101,22 @@ class Project:
 
     def server(self, machine: str) -> Any:
         """A machine's server, as the user sees it."""
-        found = [one for one in self.user.compute.servers() if one.metadata.get("gondolier-machine") == machine]
-        assert len(found) == 1, f"{len(found)} servers of {machine}"
-        return found[0]
+        servers = [
+            server for server in self.user.compute.servers() if server.metadata.get("gondolier-machine") == machine
+        ]
+        assert len(servers) == 1, f"{len(servers)} servers of {machine}"
+        return servers[0]
 
     def port(self, machine: str) -> Any:
         """A machine's port."""
-        (found,) = self.user.network.ports(device_id=self.server(machine).id)
-        return found
+        (port,) = self.user.network.ports(device_id=self.server(machine).id)
+        return port
 
     def group(self, role: str) -> Any:
         """A role's security group."""
-        return next(one for one in self.user.network.security_groups() if one.name.startswith(f"lab-alpha-{role}-"))
+        return next(
+            group for group in self.user.network.security_groups() if group.name.startswith(f"lab-alpha-{role}-")
+        )
 
     def rules(self, role: str) -> set[str]:
         """The traffic that a role's group allows, as text."""

@@ -24,18 +24,18 @@ _VERSIONS = {"compute": "/v2.1", "network": "/v2.0"}
 
 _SKIPPED = {"transfer-encoding", "connection", "content-length", "host", "server", "date"}
 
-Way = Literal["refuse", "lose-request", "lose-reply"]
+FaultKind = Literal["refuse", "lose-request", "lose-reply"]
 
 
 @dataclass
-class Trick:
+class Fault:
     """A fault that the proxy injects a number of times into requests that match `METHOD /service/path`.
 
     `first` is called before the request is answered.
     """
 
     pattern: str
-    way: Way = "refuse"
+    kind: FaultKind = "refuse"
     status: int = 503
     times: int = 1
     headers: dict[str, str] = field(default_factory=dict)
@@ -60,30 +60,30 @@ class Proxy(ThreadingHTTPServer):
 
     def __init__(self) -> None:
         super().__init__((ADDRESS, 0), _Handler)
-        self.tricks: list[Trick] = []
+        self.faults: list[Fault] = []
         self.asked: list[str] = []
         self.flights: list[Flight] = []
         self.latency = 0.0
         self._lock = threading.Lock()
 
-    def trick(self, line: str) -> Trick | None:
+    def next_fault(self, line: str) -> Fault | None:
         """The fault for this request, whose count is reduced by one."""
         with self._lock:
             self.asked.append(line)
-            for trick in self.tricks:
-                if trick.times > 0 and re.search(trick.pattern, line):
-                    trick.times -= 1
-                    return trick
+            for fault in self.faults:
+                if fault.times > 0 and re.search(fault.pattern, line):
+                    fault.times -= 1
+                    return fault
         return None
 
     def clouds(self, original: Path, target: Path) -> None:
         """Write a clouds.yaml whose cloud `testbed` goes through the proxy."""
         document: dict[str, Any] = yaml.safe_load(original.read_text())
-        here = f"http://{ADDRESS}:{self.server_address[1]}"
+        base_url = f"http://{ADDRESS}:{self.server_address[1]}"
         cloud = document["clouds"]["testbed"]
-        cloud["auth"]["auth_url"] = f"{here}/identity/v3"
+        cloud["auth"]["auth_url"] = f"{base_url}/identity/v3"
         for service, version in _VERSIONS.items():
-            cloud[f"{service}_endpoint_override"] = f"{here}/{service}{version}"
+            cloud[f"{service}_endpoint_override"] = f"{base_url}/{service}{version}"
         target.write_text(yaml.safe_dump(document))
 
 
@@ -102,17 +102,17 @@ class _Handler(BaseHTTPRequestHandler):
     def _answered(self) -> None:
         body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
         time.sleep(self.server.latency)
-        trick = self.server.trick(f"{self.command} {self.path.partition('?')[0]}")
-        if trick is not None:
-            trick.first()
-        if trick is not None and trick.way == "refuse":
-            said = {"Content-Type": "application/json"} | trick.headers
-            self._answer(trick.status, said, b'{"error": {"message": "too busy just now"}}')
-        elif trick is not None and trick.way == "lose-request":
+        fault = self.server.next_fault(f"{self.command} {self.path.partition('?')[0]}")
+        if fault is not None:
+            fault.first()
+        if fault is not None and fault.kind == "refuse":
+            response_headers = {"Content-Type": "application/json"} | fault.headers
+            self._answer(fault.status, response_headers, b'{"error": {"message": "too busy just now"}}')
+        elif fault is not None and fault.kind == "lose-request":
             self.connection.close()
         else:
             status, headers, content = self._forward(body)
-            if trick is None:
+            if fault is None:
                 self._answer(status, headers, content)
             else:
                 self.connection.close()

@@ -21,7 +21,7 @@ from tests.kubernetes.lab import Lab, document, public_url, registry_running
 from tests.mirror import store
 from tests.openstack.conftest import WIRE
 from tests.openstack.documents import PROVIDER
-from tests.openstack.hook import CHAIN, FILE, Orders, clear, open_chain, read_orders
+from tests.openstack.hook import CHAIN, FILE, HookSettings, clear, open_chain, read_settings
 from tests.openstack.inventory import inventory
 from tests.openstack.testbed.place import kept
 from tests.openstack.testbed.services import Testbed
@@ -33,28 +33,28 @@ NAME = "whole"
 
 
 @pytest.fixture(scope="module")
-def lab(bed: Testbed, bare: dict[str, list[str]], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
-    """A home, a registry and the hook's orders, all removed at the end."""
+def lab(bed: Testbed, baseline: dict[str, list[str]], tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
+    """A home, a registry and the hook's settings, all removed at the end."""
     if reason := kubernetes.obstacle():
         pytest.skip(reason)
     home, machines = tmp_path_factory.mktemp("home"), tmp_path_factory.mktemp("machines")
     with registry_running(WIRE) as url, pytest.MonkeyPatch.context() as patch:
         patch.setenv("OS_CLIENT_CONFIG_FILE", str(bed.place.clouds))
-        found = Lab(home, url)
-        found.configure()
-        orders = Orders(NAME, str(machines), SUBNET, str(store.cache() / "product/artifacts"))
+        new_lab = Lab(home, url)
+        new_lab.configure()
+        settings = HookSettings(NAME, str(machines), SUBNET, str(store.cache() / "product/artifacts"))
         # Written twice: for the hook, and for the next start, which cleans up after a killed run.
-        orders.write(kept())
-        orders.write(bed.place.root)
+        settings.write(kept())
+        settings.write(bed.place.root)
         open_chain()
         try:
-            yield found
-            for entry in found.json("environments"):
-                found.run("destroy", entry["environment"], "--yes", code=None)
+            yield new_lab
+            for entry in new_lab.json("environments"):
+                new_lab.run("destroy", entry["environment"], "--yes", code=None)
         finally:
             (bed.place.root / FILE).unlink()
             clear(kept())
-    assert inventory(bed.place.clouds) == bare
+    assert inventory(bed.place.clouds) == baseline
 
 
 @pytest.fixture(scope="module")
@@ -80,17 +80,17 @@ def deployed(lab: Lab) -> Lab:
 
 def _plan(lab: Lab) -> list[dict[str, Any]]:
     """The plan, once it has no step that waits, as etcd sometimes answers late on a busy host."""
-    found: list[dict[str, Any]] = []
+    steps: list[dict[str, Any]] = []
     for _ in range(20):
-        found = lab.plan(NAME)
-        if not any(change["action"] == "wait" for step in found for change in step["changes"]):
+        steps = lab.plan(NAME)
+        if not any(change["action"] == "wait" for step in steps for change in step["changes"]):
             break
-    return found
+    return steps
 
 
 def _rules(bed: Testbed, role: str, component: str = "alpha") -> set[str]:
-    head = f"{NAME}-{component}-{role}-"
-    groups = [one for one in bed.connect().network.security_groups() if one.name.startswith(head)]
+    prefix = f"{NAME}-{component}-{role}-"
+    groups = [group for group in bed.connect().network.security_groups() if group.name.startswith(prefix)]
     return {
         f"{rule['protocol']} {rule['port_range_min']} from {rule['remote_ip_prefix']}"
         for rule in groups[0].security_group_rules
@@ -102,7 +102,9 @@ def test_nodes_are_ready_and_every_condition_holds(deployed: Lab) -> None:
     status = deployed.json("status", NAME)
     assert (status["status"], status["provider"], status["simulated"]) == ("ready", "openstack", False)
     conditions = {
-        f"{part['name']} {one['type']}": one["status"] for part in status["components"] for one in part["conditions"]
+        f"{part['name']} {condition['type']}": condition["status"]
+        for part in status["components"]
+        for condition in part["conditions"]
     }
     assert set(conditions.values()) == {"True"}, conditions
     nodes = [(node["name"], node["ready"]) for node in deployed.component(NAME, "alpha")["nodes"]]
@@ -118,9 +120,9 @@ def test_the_application_answers_at_the_gateways_floating_address(deployed: Lab,
     assert not any(rule.startswith("tcp 80 ") for rule in _rules(bed, "worker"))
 
 
-def test_a_docker_host_gets_its_machine_the_same_way(deployed: Lab, bed: Testbed) -> None:
+def test_a_docker_host_answers_at_its_floating_address(deployed: Lab, bed: Testbed) -> None:
     rows = deployed.json("endpoints", NAME)
-    (row,) = [one for one in rows if one["component"] == "box" and one["scope"] == "public"]
+    (row,) = [endpoint for endpoint in rows if endpoint["component"] == "box" and endpoint["scope"] == "public"]
     assert row["address"].startswith("10.88.0.")
     with urllib.request.urlopen(f"http://{row['address']}:{row['port']}/", timeout=20) as answer:
         assert "nginx" in answer.read().decode()
@@ -129,7 +131,7 @@ def test_a_docker_host_gets_its_machine_the_same_way(deployed: Lab, bed: Testbed
     }  # fmt: skip
 
 
-def test_the_operators_kubeconfig_is_good_at_the_floating_address(deployed: Lab) -> None:
+def test_the_operators_kubeconfig_works_at_the_floating_address(deployed: Lab) -> None:
     kubeconfig = deployed.home / "kubeconfig"
     kubeconfig.touch(mode=0o600)
     kubeconfig.write_text(deployed.run("kubeconfig", f"{NAME}/alpha"))
@@ -143,7 +145,7 @@ def _nodes(lab: Lab) -> dict[str, Any]:
 
 
 def _server(bed: Testbed, machine: str) -> Any:
-    return next(one for one in bed.connect().compute.servers() if one.metadata["gondolier-machine"] == machine)
+    return next(server for server in bed.connect().compute.servers() if server.metadata["gondolier-machine"] == machine)
 
 
 def test_nodes_name_their_servers(deployed: Lab, bed: Testbed) -> None:
@@ -154,10 +156,10 @@ def test_nodes_name_their_servers(deployed: Lab, bed: Testbed) -> None:
         assert labels["node.kubernetes.io/instance-type"] == PROVIDER["flavor"]
 
 
-def test_a_machine_knows_who_it_is(deployed: Lab) -> None:
+def test_a_machine_has_its_identity_file(deployed: Lab) -> None:
     address = deployed.component(NAME, "alpha")["nodes"][1]["address"]
-    said: dict[str, Any] = json.loads(deployed.ssh(NAME, address, "cat /etc/gondolier/identity.json"))
-    assert (said["environment"], said["machine"], said["role"]) == (NAME, "kube-2", "worker")
+    identity: dict[str, Any] = json.loads(deployed.ssh(NAME, address, "cat /etc/gondolier/identity.json"))
+    assert (identity["environment"], identity["machine"], identity["role"]) == (NAME, "kube-2", "worker")
 
 
 def test_a_second_plan_finds_nothing(deployed: Lab) -> None:
@@ -175,11 +177,11 @@ def test_a_port_that_is_no_longer_public_is_closed(deployed: Lab, bed: Testbed) 
     assert {rule for rule in _rules(bed, "gateway") if rule.startswith("tcp 80 ")} == {f"tcp 80 from {SUBNET}"}
 
 
-def test_a_worker_more_and_a_worker_less(deployed: Lab, bed: Testbed) -> None:
+def test_workers_are_scaled_up_and_down(deployed: Lab, bed: Testbed) -> None:
     deployed.run("action", f"{NAME}/alpha", "scale-workers-up")
     assert [node["ready"] for node in deployed.component(NAME, "alpha")["nodes"]] == [True] * 4
     deployed.run("action", f"{NAME}/alpha", "scale-workers-down")
-    servers = [one.metadata["gondolier-machine"] for one in bed.connect().compute.servers()]
+    servers = [server.metadata["gondolier-machine"] for server in bed.connect().compute.servers()]
     assert sorted(servers) == ["box", "gateway-1", "kube-1", "kube-2"]
     assert _plan(deployed) == []
 
@@ -200,8 +202,8 @@ def test_destroy_leaves_nothing_in_the_project_nor_on_the_box(deployed: Lab, bed
     deployed.run("destroy", NAME, "--yes")
     assert deployed.json("environments") == []
     assert list(bed.connect().compute.servers()) == []
-    orders = read_orders(bed.place.root)
-    assert orders is not None
-    assert list(Path(orders.home).glob("server-*")) == []
+    settings = read_settings(bed.place.root)
+    assert settings is not None
+    assert list(Path(settings.home).glob("server-*")) == []
     rules = subprocess.run(["iptables-save", "-t", "nat"], capture_output=True, text=True, check=True).stdout
     assert f"-A {CHAIN} -d" not in rules

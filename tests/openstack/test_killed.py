@@ -25,7 +25,7 @@ from tests.openstack.project import Project
 
 pytestmark = pytest.mark.long
 
-Bare = dict[str, list[str]]
+Baseline = dict[str, list[str]]
 
 MOST_RUNS = 80
 """More writes than an environment of three machines needs."""
@@ -67,29 +67,31 @@ def _run(order: str, file: Path, ports: Iterable[str], kill_after: int) -> subpr
 def _until_done(order: str, file: Path, ports: Iterable[str], points: Iterable[int]) -> int:
     """Repeat a run, killing each after a number of writes, until one finishes; returns the number of killed runs."""
     for deaths, point in enumerate(itertools.islice(points, MOST_RUNS)):
-        done = _run(order, file, ports, point)
-        if done.returncode == 0:
+        completed = _run(order, file, ports, point)
+        if completed.returncode == 0:
             return deaths
-        assert done.returncode == -signal.SIGKILL, done.stdout + done.stderr
+        assert completed.returncode == -signal.SIGKILL, completed.stdout + completed.stderr
     raise AssertionError(f"{order} did not end within {MOST_RUNS} runs")
 
 
-def test_killed_after_some_writes(project: Project, bare: Bare, tmp_path: Path, chance: random.Random) -> None:
+def test_killed_after_some_writes(project: Project, baseline: Baseline, tmp_path: Path, chance: random.Random) -> None:
     def some(stage: Stage) -> Iterator[int]:
         while True:
             yield chance.randint(*stage.span)
 
-    deaths = _killed(project, bare, tmp_path, some)
+    deaths = _killed(project, baseline, tmp_path, some)
     assert min(deaths.values()) >= 1, deaths
 
 
 @pytest.mark.sweep
-def test_killed_after_every_single_write(project: Project, bare: Bare, tmp_path: Path) -> None:
-    deaths = _killed(project, bare, tmp_path, lambda _: itertools.repeat(1))
+def test_killed_after_every_single_write(project: Project, baseline: Baseline, tmp_path: Path) -> None:
+    deaths = _killed(project, baseline, tmp_path, lambda _: itertools.repeat(1))
     assert all(deaths[stage.what] >= stage.deaths for stage in (*LIFE, DESTROY)), deaths
 
 
-def _killed(project: Project, bare: Bare, directory: Path, points: Callable[[Stage], Iterable[int]]) -> dict[str, int]:
+def _killed(
+    project: Project, baseline: Baseline, directory: Path, points: Callable[[Stage], Iterable[int]]
+) -> dict[str, int]:
     """The lifecycle of an environment with runs killed at these points; returns the number of killed runs per stage.
 
     After each stage nothing is duplicated or missing, and at the end nothing is left.
@@ -101,26 +103,31 @@ def _killed(project: Project, bare: Bare, directory: Path, points: Callable[[Sta
         file.write_text(json.dumps(declaration(stage.workers, stage.gateways)))
         deaths[stage.what] = _until_done("deploy", file, stage.ports, points(stage))
         project.environment = environment(stage.workers, stage.gateways)
-        assert _new(project, bare) == _expected(stage), stage.what
+        assert _new(project, baseline) == _expected(stage), stage.what
         assert project.plan(*map(port, stage.ports)) == [], stage.what
         assert _untagged(project) == [], stage.what
     deaths[DESTROY.what] = _until_done("destroy", file, DESTROY.ports, points(DESTROY))
-    assert inventory(project.bed.place.clouds) == bare
+    assert inventory(project.bed.place.clouds) == baseline
     return deaths
 
 
-def _new(project: Project, bare: Bare) -> dict[str, int]:
+def _new(project: Project, baseline: Baseline) -> dict[str, int]:
     """The number of the environment's objects by kind; the rules are checked by a plan."""
-    found = inventory(project.bed.place.clouds)
-    return {kind: len(found[kind]) - len(bare[kind]) for kind in found if kind != "security_group_rules"}
+    current = inventory(project.bed.place.clouds)
+    return {kind: len(current[kind]) - len(baseline[kind]) for kind in current if kind != "security_group_rules"}
 
 
 def _untagged(project: Project) -> list[str]:
     """The environment's objects without the tag."""
     network = project.user.network
     kinds = (network.networks, network.subnets, network.routers, network.security_groups, network.ports, network.ips)
-    ours = [one for listed in kinds for one in listed() if (one.description or "").startswith("gondolier lab ")]
-    return [one.name or one.id for one in ours if "gondolier-env=lab" not in one.tags]
+    owned = [
+        resource
+        for listed in kinds
+        for resource in listed()
+        if (resource.description or "").startswith("gondolier lab ")
+    ]
+    return [resource.name or resource.id for resource in owned if "gondolier-env=lab" not in resource.tags]
 
 
 def _expected(stage: Stage) -> dict[str, int]:

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.openstack.command_line import gondolier, listed
+from tests.openstack.command_line import gondolier, list_orphans
 from tests.openstack.documents import environment
 from tests.openstack.project import Project
 
@@ -33,41 +33,43 @@ def others(project: Project) -> Iterator[set[str]]:
     """Servers of somebody else, one of them with the name and metadata of one of our machines."""
     compute, inside = project.user.compute, project.user.network.find_network("private")
     image, flavor = project.user.image.find_image("debian-12"), compute.find_flavor("m1.small")
-    wanted = {"payroll-db": {}, "mail": {}, "lab-kube-2-g1-000000": {"gondolier-machine": "kube-2"}}
-    made = [
+    metadata_by_name = {"payroll-db": {}, "mail": {}, "lab-kube-2-g1-000000": {"gondolier-machine": "kube-2"}}
+    servers = [
         compute.create_server(
             name=name, image_id=image.id, flavor_id=flavor.id, networks=[{"uuid": inside.id}], metadata=metadata
         )
-        for name, metadata in wanted.items()
+        for name, metadata in metadata_by_name.items()
     ]
-    for server in made:
+    for server in servers:
         compute.wait_for_server(server, wait=120)
-    yield {server.id for server in made}
-    for server in made:
+    yield {server.id for server in servers}
+    for server in servers:
         compute.delete_server(server.id)
         compute.wait_for_delete(server, wait=120)
 
 
 def running(project: Project, servers: set[str]) -> set[str]:
     """The running ones of these servers."""
-    return {one.id for one in project.user.compute.servers() if one.id in servers and one.status == "ACTIVE"}
+    return {
+        server.id for server in project.user.compute.servers() if server.id in servers and server.status == "ACTIVE"
+    }
 
 
-def test_others_stay_through_an_environments_life(old: Project, others: set[str]) -> None:
+def test_foreign_servers_survive_an_environments_lifecycle(old: Project, others: set[str]) -> None:
     old.deployed(environment(2, 1))
     assert running(old, others) == others
     old.deployed(environment(1, 1))
     assert old.plan() == []
     assert running(old, others) == others
     old.destroyed()
-    assert {one.id for one in old.user.compute.servers()} == running(old, others) == others
+    assert {server.id for server in old.user.compute.servers()} == running(old, others) == others
 
 
-def test_others_stay_when_orphans_are_removed(old: Project, others: set[str]) -> None:
+def test_foreign_servers_survive_the_removal_of_orphans(old: Project, others: set[str]) -> None:
     old.deployed(environment(1, 1))
     assert gondolier("abandon", "lab").returncode == 0
-    assert [one["environment"] for one in listed()] == ["lab"]
-    done = gondolier("orphans", "--cloud", "testbed", "--remove", "--yes")
-    assert done.returncode == 0, done.stderr
-    assert listed() == []
-    assert {one.id for one in old.user.compute.servers()} == running(old, others) == others
+    assert [orphan["environment"] for orphan in list_orphans()] == ["lab"]
+    completed = gondolier("orphans", "--cloud", "testbed", "--remove", "--yes")
+    assert completed.returncode == 0, completed.stderr
+    assert list_orphans() == []
+    assert {server.id for server in old.user.compute.servers()} == running(old, others) == others

@@ -24,19 +24,19 @@ def keeping(project: Project) -> Iterator[Project]:
         project.bed.restart_api("nova-api")
 
 
-def test_a_server_that_is_kept_gives_its_port_back_and_goes_for_good(keeping: Project) -> None:
+def test_a_soft_deleted_server_is_purged_and_its_address_reused(keeping: Project) -> None:
     keeping.deployed(environment(1, 1))
     address, deleted = keeping.port("kube-2").fixed_ips[0]["ip_address"], keeping.server("kube-2")
     compute = keeping.user.compute
     compute.delete_server(deleted.id)
     compute.wait_for_server(deleted, status="SOFT_DELETED", wait=60)
-    assert deleted.id not in {one.id for one in compute.servers()}, "no list has it"
+    assert deleted.id not in {server.id for server in compute.servers()}, "no list has it"
 
-    assert [one.step.id for one in keeping.plan()] == ["alpha/kube-2/create"]
-    told = keeping.deployed()
-    assert "is only soft-deleted: deleting it permanently" in told.text
+    assert [planned_step.step.id for planned_step in keeping.plan()] == ["alpha/kube-2/create"]
+    outcome = keeping.deployed()
+    assert "is only soft-deleted: deleting it permanently" in outcome.text
     assert keeping.port("kube-2").fixed_ips[0]["ip_address"] == address
 
     servers = [deleted, *compute.servers()]
     keeping.destroyed()
-    assert [compute.find_server(one.id, ignore_missing=True) for one in servers] == [None] * len(servers)
+    assert [compute.find_server(server.id, ignore_missing=True) for server in servers] == [None] * len(servers)

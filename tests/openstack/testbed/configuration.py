@@ -50,10 +50,10 @@ def write(place: Place) -> None:
     place.log.mkdir(parents=True, exist_ok=True)
 
 
-def environment(place: Place, **more: str) -> Mapping[str, str]:
+def environment(place: Place, **extra: str) -> Mapping[str, str]:
     """The environment variables of the services' processes; OSTB_* are read by the two drivers."""
     clean = {key: value for key, value in os.environ.items() if not key.startswith(_HIDDEN)}
-    ours = {
+    own_variables = {
         DIRECTORY: str(place.root),
         "OSTB_HOOK": place.hook,
         # Run Nova with native threads, as its current releases do.
@@ -61,4 +61,4 @@ def environment(place: Place, **more: str) -> Mapping[str, str]:
         # Nova's processes set their titles, which must not overwrite the data by which the processes are found.
         "SPT_NOENV": "1",
     }
-    return clean | ours | more
+    return clean | own_variables | extra

@@ -43,7 +43,7 @@ def identities(place: Place) -> None:
 
 def registered(admin: Any) -> bool:
     """Whether nova-compute has registered."""
-    return any(one.state == "up" for one in admin.compute.services(binary="nova-compute"))
+    return any(service.state == "up" for service in admin.compute.services(binary="nova-compute"))
 
 
 def fill(place: Place, admin: Any, demo: Any) -> None:
@@ -95,21 +95,21 @@ def _identity(place: Place, admin: Any) -> None:
     _endpoints(place, identity)
 
 
-def _named(there: Any, names: tuple[str, ...], make: Callable[[str], Any]) -> dict[str, Any]:
-    found = {one.name: one for one in there}
+def _named(existing: Any, names: tuple[str, ...], make: Callable[[str], Any]) -> dict[str, Any]:
+    by_name = {resource.name: resource for resource in existing}
     for name in names:
-        if name not in found:
-            found[name] = make(name)
-    return found
+        if name not in by_name:
+            by_name[name] = make(name)
+    return by_name
 
 
 def _endpoints(place: Place, identity: Any) -> None:
-    services = {one.name: one for one in identity.services()}
-    there = {(one.service_id, one.interface) for one in identity.endpoints()}
+    services = {service.name: service for service in identity.services()}
+    existing = {(endpoint.service_id, endpoint.interface) for endpoint in identity.endpoints()}
     for name, (kind, server, path) in _CATALOGUE.items():
         service = services.get(name) or identity.create_service(name=name, type=kind)
         for interface in ("public", "internal", "admin"):
-            if (service.id, interface) not in there:
+            if (service.id, interface) not in existing:
                 identity.create_endpoint(
                     service_id=service.id, interface=interface, url=place.url(server) + path, region_id="RegionOne"
                 )
@@ -125,14 +125,14 @@ def _map_host(place: Place, admin: Any) -> None:
 
 
 def _offers(admin: Any) -> None:
-    flavors = {one.name for one in admin.compute.flavors()}
+    flavors = {flavor.name for flavor in admin.compute.flavors()}
     for name, ram, vcpus, disk in _FLAVORS:
         if name not in flavors:
             admin.compute.create_flavor(name=name, ram=ram, vcpus=vcpus, disk=disk)
     if not admin.image.find_image(IMAGE):
-        said = {"os_distro": "debian", "os_version": "12", "min_disk": 1, "visibility": "public"}
+        properties = {"os_distro": "debian", "os_version": "12", "min_disk": 1, "visibility": "public"}
         content = {"data": b"\0" * 1048576, "disk_format": "raw", "container_format": "bare"}
-        admin.image.create_image(IMAGE, wait=True, **content, **said)
+        admin.image.create_image(IMAGE, wait=True, **content, **properties)
 
 
 def _networks(place: Place, admin: Any, demo: Any) -> None:

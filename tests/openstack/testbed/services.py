@@ -85,10 +85,10 @@ class Testbed:
     def start_api(self, name: str) -> None:
         """Start an API again; it responds immediately only if it was running before."""
         module, variables = _APIS[name]
-        given = {key: value.format(etc=self.place.etc, venv=self.place.venv) for key, value in variables.items()}
+        expanded = {key: value.format(etc=self.place.etc, venv=self.place.venv) for key, value in variables.items()}
         command = [str(self.place.bin / "uwsgi"), "--http-socket", f"{ADDRESS}:{PORTS[name]}"]
         command += ["--module", f"{module}:application", *_UWSGI]
-        self.processes.start(name, command, configuration.environment(self.place, **given))
+        self.processes.start(name, command, configuration.environment(self.place, **expanded))
 
     def restart_api(self, name: str) -> None:
         """Restart an API and wait until it responds."""

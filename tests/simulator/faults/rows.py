@@ -61,8 +61,8 @@ ROWS: tuple[Row, ...] = (
         "its fault is told; made anew as the next generation, a few times",
         (
             WHOLE + "a_machine_in_error_is_recreated_in_the_same_run",
-            REFUSED + "a_server_that_comes_up_wrong_is_replaced_and_its_fault_told",
-            REFUSED + "servers_that_never_come_up_right_are_given_up",
+            REFUSED + "a_server_that_fails_to_spawn_is_replaced_and_its_fault_reported",
+            REFUSED + "the_run_gives_up_after_three_failed_servers",
         ),
     ),
     Row(
@@ -70,7 +70,7 @@ ROWS: tuple[Row, ...] = (
         "noticed; its etcd member is removed before the successor joins",
         (
             WHOLE + "a_vanished_machine_is_recreated",
-            "kubernetes/test_killed.py::test_a_machine_that_dies_is_made_again_and_joins_again",
+            "kubernetes/test_killed.py::test_a_lost_machine_is_recreated_and_rejoins",
             "kubernetes/test_killed.py::test_a_control_plane_that_dies_comes_back_with_its_state",
             BEHIND + "a_server_that_was_deleted_comes_back_with_its_addresses",
         ),
@@ -80,8 +80,8 @@ ROWS: tuple[Row, ...] = (
         "refused with the numbers before anything is made; in the middle what exists is kept, and the next run goes on",
         (
             MACHINES + "an_exhausted_quota_is_refused_before_anything_is_created",
-            REFUSED + "quotas_are_told_before_anything_is_made",
-            REFUSED + "a_quota_that_is_used_up_meanwhile_stops_cleanly_and_the_run_after_goes_on",
+            REFUSED + "insufficient_quotas_are_reported_before_anything_is_created",
+            REFUSED + "a_quota_exhausted_during_a_run_is_reported_and_the_next_run_continues",
         ),
     ),
     Row(
@@ -89,15 +89,15 @@ ROWS: tuple[Row, ...] = (
         "found when it is looked for; no twin",
         (
             MACHINES + "a_lost_response_to_a_creation_creates_no_duplicate",
-            UNSTEADY + "lost_replies_make_no_twins",
+            UNSTEADY + "lost_replies_create_no_duplicates",
         ),
     ),
     Row(
         "the cloud's token ends in a run",
         "renewed silently; told where that is impossible",
         (
-            UNSTEADY + "a_token_that_ends_in_a_run_is_renewed_silently",
-            UNSTEADY + "a_token_that_cannot_be_renewed_is_told",
+            UNSTEADY + "a_token_revoked_during_a_run_is_renewed_silently",
+            UNSTEADY + "a_token_that_cannot_be_renewed_is_reported",
         ),
     ),
     Row(
@@ -105,7 +105,7 @@ ROWS: tuple[Row, ...] = (
         "back-off with a deadline, as long as the cloud asks for",
         (
             UNSTEADY + "bursts_of_429_and_503_are_waited_out",
-            UNSTEADY + "an_api_that_stays_away_is_told_at_last",
+            UNSTEADY + "an_unavailable_api_is_reported_after_the_timeout",
             "unit/providers/openstack/test_calls.py::test_a_query_is_retried_after_the_clouds_retry_after",
         ),
     ),
@@ -347,7 +347,7 @@ ROWS: tuple[Row, ...] = (
         (
             WHOLE + "a_wrong_host_key_stops_the_run",
             BEHIND + "two_servers_that_claim_one_machine_stop_everything",
-            "openstack/test_lifecycle.py::test_everything_carries_the_mark_and_machines_know_who_they_are",
+            "openstack/test_lifecycle.py::test_objects_are_tagged_and_servers_have_their_metadata",
         ),
     ),
 )

@@ -34,7 +34,7 @@ def _nic(vif):
         {
             "address": address["address"],
             "cidr": subnet["cidr"],
-            "floating": [one["address"] for one in address.get("floating_ips", [])],
+            "floating": [floating["address"] for floating in address.get("floating_ips", [])],
         }
         for subnet in network["subnets"]
         for address in subnet["ips"]
@@ -85,9 +85,9 @@ class Driver(fake.FakeDriverWithoutFakeNodes):
             self._call_hook(event, instance, network_info)
 
     def _call_hook(self, event, instance, network_info):
-        said = json.dumps(describe(instance, network_info or instance.get_network_info()))
+        description = json.dumps(describe(instance, network_info or instance.get_network_info()))
         command = [os.environ["OSTB_HOOK"], event]
-        done = subprocess.run(command, check=False, input=said, capture_output=True, text=True, timeout=300)
+        done = subprocess.run(command, check=False, input=description, capture_output=True, text=True, timeout=300)
         if done.returncode:
             self._fail(event, instance, (done.stdout + done.stderr).strip()[-200:] or f"hook: {done.returncode}")
 

@@ -25,14 +25,14 @@ def machines(owner: str, home: Path, subnet: str, names: Sequence[str]) -> Itera
     cloud, keys = NspawnCloud(owner, home, subnet, cache=store.cache() / "product"), home / "keys"
 
     async def make() -> dict[str, Entry]:
-        made = {}
+        entries = {}
         for name in names:
             public, login = host_key(keys, name), login_key(keys)
             machine = await cloud.create(MachineSpec(owner, "-", "worker", name, keys / "hosts" / name, login), _say)
             address, key = str(machine.address), str(keys / "login")
             await _answers(Access(name, address, 22, "root", public, keys / "login"))
-            made[name] = Entry(name=name, address=address, key_file=key, host_key=public)
-        return made
+            entries[name] = Entry(name=name, address=address, key_file=key, host_key=public)
+        return entries
 
     try:
         yield asyncio.run(make())

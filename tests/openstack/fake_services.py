@@ -47,7 +47,7 @@ def _handler(objects: Objects, version: str) -> type[BaseHTTPRequestHandler]:
         def do_DELETE(self) -> None:
             id, _, query = self.path.rpartition("/")[2].partition("?")
             if query.lower() == "cascade=true":
-                objects["loadbalancers"] = [one for one in objects["loadbalancers"] if one["id"] != id]
+                objects["loadbalancers"] = [balancer for balancer in objects["loadbalancers"] if balancer["id"] != id]
             self.send_response(204 if query else 400)
             self.end_headers()
 

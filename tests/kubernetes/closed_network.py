@@ -41,10 +41,10 @@ class ClosedNetwork:
     def attempts(self) -> list[str]:
         """Where the machines tried to go, and how often programs in the namespace itself found no route."""
         *_, listed = json.loads(self.run("nft", "--json", "list", "set", "ip", "closed", "wanted"))["nftables"]
-        found = ["{}:{}".format(*one["concat"]) for one in listed["set"].get("elem", ())]
+        destinations = ["{}:{}".format(*element["concat"]) for element in listed["set"].get("elem", ())]
         names, values = (line.split() for line in self.run("cat", "/proc/net/snmp").splitlines()[:2])
-        own = int(values[names.index("OutNoRoutes")])
-        return found + ([f"{own} without a route"] if own else [])
+        unrouted = int(values[names.index("OutNoRoutes")])
+        return destinations + ([f"{unrouted} without a route"] if unrouted else [])
 
 
 @contextmanager
@@ -70,5 +70,5 @@ def closed_network(name: str, subnet: str) -> Iterator[ClosedNetwork]:
 
 
 def _ip(*words: str) -> list[dict[str, str]]:
-    found: list[dict[str, str]] = json.loads(subprocess.check_output(["ip", "-json", *words]))
-    return found
+    entries: list[dict[str, str]] = json.loads(subprocess.check_output(["ip", "-json", *words]))
+    return entries

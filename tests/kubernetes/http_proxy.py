@@ -18,11 +18,11 @@ MIRROR = "http://harbor.invalid"
 def proxy_running(address: str, registry: str, project: str = "", login: str = "") -> Iterator[str]:
     """Gives the proxy's URL. The images are below `/v2/PROJECT`, for those who have the login ("user:password")."""
     root = f"{MIRROR}/v2/{project}".rstrip("/")
-    wanted = f"Basic {base64.b64encode(login.encode()).decode()}" if login else None
+    authorization = f"Basic {base64.b64encode(login.encode()).decode()}" if login else None
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
-            if self.path.startswith(f"{MIRROR}/v2/") and self.headers["Authorization"] != wanted:
+            if self.path.startswith(f"{MIRROR}/v2/") and self.headers["Authorization"] != authorization:
                 # Docker sends a login only to a registry that has asked for it.
                 self.send_response(401)
                 self.send_header("WWW-Authenticate", 'Basic realm="harbor"')
