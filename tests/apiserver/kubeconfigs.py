@@ -1,4 +1,4 @@
-"""A kubeconfig as people have them: several clusters and several ways in."""
+"""A kubeconfig as people have them: several clusters and several kinds of credentials."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A real API server tells which deprecated APIs are used, and its objects by whom."""
+"""A real API server reports which deprecated APIs are used, and its objects by which client."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from core.kube.objects.deprecated_apis import describe_users, requested_apis
 from tests.apiserver.servers import running
 
 OLD = "networking.k8s.io/v1beta1"
-"""Kubernetes 1.36 still serves it if it is told to; 1.37 does not."""
+"""Kubernetes 1.36 still serves it if it is enabled; 1.37 does not."""
 
 
 @pytest.fixture

@@ -43,7 +43,7 @@ async def create_pod(cluster: Cluster, name: str, memory: str = "10Mi", **spec: 
 
 
 async def wait_for_cause(why: Diagnoses, target: Target, cause: str) -> Diagnosis:
-    """The diagnosis as soon as the controllers have looked at the object."""
+    """The diagnosis as soon as the controllers have processed the object."""
     async with asyncio.timeout(60):
         while True:
             diagnosis = await why.explain(target)

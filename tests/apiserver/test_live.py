@@ -78,6 +78,11 @@ async def _until(listing: Listing, condition: Callable[[], bool]) -> None:
                 return
 
 
+async def _until_listed(listing: Listing) -> None:
+    """Wait until the first list has arrived or failed."""
+    await _until(listing, lambda: listing.sources[0].synced or bool(listing.sources[0].trouble))
+
+
 async def _eventually(condition: Callable[[], Any], seconds: float = 60) -> Any:
     async with asyncio.timeout(seconds):
         while not (answer := await condition()):
@@ -111,7 +116,7 @@ async def _deploy(cluster: Cluster, name: str, replicas: int = 2, **spec: Any) -
 async def test_every_typed_table_reads_what_a_real_server_sends(cluster: Cluster, kind: Kind) -> None:
     listing = _listing(cluster, kind)
     async with listing.running():
-        await _until(listing, lambda: listing.sources[0].synced or bool(listing.sources[0].trouble))
+        await _until_listed(listing)
         assert not listing.sources[0].trouble
         for row in listing.rows.values():
             assert all(isinstance(column.text(row, 2e9), str) for column in listing.shape.columns)
@@ -124,9 +129,7 @@ async def test_every_other_kind_is_listed_and_watched_as_the_servers_table(clust
         if typed_kind(kind) is None and kind.id != "widgets.example.org":
             listing = _listing(cluster, kind)
             async with listing.running():
-                await _until(
-                    listing, lambda current=listing: current.sources[0].synced or bool(current.sources[0].trouble)
-                )  # type: ignore[misc]
+                await _until_listed(listing)
                 if listing.sources[0].trouble:
                     failed[kind.id] = listing.sources[0].trouble
                 for row in listing.rows.values():

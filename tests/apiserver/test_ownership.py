@@ -1,4 +1,4 @@
-"""Writes that hold only for what was looked at, and drains beside a namespace that ends, on a real API server."""
+"""Writes with preconditions, and drains during the deletion of a namespace, on a real API server."""
 
 from __future__ import annotations
 
@@ -106,7 +106,7 @@ async def test_a_drain_completes_despite_a_terminating_namespace(cluster: Cluste
 
 
 async def _let_go(cluster: Cluster, node: str, messages: list[str]) -> None:
-    """End what was asked to leave, as a kubelet does, once the refused eviction was told."""
+    """Remove terminating pods, as a kubelet does, once the refused eviction has been reported."""
     while True:
         await asyncio.sleep(0.2)
         for pod in await cluster.list(paths.pods(), PodRow, fields=f"spec.nodeName={node}"):

@@ -64,7 +64,7 @@ class DockerLab(Lab):
         return self.ssh(ENVIRONMENT, MACHINE, command, check)
 
     def ports(self, application: str) -> set[tuple[int, str]]:
-        """The machine's ports that lead to an application."""
+        """The machine's ports that are forwarded to an application."""
         rows = self.json("endpoints", ENVIRONMENT)
         matching = (row for row in rows if row["application"] == application and row["scope"] == "cloud")
         return {(row["port"], row["protocol"]) for row in matching}

@@ -1,4 +1,4 @@
-"""A network namespace without a route to anywhere, which holds the wires of some machines and notes what wants out."""
+"""A network namespace without a route to anywhere, which holds the links of machines and records outbound traffic."""
 
 from __future__ import annotations
 

@@ -32,7 +32,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-    """A test of the lab that failed reports what the machines say of themselves; they are gone when it is read."""
+    """Add diagnostics of the machines to the report of a failed test, as they are gone when it is read."""
     report = yield
     for fixture, environment in _ENVIRONMENTS.items():
         lab = getattr(item, "funcargs", {}).get(fixture)

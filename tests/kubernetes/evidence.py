@@ -1,4 +1,4 @@
-"""What the machines of a lab say of themselves after a test failed, for whom only the report is left."""
+"""Collects diagnostics from the machines of a lab for the report of a failed test."""
 
 from __future__ import annotations
 

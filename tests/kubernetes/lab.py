@@ -197,7 +197,7 @@ def document(lab_registry: str, **changes: object) -> str:
 
 @dataclass(frozen=True)
 class Wire:
-    """The way to a registry: its namespace, the two ends of a link and their addresses, in a /30."""
+    """The link to a registry: its namespace, the two ends of a link and their addresses, in a /30."""
 
     namespace: str = "lab-registry"
     host_link: str = HOST_LINK

@@ -16,7 +16,7 @@ from tui.start import connect
 
 
 async def draw(environment: str, cluster: str, size: tuple[int, int]) -> str:
-    """The SVG once the environment was looked at."""
+    """The SVG once the status of the environment has loaded."""
     app = GondolierApp(connect)
     async with app.run_test(size=size) as pilot:
         await until(pilot, lambda: any(_has_nodes(app, environment, cluster)))

@@ -8,7 +8,7 @@ import urllib.request
 
 
 class Requests(threading.Thread):
-    """Asks a published application steadily, and keeps when it did not answer."""
+    """Sends requests to a published application at a steady rate and records the failures."""
 
     def __init__(self, url: str) -> None:
         super().__init__(daemon=True)

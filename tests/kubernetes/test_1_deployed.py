@@ -70,7 +70,7 @@ def test_a_second_plan_finds_nothing_and_a_second_deploy_restarts_nothing(deploy
 
 
 def _outline(plan: list[dict[str, Any]]) -> list[str]:
-    """Every change of a plan in a line, for whom only the report is left."""
+    """One line for each step of a plan, to make a failure readable."""
     return [f"{step['id']}: {step.get('trouble')} {step.get('changes')}" for step in plan]
 
 

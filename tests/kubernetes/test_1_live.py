@@ -27,7 +27,7 @@ ALPHA = ClusterRef("lab", "alpha")
 
 @pytest.fixture
 async def live(deployed: Lab, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[LiveApi]:
-    """The console's way to the lab."""
+    """The console's live API for the lab."""
     for name, value in deployed.environment.items():
         if os.environ.get(name) != value:
             monkeypatch.setenv(name, value)

@@ -1,4 +1,4 @@
-"""What workloads expect of the real cluster: a chart that waits, figures, autoscaling, a host name, one address.
+"""What workloads expect of the real cluster: a chart that waits, metrics, autoscaling, a host name, one address.
 
 At the end the README's document is deployed again, for the tests that come after.
 """

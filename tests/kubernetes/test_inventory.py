@@ -1,4 +1,4 @@
-"""A cluster on machines that someone has: adopted, kept from a second home, carried there, given back clean."""
+"""A cluster on existing machines: adopted, protected from a second home, exported to it, and released."""
 
 from __future__ import annotations
 

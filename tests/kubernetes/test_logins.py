@@ -1,4 +1,4 @@
-"""A cluster on machines that nobody enters as root: sudo's password, a locked key, a way through another machine."""
+"""A cluster on machines without root logins: a sudo password, an encrypted key and a jump host."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """A cluster in use is upgraded from Kubernetes 1.35 to 1.37 with real programs, past kills and a broken node, and back.
 
-It takes minutes, and the programs of the other minors a quarter of an hour to build: `.ci/run` says when it is due.
+It takes minutes, and the programs of the other minors a quarter of an hour to build: `.ci/long upgrade` runs it.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Stand-ins for Cinder and Octavia in the real Keystone's catalog: they list what a test gives them, and delete it.
+"""Fakes of Cinder and Octavia in the real Keystone's catalog: they list what a test gives them, and delete it.
 
 Source of the answers' form: https://docs.openstack.org/api-ref/, "Block Storage API V3" and "Octavia API v2".
 """

@@ -1,6 +1,6 @@
 """After a process was killed right after any write, the next one continues without duplicates or losses.
 
-By default each run is killed after a seeded random number of writes; `-m sweep` kills after every single write.
+One test kills each run after a seeded random number of writes, the other after every single write.
 """
 
 from __future__ import annotations
@@ -83,7 +83,6 @@ def test_killed_after_some_writes(project: Project, baseline: Baseline, tmp_path
     assert min(deaths.values()) >= 1, deaths
 
 
-@pytest.mark.sweep
 def test_killed_after_every_single_write(project: Project, baseline: Baseline, tmp_path: Path) -> None:
     deaths = _killed(project, baseline, tmp_path, lambda _: itertools.repeat(1))
     assert all(deaths[stage.what] >= stage.deaths for stage in (*LIFE, DESTROY)), deaths
