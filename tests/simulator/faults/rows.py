@@ -197,7 +197,7 @@ ROWS: tuple[Row, ...] = (
             UNIT + "file_operations.py::test_a_real_full_disk_is_reported_and_keeps_the_old_file",
             "simulator/machines/test_desired_state.py::test_apt_reports_a_full_disk",
             "unit/operations/test_views.py::test_alarms_are_reported_by_name",
-            "tui/main/test_inside.py::test_an_alarm_is_shown_with_its_remedy",
+            "tui/actions/test_daemon_status.py::test_an_alarm_is_shown_with_its_remedy",
         ),
     ),
     Row(
@@ -253,7 +253,7 @@ ROWS: tuple[Row, ...] = (
             WHOLE + "a_slow_machine_causes_no_changes_in_the_plan",
             ENGINE + "runner.py::test_a_slow_step_holds_back_only_its_dependants",
             ENGINE + "runner.py::test_a_step_is_failed_at_its_deadline_with_what_it_was_doing",
-            "tui/test_runs.py::test_the_details_of_a_step_open_from_the_matrix",
+            "tui/runs/test_runs.py::test_the_details_of_a_step_open_from_the_matrix",
         ),
         "No soft deadline marks a step as slow: beside the time that it takes stands the time that it usually took.",
     ),
