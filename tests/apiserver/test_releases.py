@@ -23,7 +23,7 @@ from core.operations.releases.revisions import Releases
 from core.operations.service import Live
 from core.store.store import Store
 from core.support.programs import run as run_program
-from tests.simulator.live.shown import attempt
+from tests.simulator.live.sample_objects import attempt
 from tests.simulator.live.world import SingleConnection
 
 ALPHA = ClusterRef("lab", "alpha")

@@ -70,13 +70,13 @@ def _cluster() -> dict[str, object]:
 def _computed(declaration: Declaration, gateways: list[GatewayAddress]) -> float:
     started = time.perf_counter()
     ports = allocate(published_ports(declaration, "alpha"), {})
-    found = sum(
+    count = sum(
         len(endpoints(pod, application.name, _published(pod, application, ports), "10.32.0.9", gateways))
         for pod, application in _applications(declaration)
     )
     took = time.perf_counter() - started
-    if found != APPLICATIONS * (2 + 2 * GATEWAYS):
-        raise RuntimeError(f"{found} endpoints")
+    if count != APPLICATIONS * (2 + 2 * GATEWAYS):
+        raise RuntimeError(f"{count} endpoints")
     return took
 
 
@@ -98,8 +98,8 @@ def _catalogue(home: Home) -> None:
     parts = [part for entry in library().entries.values() if entry.listed for part in _parts(entry.id)]
     home.apply(_document(*parts))
     count = sum(len(part["applications"]) for part in parts)
-    _say(f"the catalogue's 20 entries deployed, {count} applications", _timed(home, "deploy", "lab"), 20)
-    _say("a deploy of the same that changes nothing", min(_timed(home, "deploy", "lab") for _ in range(3)), 2)
+    _print_figure(f"the catalogue's 20 entries deployed, {count} applications", _timed(home, "deploy", "lab"), 20)
+    _print_figure("a deploy of the same that changes nothing", min(_timed(home, "deploy", "lab") for _ in range(3)), 2)
     busy = _processor_seconds()
     home.run("deploy", "lab")
     print(f"{'its own processor time':<56} {_processor_seconds() - busy:6.1f} s")
@@ -130,8 +130,8 @@ def _processor_seconds() -> float:
     return used.ru_utime + used.ru_stime
 
 
-def _say(what: str, seconds: float, most: float) -> None:
-    print(f"{what:<56} {seconds:6.1f} s   at most {most:.0f} s", flush=True)
+def _print_figure(title: str, seconds: float, most: float) -> None:
+    print(f"{title:<56} {seconds:6.1f} s   at most {most:.0f} s", flush=True)
 
 
 if __name__ == "__main__":

@@ -34,7 +34,7 @@ def main() -> int:
         with _deployed(lab, planes=1, most=25):
             _measure(lab)
         with _deployed(lab, planes=3, most=45):
-            _say("deploy that changes nothing", _timed(lab, "deploy", "lab")[1])
+            _print_figure("deploy that changes nothing", _timed(lab, "deploy", "lab")[1])
     return 0
 
 
@@ -47,20 +47,20 @@ def _deployed(lab: Lab, planes: int, most: float) -> Iterator[None]:
         report, took = _timed(lab, "deploy", "lab")
         busy = _busy() - before
         reached = _first_reached(report)
-        _say(f"{planes} + 2 + 1, machines included", took)
-        _say("  from SSH to the cluster's conditions true", _time_of(_RUNNING, report) - reached, most)
-        _say("  from SSH to add-ons and application ready", _time_of(_ENDED, report) - reached)
-        _say(f"  work of each of {os.cpu_count()} processors in all of it", busy)
+        _print_figure(f"{planes} + 2 + 1, machines included", took)
+        _print_figure("  from SSH to the cluster's conditions true", _time_of(_RUNNING, report) - reached, most)
+        _print_figure("  from SSH to add-ons and application ready", _time_of(_ENDED, report) - reached)
+        _print_figure(f"  work of each of {os.cpu_count()} processors in all of it", busy)
         yield
     finally:
         lab.run("destroy", "lab", "--yes")
 
 
 def _measure(lab: Lab) -> None:
-    _say("deploy that changes nothing", _timed(lab, "deploy", "lab")[1], 5)
-    _say("plan that finds nothing", _timed(lab, "plan", "lab")[1])
-    _say("scale a worker up", _timed(lab, "action", "lab/alpha", "scale-workers-up")[1], 40)
-    _say("scale a worker down", _timed(lab, "action", "lab/alpha", "scale-workers-down")[1], 30)
+    _print_figure("deploy that changes nothing", _timed(lab, "deploy", "lab")[1], 5)
+    _print_figure("plan that finds nothing", _timed(lab, "plan", "lab")[1])
+    _print_figure("scale a worker up", _timed(lab, "action", "lab/alpha", "scale-workers-up")[1], 40)
+    _print_figure("scale a worker down", _timed(lab, "action", "lab/alpha", "scale-workers-down")[1], 30)
 
 
 def _timed(lab: Lab, *arguments: str) -> tuple[str, float]:
@@ -76,19 +76,19 @@ def _busy() -> float:
 
 def _first_reached(report: str) -> float:
     """Seconds into the run when the first machine answered SSH."""
-    return min(float(found.group(1)) for line in report.splitlines() if (found := _REACHED.match(line)))
+    return min(float(match.group(1)) for line in report.splitlines() if (match := _REACHED.match(line)))
 
 
 def _time_of(line: re.Pattern[str], report: str) -> float:
-    found = line.search(report)
-    if found is None:
+    match = line.search(report)
+    if match is None:
         raise RuntimeError(f"the report has no line {line.pattern}:\n{report}")
-    return float(found.group(1))
+    return float(match.group(1))
 
 
-def _say(what: str, seconds: float, most: float | None = None) -> None:
+def _print_figure(title: str, seconds: float, most: float | None = None) -> None:
     limit = f"   at most {most:.0f} s" if most else ""
-    print(f"{what:<46} {seconds:6.1f} s{limit}", flush=True)
+    print(f"{title:<46} {seconds:6.1f} s{limit}", flush=True)
 
 
 if __name__ == "__main__":

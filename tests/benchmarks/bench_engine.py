@@ -49,9 +49,9 @@ def measure(count: int, chained: bool, differs: bool) -> float:
         return (time.perf_counter() - started) * 1000 / count
 
 
-async def _run(store: Store, wanted: Graph) -> None:
+async def _run(store: Store, step_graph: Graph) -> None:
     async def stage(report: Report) -> Graph:
-        return wanted
+        return step_graph
 
     bus = Bus()
     bus.listen(lambda event: None)

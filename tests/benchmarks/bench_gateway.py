@@ -78,8 +78,13 @@ def spread(seconds: list[float]) -> str:
 
 def load(port: int) -> tuple[float, float]:
     """Requests per second, and the 99th percentile in milliseconds."""
-    said = subprocess.check_output(["wrk", "-t1", "-c50", "-d2s", "--latency", f"http://127.0.0.1:{port}/"], text=True)
-    [(value, unit)], [rate] = re.findall(r" 99%\s+([\d.]+)(us|ms|s)", said), re.findall(r"Requests/sec:\s+(\S+)", said)
+    output = subprocess.check_output(
+        ["wrk", "-t1", "-c50", "-d2s", "--latency", f"http://127.0.0.1:{port}/"], text=True
+    )
+    [(value, unit)], [rate] = (
+        re.findall(r" 99%\s+([\d.]+)(us|ms|s)", output),
+        re.findall(r"Requests/sec:\s+(\S+)", output),
+    )
     return float(rate), float(value) * {"us": 0.001, "ms": 1, "s": 1000}[unit]
 
 
@@ -91,14 +96,15 @@ def throughput() -> None:
 
 
 def churn(api: FakeApi, agent: Agent) -> None:
-    kept, requests = [connect(0) for _ in range(200)], Requests(f"http://127.0.0.1:{FIRST}/")
-    pods, reloads = [ask(connection) for connection in kept], agent.status()["reloads"]
+    connections, requests = [connect(0) for _ in range(200)], Requests(f"http://127.0.0.1:{FIRST}/")
+    pods, reloads = [ask(connection) for connection in connections], agent.status()["reloads"]
     requests.start()
     changes = [change(api, 0, pod) for pod in range(3, 103)]
     print(f"100 changes of pods: {spread(changes)}; {agent.status()['reloads'] - reloads} reloads")
     print(f"20 new Services: {spread([change(api, number, 2) for number in range(1, 21)])}")
     requests.finish()
-    print(f"{sum(not pod or ask(one) != pod for one, pod in zip(kept, pods, strict=True))} of 200 long connections cut")
+    cut = sum(not pod or ask(connection) != pod for connection, pod in zip(connections, pods, strict=True))
+    print(f"{cut} of 200 long connections cut")
 
 
 def thousand(api: FakeApi, agent: Agent) -> None:

@@ -59,29 +59,29 @@ class Loop:
 @contextmanager
 def watched() -> Iterator[Loop]:
     """Time every callback of the loop, and a ticker beside them."""
-    found, run = Loop(), asyncio.events.Handle._run
+    loop, run = Loop(), asyncio.events.Handle._run
 
     def timed(handle: asyncio.Handle) -> None:
         began = time.perf_counter()
         run(handle)
-        found.slices.append(time.perf_counter() - began)
+        loop.slices.append(time.perf_counter() - began)
 
     asyncio.events.Handle._run = timed  # type: ignore[method-assign, assignment]
-    ticker = asyncio.ensure_future(_tick(found))
+    ticker = asyncio.ensure_future(_tick(loop))
     began, processor = time.perf_counter(), time.process_time()
     try:
-        yield found
+        yield loop
     finally:
-        found.wall, found.processor = time.perf_counter() - began, time.process_time() - processor
+        loop.wall, loop.processor = time.perf_counter() - began, time.process_time() - processor
         ticker.cancel()
         asyncio.events.Handle._run = run  # type: ignore[method-assign]
 
 
-async def _tick(found: Loop) -> None:
+async def _tick(loop: Loop) -> None:
     while True:
         due = time.perf_counter() + _TICK
         await asyncio.sleep(_TICK)
-        found.late.append(max(0.0, time.perf_counter() - due))
+        loop.late.append(max(0.0, time.perf_counter() - due))
 
 
 class Load:
@@ -143,14 +143,14 @@ async def _list(listing: Listing, pods: int, before: float) -> None:
     with watched() as loop:
         await _until(listing, lambda: listing.sources[0].synced)
     assert len(listing.rows) == pods, len(listing.rows)
-    _say(f"list {pods:,} pods: loop time", loop.busy * 1000, "ms", 1000)
-    _say("  longest slice", loop.longest * 1000, "ms", 30)
-    _say("  until all are there (server included)", loop.wall * 1000, "ms")
-    _say("  memory", _resident() - before, "MB", 150)
+    _print_figure(f"list {pods:,} pods: loop time", loop.busy * 1000, "ms", 1000)
+    _print_figure("  longest slice", loop.longest * 1000, "ms", 30)
+    _print_figure("  until all are there (server included)", loop.wall * 1000, "ms")
+    _print_figure("  memory", _resident() - before, "MB", 150)
     status = next(column for column in listing.shape.columns if column.title == "STATUS")
     began = time.perf_counter()
     sorted(listing.rows.values(), key=status.sort)
-    _say("  sort all by status", (time.perf_counter() - began) * 1000, "ms")
+    _print_figure("  sort all by status", (time.perf_counter() - began) * 1000, "ms")
 
 
 async def _updates(listing: Listing, load: Load) -> None:
@@ -166,10 +166,10 @@ async def _updates(listing: Listing, load: Load) -> None:
                 except TimeoutError:
                     break
                 batches, changed = batches + 1, changed + len(batch.rows)
-    _say(f"500 updates/s: processor ({changed / loop.wall:,.0f} rows/s, {batches / loop.wall:.1f} batches/s)",
+    _print_figure(f"500 updates/s: processor ({changed / loop.wall:,.0f} rows/s, {batches / loop.wall:.1f} batches/s)",
          loop.processor / loop.wall * 100, "%", 15)  # fmt: skip
-    _say("  lateness p95", loop.lateness, "ms", 10)
-    _say("  longest slice", loop.longest * 1000, "ms", 30)
+    _print_figure("  lateness p95", loop.lateness, "ms", 10)
+    _print_figure("  longest slice", loop.longest * 1000, "ms", 30)
 
 
 async def _logs(cluster: Cluster, load: Load, streams: int) -> None:
@@ -188,9 +188,9 @@ async def _logs(cluster: Cluster, load: Load, streams: int) -> None:
                 if time.monotonic() > ending:
                     break
     rate = lines / loop.wall
-    _say(f"logs of {streams} pods: processor ({rate:,.0f} lines/s)", loop.processor / loop.wall * 100, "%", 35)
-    _say("  lateness p95", loop.lateness, "ms", 20)
-    _say("  longest slice", loop.longest * 1000, "ms", 30)
+    _print_figure(f"logs of {streams} pods: processor ({rate:,.0f} lines/s)", loop.processor / loop.wall * 100, "%", 35)
+    _print_figure("  lateness p95", loop.lateness, "ms", 20)
+    _print_figure("  longest slice", loop.longest * 1000, "ms", 30)
 
 
 async def _soak(listing: Listing, cluster: Cluster, load: Load) -> None:
@@ -200,7 +200,7 @@ async def _soak(listing: Listing, cluster: Cluster, load: Load) -> None:
     before = _resident()
     lines = await _both(listing, cluster, load, 60)
     gc.collect()
-    _say(f"30,000 changes and {lines:,} lines: memory grows by", (_resident() / before - 1) * 100, "%", 10)
+    _print_figure(f"30,000 changes and {lines:,} lines: memory grows by", (_resident() / before - 1) * 100, "%", 10)
 
 
 async def _both(listing: Listing, cluster: Cluster, load: Load, seconds: float) -> int:
@@ -210,8 +210,8 @@ async def _both(listing: Listing, cluster: Cluster, load: Load, seconds: float) 
     load.order(f"update 500 {seconds}")
 
     async def changes() -> None:
-        async with aclosing(listing.changes()) as found:
-            async for _ in found:
+        async with aclosing(listing.changes()) as updates:
+            async for _ in updates:
                 continue
 
     task = asyncio.create_task(changes())
@@ -234,19 +234,19 @@ async def _generated(load: Load, pods: int) -> None:
     before = _resident()
     client = await new_client_from_config_dict(load.kubeconfig)
     try:
-        found: list[object] = []
-        more: str | None = None
+        models: list[object] = []
+        token: str | None = None
         with watched() as loop:
-            while more != "":
-                page = await CoreV1Api(client).list_pod_for_all_namespaces(limit=500, _continue=more or "")
-                found += page.items
-                more = page.metadata._continue or ""
-        assert len(found) == pods
+            while token != "":
+                page = await CoreV1Api(client).list_pod_for_all_namespaces(limit=500, _continue=token or "")
+                models += page.items
+                token = page.metadata._continue or ""
+        assert len(models) == pods
     finally:
         await client.close()
-    _say(f"generated models, list {pods:,} pods: loop time", loop.busy * 1000, "ms")
-    _say("  longest slice", loop.longest * 1000, "ms")
-    _say("  memory", _resident() - before, "MB")
+    _print_figure(f"generated models, list {pods:,} pods: loop time", loop.busy * 1000, "ms")
+    _print_figure("  longest slice", loop.longest * 1000, "ms")
+    _print_figure("  memory", _resident() - before, "MB")
 
 
 async def _until(listing: Listing, done: Callable[[], bool]) -> None:
@@ -262,9 +262,9 @@ def _resident() -> float:
         return int(file.read().split()[1]) * resource.getpagesize() / 1e6
 
 
-def _say(what: str, amount: float, unit: str, most: float | None = None) -> None:
-    wish = f"   at most {most:g} {unit}" if most else ""
-    print(f"{what:<72} {amount:9.1f} {unit}{wish}", flush=True)
+def _print_figure(title: str, amount: float, unit: str, most: float | None = None) -> None:
+    limit = f"   at most {most:g} {unit}" if most else ""
+    print(f"{title:<72} {amount:9.1f} {unit}{limit}", flush=True)
 
 
 if __name__ == "__main__":

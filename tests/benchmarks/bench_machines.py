@@ -77,9 +77,9 @@ async def _set_up(world: World, pool: Connections, keys: Keys, artifacts: Artifa
     link = await pool.get(name)
     await gather_host(link)
     for number in range(_STATES):
-        wanted = state(number)
-        await apply_state(link, wanted, await gather(link, wanted), artifacts, _quiet)
-        await _checked(link, wanted, artifacts)
+        desired = state(number)
+        await apply_state(link, desired, await gather(link, desired), artifacts, _quiet)
+        await _checked(link, desired, artifacts)
 
 
 async def _unchanged(link: Connection, artifacts: Artifacts) -> None:
@@ -87,15 +87,15 @@ async def _unchanged(link: Connection, artifacts: Artifacts) -> None:
         await _checked(link, state(number), artifacts)
 
 
-async def _checked(link: Connection, wanted: DesiredState, artifacts: Artifacts) -> None:
-    if left := diff(wanted, await gather(link, wanted), artifacts):
+async def _checked(link: Connection, desired: DesiredState, artifacts: Artifacts) -> None:
+    if left := diff(desired, await gather(link, desired), artifacts):
         raise RuntimeError(f"{link.name} still differs: {left[0].subject}")
 
 
 def state(number: int) -> DesiredState:
     """One of the states of a machine: about what a step of a cluster asks for."""
     name = f"app{number}"
-    paths = [f"/etc/{name}/file{each}" for each in range(_FILES)]
+    paths = [f"/etc/{name}/file{index}" for index in range(_FILES)]
     unit = f"/etc/systemd/system/{name}.service"
     return DesiredState(
         packages=("socat", "ipset"),

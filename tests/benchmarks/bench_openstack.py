@@ -4,7 +4,7 @@ Run as `python -m tests.benchmarks.bench_openstack`, as root, with Debian's mari
 services are real and share this box's processors, which a cloud's do not: eight servers are eight times the work for
 them. So the same is measured with every answer held back for a while, as over a network, and beside each time stands
 what the services used of the processors in it: where that is nearly all of them, the time is theirs and not the
-provider's. What the provider itself adds shows against a stand-in for a cloud, which needs none of that; it comes
+provider's. What the provider itself adds shows against a fake cloud, which needs none of that; it comes
 first.
 """
 
@@ -33,7 +33,7 @@ from core.providers.openstack.objects.names import Marks
 from core.providers.openstack.provider import OpenStackCloud
 from core.store.store import Store
 from tests.benchmarks.calibration import calibrate
-from tests.benchmarks.stand_in_cloud import standing_in
+from tests.benchmarks.fake_cloud import serving_fake_cloud
 from tests.openstack.documents import environment
 from tests.openstack.project import Lines, Project, spec
 from tests.openstack.proxy import Flight, Proxy, proxying
@@ -45,15 +45,15 @@ LATENCIES = (0.0, 1.0, 3.0)
 
 
 ANSWER, BOOT = 0.25, 3.0
-"""Seconds until the stand-in answers, and until a server of it runs."""
+"""Seconds until the fake cloud answers, and until a server of it runs."""
 
 
 def main() -> int:
     """Print the figures, or why there are none."""
-    _say(f"{calibrate()}; load {os.getloadavg()[0]:.1f}")
-    _stand_in()
+    _print_line(f"{calibrate()}; load {os.getloadavg()[0]:.1f}")
+    _measure_fake_cloud()
     if reason := obstacle():
-        _say(f"real services: not measured: {reason}")
+        _print_line(f"real services: not measured: {reason}")
         return 0
     with tempfile.TemporaryDirectory() as home, running(Path(home) / "testbed") as bed, proxying() as proxy:
         clouds = Path(home) / "clouds.yaml"
@@ -64,26 +64,29 @@ def main() -> int:
     return 0
 
 
-def _stand_in() -> None:
-    """Measure against the stand-in, through the same provider."""
+def _measure_fake_cloud() -> None:
+    """Measure against the fake cloud, through the same provider."""
     declared = environment(5, 2)
-    with tempfile.TemporaryDirectory() as home, standing_in(ANSWER, BOOT, Path(home) / "clouds.yaml"):
+    with tempfile.TemporaryDirectory() as home, serving_fake_cloud(ANSWER, BOOT, Path(home) / "clouds.yaml"):
         os.environ["OS_CLIENT_CONFIG_FILE"] = str(Path(home) / "clouds.yaml")
         specs = [spec(declared, Path(home), entry.name) for entry in machines(declared.clusters()[0])]
-        alone, together = asyncio.run(_made(declared, specs[:1])), asyncio.run(_made(declared, specs))
-    _say(f"stand-in cloud: answers after {ANSWER} s, servers run after {BOOT:.0f} s")
-    _say(f"  the longest chain alone: {alone:.1f} s; 1 + 5 + 2 machines together: {together:.1f} s")
-    _say(f"  that is {together / alone:.2f} times as long (wanted: at most 1.5)")
+        alone, together = (
+            asyncio.run(_create_seconds(declared, specs[:1])),
+            asyncio.run(_create_seconds(declared, specs)),
+        )
+    _print_line(f"fake cloud: answers after {ANSWER} s, servers run after {BOOT:.0f} s")
+    _print_line(f"  the longest chain alone: {alone:.1f} s; 1 + 5 + 2 machines together: {together:.1f} s")
+    _print_line(f"  that is {together / alone:.2f} times as long (wanted: at most 1.5)")
 
 
-async def _made(declared: Environment, specs: Sequence[MachineSpec]) -> float:
+async def _create_seconds(declared: Environment, specs: Sequence[MachineSpec]) -> float:
     """Seconds until these machines run, on ground that is laid; nothing of them is left when this returns."""
     assert isinstance(declared.provider, OpenStack)
     cloud = OpenStackCloud(Marks(declared.name, "0" * 12, "0" * 12), declared.provider)
     try:
         await cloud.create_network(specs, Lines())
         started = time.perf_counter()
-        await asyncio.gather(*(cloud.create(one, Lines()) for one in specs))
+        await asyncio.gather(*(cloud.create(machine, Lines()) for machine in specs))
         seconds = time.perf_counter() - started
         await cloud.remove_all(Lines())
         return seconds
@@ -105,14 +108,14 @@ class Took:
     def __str__(self) -> str:
         have = self.seconds * (os.cpu_count() or 1)
         return (
-            f"{self.seconds:.1f} s: {len(self.flights)} calls, {_in_turn(self.flights)} of them one after another, "
-            f"{_most(self.flights)} at once at most, {self._mean():.1f} on average; the services used "
+            f"{self.seconds:.1f} s: {len(self.flights)} calls, {_longest_chain(self.flights)} of them in sequence, "
+            f"{_max_concurrency(self.flights)} at once at most, {self._mean():.1f} on average; the services used "
             f"{self.services:.1f} s of processor time, {self.services / have:.0%} of what there was; "
             f"all of the box used {self.box / have:.0%}"
         )
 
     def _mean(self) -> float:
-        return sum(one.ended - one.begun for one in self.flights) / self.seconds
+        return sum(flight.ended - flight.begun for flight in self.flights) / self.seconds
 
 
 def _box_used() -> float:
@@ -121,18 +124,18 @@ def _box_used() -> float:
     return (user + nice + system + interrupts + soft) / os.sysconf("SC_CLK_TCK")
 
 
-def _most(flights: Sequence[Flight]) -> int:
+def _max_concurrency(flights: Sequence[Flight]) -> int:
     """The most requests that were under way at one time."""
-    changes = sorted([(one.begun, 1) for one in flights] + [(one.ended, -1) for one in flights])
+    changes = sorted([(flight.begun, 1) for flight in flights] + [(flight.ended, -1) for flight in flights])
     return max(itertools.accumulate(change for _, change in changes), default=0)
 
 
-def _in_turn(flights: Sequence[Flight]) -> int:
+def _longest_chain(flights: Sequence[Flight]) -> int:
     """The most requests of which none began before the one before had its answer: the longest possible chain."""
     count, free = 0, 0.0
-    for one in sorted(flights, key=lambda flight: flight.ended):
-        if one.begun >= free:
-            count, free = count + 1, one.ended
+    for request in sorted(flights, key=lambda flight: flight.ended):
+        if request.begun >= free:
+            count, free = count + 1, request.ended
     return count
 
 
@@ -140,7 +143,7 @@ def _measure(bed: Testbed, store: Store, proxy: Proxy) -> None:
     # A member's quota of floating addresses and servers is enough for eight machines.
     project = Project(bed, store, environment(5, 2))
     for latency in LATENCIES:
-        _say(f"answers held back by {latency:.0f} s")
+        _print_line(f"answers held back by {latency:.0f} s")
         _machines(project, proxy, latency)
     # Straight to the services: where endpoints come from the catalogue, versions are asked for once.
     os.environ["OS_CLIENT_CONFIG_FILE"] = str(bed.place.clouds)
@@ -161,9 +164,9 @@ def _machines(project: Project, proxy: Proxy, latency: float) -> None:
 
     # Control plane and gateways have a floating address, and so the longest chain of calls.
     alone, together = timed(specs[0]), timed(*specs)
-    _say(f"  the longest chain alone: {alone}")
-    _say(f"  1 + 5 + 2 machines together: {together}")
-    _say(f"  that is {together.seconds / alone.seconds:.2f} times as long (wanted: at most 1.5)")
+    _print_line(f"  the longest chain alone: {alone}")
+    _print_line(f"  1 + 5 + 2 machines together: {together}")
+    _print_line(f"  that is {together.seconds / alone.seconds:.2f} times as long (wanted: at most 1.5)")
 
 
 async def _timed(cloud: OpenStackCloud, specs: Sequence[MachineSpec], proxy: Proxy, bed: Testbed) -> Took:
@@ -195,10 +198,10 @@ def _plan(project: Project) -> None:
         took = time.perf_counter() - started
     if changes:
         raise RuntimeError(f"the plan found {changes}")
-    _say(f"plan that finds nothing, {count} machines: {took:.1f} s (at most 3), {asked} calls (at most 15)")
+    _print_line(f"plan that finds nothing, {count} machines: {took:.1f} s (at most 3), {asked} calls (at most 15)")
 
 
-def _say(text: str) -> None:
+def _print_line(text: str) -> None:
     print(text, flush=True)
 
 

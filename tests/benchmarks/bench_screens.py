@@ -103,22 +103,22 @@ def p95(values: list[float]) -> float:
     return sorted(values)[int(len(values) * 0.95)] if values else 0.0
 
 
-def told(what: str, values: list[Took], most: float) -> None:
+def print_timings(title: str, values: list[Took], most: float) -> None:
     """Print the median and the 95th percentile beside what should be reached, then the processor's part."""
-    wall, work = [one.wall for one in values], [one.processor for one in values]
+    wall, work = [timing.wall for timing in values], [timing.processor for timing in values]
     print(
-        f"{what:<38} median {median(wall):6.1f}   p95 {p95(wall):6.1f} ms   at most {most:.0f}"
+        f"{title:<38} median {median(wall):6.1f}   p95 {p95(wall):6.1f} ms   at most {most:.0f}"
         f"   processor median {median(work):6.1f}   p95 {p95(work):6.1f} ms"
     )
 
 
 async def keys(driven: Driven, paints: Paints, key: str, count: int) -> list[Took]:
     """The time of each of so many presses of a key."""
-    found: list[Took] = []
+    timings: list[Took] = []
     for _ in range(count):
-        found.append(await paints.after(lambda: driven.app.post_message(Key(key, None))))
+        timings.append(await paints.after(lambda: driven.app.post_message(Key(key, None))))
         await driven.pilot.pause()
-    return found
+    return timings
 
 
 def crowded() -> FakeBackend:
@@ -145,8 +145,8 @@ async def main() -> None:
         driven, paints, lateness = Driven(app, pilot, fake), Paints(app), Lateness()
         print(f"{len(app.main.environments._tree):,} lines in the tree")
         gc.freeze()
-        told("tree: key to paint", await keys(driven, paints, "down", 60), 50)
-        told("tree: page down to paint", await keys(driven, paints, "pagedown", 20), 50)
+        print_timings("tree: key to paint", await keys(driven, paints, "down", 60), 50)
+        print_timings("tree: page down to paint", await keys(driven, paints, "pagedown", 20), 50)
         await pods(driven, paints, lateness)
         await dialogs(driven, paints)
         await updates(driven, paints, lateness)
@@ -168,45 +168,45 @@ async def pods(driven: Driven, paints: Paints, lateness: Lateness) -> None:
     print(f"longest slice of work {max(lateness.held):.0f} ms, at most 30; latest tick {max(lateness.late):.0f} ms")
     print(f"memory grown by {grown:.0f} MB, the rows themselves not counted")
     await driven.press("home")
-    told("table: key to paint", await keys(driven, paints, "down", 60), 50)
-    told("table: page down to paint", await keys(driven, paints, "pagedown", 20), 50)
-    told("table: sort by the next column", await keys(driven, paints, "greater_than_sign", 8), 50)
+    print_timings("table: key to paint", await keys(driven, paints, "down", 60), 50)
+    print_timings("table: page down to paint", await keys(driven, paints, "pagedown", 20), 50)
+    print_timings("table: sort by the next column", await keys(driven, paints, "greater_than_sign", 8), 50)
     await driven.press("slash")
-    told("table: letter of a filter to paint", [*await letters(driven, paints, "web-0009")], 50)
+    print_timings("table: letter of a filter to paint", [*await letters(driven, paints, "web-0009")], 50)
     await driven.press("escape")
 
 
 async def letters(driven: Driven, paints: Paints, text: str) -> list[Took]:
     """The time of each letter."""
-    found: list[Took] = []
+    timings: list[Took] = []
     for letter in text:
         key = {"-": "minus"}.get(letter, letter)
-        found.append(await paints.after(lambda key=key, letter=letter: driven.app.post_message(Key(key, letter))))  # type: ignore[misc]
+        timings.append(await paints.after(lambda key=key, letter=letter: driven.app.post_message(Key(key, letter))))  # type: ignore[misc]
         await driven.pilot.pause()
-    return found
+    return timings
 
 
 async def dialogs(driven: Driven, paints: Paints) -> None:
     """A question opens."""
-    found: list[Took] = []
+    timings: list[Took] = []
     for _ in range(8):
-        found.append(await paints.after(lambda: driven.app.post_message(Key("delete", None))))
+        timings.append(await paints.after(lambda: driven.app.post_message(Key("delete", None))))
         await driven.until(lambda: driven.app.screen is not driven.main)
         await driven.press("escape")
         await driven.until(lambda: driven.app.screen is driven.main)
-    told("dialog: key to paint", found, 80)
+    print_timings("dialog: key to paint", timings, 80)
 
 
 async def updates(driven: Driven, paints: Paints, lateness: Lateness) -> None:
     """A watch event to its paint, then 500 changed objects a second for five seconds."""
     coming = driven.fake.live.listings["pods"].coming
     await driven.press("home")
-    found: list[Took] = []
+    timings: list[Took] = []
     for version in range(20):
         change = TableChanged((pod("web-00003", restarts=version, version=version + 2),))
-        found.append(await paints.after(lambda change=change: coming.put_nowait(change)))  # type: ignore[misc]
+        timings.append(await paints.after(lambda change=change: coming.put_nowait(change)))  # type: ignore[misc]
         await driven.pilot.pause()
-    told("watch event to paint (without the bus)", found, 150)
+    print_timings("watch event to paint (without the bus)", timings, 150)
     busy = time.process_time()
     began = time.perf_counter()
     with lateness.watching():
@@ -232,14 +232,14 @@ async def logs(driven: Driven, paints: Paints) -> None:
     await driven.until(lambda: lines.buffer.end >= LOG)
     await writing
     print(f"{LOG:,} lines of a log taken in {time.perf_counter() - began:.1f} s, twenty batches a second")
-    told("log: page up to paint", await keys(driven, paints, "pageup", 20), 20)
+    print_timings("log: page up to paint", await keys(driven, paints, "pageup", 20), 20)
     await driven.press("slash")
-    told("log: letter of a search to paint", await letters(driven, paints, "cart"), 150)
+    print_timings("log: letter of a search to paint", await letters(driven, paints, "cart"), 150)
     await driven.press("escape")
-    print(f"{LOG:,} lines of a log take {await weighed(driven, lines):.0f} MB by tracemalloc, at most 30")
+    print(f"{LOG:,} lines of a log take {await retained_megabytes(driven, lines):.0f} MB by tracemalloc, at most 30")
 
 
-async def weighed(driven: Driven, lines: LogLines) -> float:
+async def retained_megabytes(driven: Driven, lines: LogLines) -> float:
     """The megabytes that Python allocates for the lines and keeps, in a second filling: tracing makes it slow."""
     lines.clear()
     gc.collect()

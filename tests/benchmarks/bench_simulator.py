@@ -64,13 +64,13 @@ async def measure(seconds: float) -> int:
 
 async def report(simulator: asyncio.subprocess.Process, seconds: float) -> int:
     """Print what the simulator says of itself, and what arrives here."""
-    made = await heard(simulator)
-    print(f"simulator: {NODES} nodes and {PODS} pods made in {made['populate']:.1f} s")
+    startup = await read_message(simulator)
+    print(f"simulator: {NODES} nodes and {PODS} pods made in {startup['populate']:.1f} s")
     process = psutil.Process(simulator.pid)
     await asyncio.sleep(2)
     idle = await share(process, 5)
     print(f"simulator: idle {100 * idle:.1f} % of a core, {megabytes(process):.0f} MB")
-    arrived, listed, busy = await watched(made["kubeconfig"], lambda: start(simulator), process, seconds)
+    arrived, listed, busy = await watched(startup["kubeconfig"], lambda: start(simulator), process, seconds)
     peak = megabytes(process)
     print(f"simulator: {PODS} pods listed over TLS in {listed:.2f} s")
     print(
@@ -80,11 +80,11 @@ async def report(simulator: asyncio.subprocess.Process, seconds: float) -> int:
     return 0 if peak <= MOST_MEGABYTES else 1
 
 
-async def heard(simulator: asyncio.subprocess.Process) -> dict[str, Any]:
+async def read_message(simulator: asyncio.subprocess.Process) -> dict[str, Any]:
     """The next line of the simulator's."""
     assert simulator.stdout is not None
-    found: dict[str, Any] = json.loads(await simulator.stdout.readline())
-    return found
+    message: dict[str, Any] = json.loads(await simulator.stdout.readline())
+    return message
 
 
 def start(simulator: asyncio.subprocess.Process) -> None:
@@ -110,7 +110,7 @@ async def watched(
     kubeconfig: dict[str, Any], begin: Callable[[], None], process: psutil.Process, seconds: float
 ) -> tuple[int, float, float]:
     """How many changes arrive in so many seconds, how long the first list takes, the simulator's share meanwhile."""
-    arrived, asked = 0, time.perf_counter()
+    arrived, began = 0, time.perf_counter()
     listed = asyncio.Event()
 
     async def follow(cluster: Cluster) -> None:
@@ -124,7 +124,7 @@ async def watched(
     async with Cluster(kubeconfig, "load", timeout=30) as cluster:
         task = asyncio.create_task(follow(cluster))
         await listed.wait()
-        took = time.perf_counter() - asked
+        took = time.perf_counter() - began
         begin()
         busy = await share(process, seconds)
         task.cancel()

@@ -66,7 +66,7 @@ def _print(results: Mapping[str, Sequence[Mapping[str, float]]], count: int) -> 
     for name, runs in results.items():
         times = "".join(f"{median(run[title] for run in runs) * 1000:>13.0f} ms" for title in titles)
         print(f"{name:<12}{times}{median(run['memory'] for run in runs):>13.0f} MB")
-    print(f"a look at the screen takes {median(_look_time() for _ in range(20)) * 1000:.1f} ms")
+    print(f"a screen capture takes {median(_capture_time() for _ in range(20)) * 1000:.1f} ms")
 
 
 async def _fill(config: dict[str, Any], count: int) -> None:
@@ -92,24 +92,24 @@ def _measure(command: Sequence[str], place: Path, count: int) -> Mapping[str, fl
     name = f"web-{count // 2:05}"
     all_there = re.compile(rf"\b{count // 1000},?{count % 1000:03}\b" if count >= 1000 else rf"\b{count}\b")
     with _console(command, place) as terminal:
-        found = {"start": terminal.until(lambda screen: bool(all_there.search(screen)), terminal.began)}
+        figures = {"start": terminal.until(lambda screen: bool(all_there.search(screen)), terminal.began)}
         time.sleep(_RESTING)
-        found["filter"] = terminal.press(
+        figures["filter"] = terminal.press(
             [f"/{name}", "Enter"], lambda screen: name in screen and "web-00001" not in screen
         )
-        found["clear"] = terminal.press(
+        figures["clear"] = terminal.press(
             ["Escape"], lambda screen: "web-00001" in screen or bool(all_there.search(screen))
         )
-        found["deployments"] = terminal.press([":deployments", "Enter"], lambda screen: "idle-deployment" in screen)
-        found["memory"] = _resident(int(terminal.run("display", "-p", "#{pane_pid}")))
-    return found
+        figures["deployments"] = terminal.press([":deployments", "Enter"], lambda screen: "idle-deployment" in screen)
+        figures["memory"] = _resident(int(terminal.run("display", "-p", "#{pane_pid}")))
+    return figures
 
 
 class _Terminal:
     """A server of tmux for one start: one that ends just now would refuse the next console."""
 
-    def __init__(self, own: Path) -> None:
-        self._socket = own / "tmux"
+    def __init__(self, directory: Path) -> None:
+        self._socket = directory / "tmux"
         self.began = 0.0
 
     def run(self, *words: str) -> str:
@@ -135,10 +135,14 @@ class _Terminal:
 @contextmanager
 def _console(command: Sequence[str], place: Path) -> Iterator[_Terminal]:
     """A console in a terminal of its own, with empty settings."""
-    own = Path(tempfile.mkdtemp(dir=place))
-    terminal = _Terminal(own)
-    variables = {"KUBECONFIG": str(place / "kubeconfig"), "GONDOLIER_HOME": f"{own}/home", "TERM": "xterm-256color"}
-    variables |= {f"XDG_{kind}_HOME": f"{own}/{kind}" for kind in ("CONFIG", "DATA", "STATE", "CACHE")}
+    directory = Path(tempfile.mkdtemp(dir=place))
+    terminal = _Terminal(directory)
+    variables = {
+        "KUBECONFIG": str(place / "kubeconfig"),
+        "GONDOLIER_HOME": f"{directory}/home",
+        "TERM": "xterm-256color",
+    }
+    variables |= {f"XDG_{kind}_HOME": f"{directory}/{kind}" for kind in ("CONFIG", "DATA", "STATE", "CACHE")}
     words = ["env", *(f"{key}={value}" for key, value in variables.items()), *command]
     terminal.began = time.perf_counter()
     terminal.run("new-session", "-d", "-s", _SESSION, "-x", "160", "-y", "45", "exec " + " ".join(words))
@@ -148,7 +152,7 @@ def _console(command: Sequence[str], place: Path) -> Iterator[_Terminal]:
         terminal.run("kill-server")
 
 
-def _look_time() -> float:
+def _capture_time() -> float:
     began = time.perf_counter()
     subprocess.run(["tmux", "-V"], capture_output=True, check=True)
     return time.perf_counter() - began

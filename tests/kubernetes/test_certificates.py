@@ -16,7 +16,7 @@ from core.cluster.spec import pki
 from core.store.store import Store
 from tests.kubernetes.lab import Lab, document, public_url
 from tests.kubernetes.probes import fetch
-from tests.simulator.operated import OperatedLab
+from tests.simulator.admin_lab import AdminLab
 
 pytestmark = pytest.mark.long
 
@@ -37,7 +37,7 @@ def aged(lab: Lab) -> Iterator[Lab]:
 
 async def _expire(lab: Lab) -> None:
     with Store(lab.home) as store:
-        operated = OperatedLab(lab.home, store, (lab.home / "aged.yaml").read_text())
+        operated = AdminLab(lab.home, store, (lab.home / "aged.yaml").read_text())
         await operated.expire()
         for name in ("kube-1", "kube-2", "gateway-1"):
             # Connections outlive certificates, so that the end would come bit by bit.

@@ -54,9 +54,9 @@ class Lab:
         self.report = Lines()
         return await self.backend.foreground.act(self.environment, component, action, self.report)
 
-    async def inject(self, kind: str, machine: str = "", **given: Any) -> None:
+    async def inject(self, kind: str, machine: str = "", **options: Any) -> None:
         """Inject a fault into the environment or one of its machines."""
-        await self.client.request("inject", dict, kind=kind, environment=self.environment, machine=machine, **given)
+        await self.client.request("inject", dict, kind=kind, environment=self.environment, machine=machine, **options)
 
     async def clear(self) -> None:
         """Clear every fault."""
@@ -78,15 +78,15 @@ class Lab:
 
     async def condition(self, name: str, component: str = "alpha") -> tuple[str, str]:
         """The status and message of a component's condition."""
-        found = await self.component(component)
-        return next((each.status, each.message) for each in found.conditions if each.type == name)
+        current = await self.component(component)
+        return next((condition.status, condition.message) for condition in current.conditions if condition.type == name)
 
     async def until(self, holds: Callable[[ComponentStatus], bool], component: str = "alpha") -> ComponentStatus:
         """Wait until the status of a component satisfies a predicate."""
         async with asyncio.timeout(PATIENCE):
-            while not holds(found := await self.component(component)):
+            while not holds(current := await self.component(component)):
                 await asyncio.sleep(0.05)
-        return found
+        return current
 
 
 @contextmanager

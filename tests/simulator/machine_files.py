@@ -65,18 +65,18 @@ def machine_files(home: Path) -> Iterator[str]:
     """The files of all machines: machine, mode, owner, path, and a checksum of the constant content."""
     (database,) = (path for path in home.rglob("*") if path.is_file() and _is_world(path))
     with sqlite3.connect(database) as rows:
-        found = rows.execute(
+        records = rows.execute(
             "SELECT room, key, value FROM items WHERE room LIKE 'files:%' ORDER BY room, key"
         ).fetchall()
-    names = {room: _name(room, found) for room, _, _ in found}
+    names = {section: _name(section, records) for section, _, _ in records}
     lines = []
-    for room, path, value in found:
+    for section, path, value in records:
         if path.startswith(_STATE):
             continue
         kind, mode, owner, group, size, _, content, target, *_ = msgspec.msgpack.decode(value)
-        shown = _CHANGING.sub("*", content.decode(errors="replace")) if content is not None else f"{size} bytes"
-        content_sum = hashlib.sha256((target or shown).encode()).hexdigest()[:16] if kind != "d" else "-"
-        lines.append(f"{names[room]} {kind} {mode:o} {owner}:{group} {_CHANGING.sub('*', path)} {content_sum}")
+        masked = _CHANGING.sub("*", content.decode(errors="replace")) if content is not None else f"{size} bytes"
+        content_sum = hashlib.sha256((target or masked).encode()).hexdigest()[:16] if kind != "d" else "-"
+        lines.append(f"{names[section]} {kind} {mode:o} {owner}:{group} {_CHANGING.sub('*', path)} {content_sum}")
     yield from sorted(lines)
 
 
@@ -87,11 +87,11 @@ def _is_world(path: Path) -> bool:
         return rows.execute("SELECT 1 FROM sqlite_master WHERE name = 'items'").fetchone() is not None
 
 
-def _name(room: str, found: list[tuple[str, str, bytes]]) -> str:
-    for other, path, value in found:
-        if other == room and path == "/etc/hostname":
+def _name(section: str, records: list[tuple[str, str, bytes]]) -> str:
+    for other_section, path, value in records:
+        if other_section == section and path == "/etc/hostname":
             return str(msgspec.msgpack.decode(value)[6].decode().strip())
-    return room.removeprefix("files:")
+    return section.removeprefix("files:")
 
 
 def main() -> None:

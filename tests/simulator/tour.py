@@ -146,7 +146,7 @@ async def destroyed(guide: Guide) -> None:
     await guide.see("It is protected", "is protected")
     await asyncio.to_thread(end_protection)
     board = guide.app.main.board
-    await guide.until(lambda: not any(each.status.protected or each.running for each in board), "no protection")
+    await guide.until(lambda: not any(entry.status.protected or entry.running for entry in board), "no protection")
     await guide.select("lab")
     await guide.press("delete")
     await guide.see("To destroy it, its name is typed", "Destroy lab?", "machines")

@@ -17,7 +17,7 @@ from pathlib import Path
 
 from core.machines.ssh.access import Access
 from core.machines.ssh.connections import Connections
-from tests.benchmarks.same_state import wanted
+from tests.benchmarks.same_state import target_state
 from tests.machines.nspawn_box import Box
 
 RUNS = ("fresh", "unchanged", "one file changed")
@@ -50,13 +50,13 @@ class Comparison:
     def prepare(self) -> None:
         """Write what the tools are given; those that are not installed are named and left out."""
         folder, addresses = self._folder, self._addresses
-        wanted.write(folder)
+        target_state.write(folder)
         mirror = folder / "mirror/bench.invalid/1/amd64"
         mirror.mkdir(parents=True)
         shutil.copy(folder / "program", mirror)
         digest = hashlib.sha256((folder / "program").read_bytes()).hexdigest()
-        given = {"machines": addresses, "host": self._host, "login": str(self._login), "digest": digest}
-        (folder / "machines.json").write_text(json.dumps(given))
+        inventory = {"machines": addresses, "host": self._host, "login": str(self._login), "digest": digest}
+        (folder / "machines.json").write_text(json.dumps(inventory))
         known = folder / "known_hosts"
         known.write_text("".join(f"{address} {self._host}\n" for address in addresses.values()))
         if pyinfra := _installed("pyinfra"):
@@ -77,9 +77,9 @@ class Comparison:
 
     async def measure(self, rounds: int) -> dict[tuple[str, str], list[tuple[float, float]]]:
         """Seconds and the operator's processor seconds by run and tool; all must reach the same state."""
-        found = defaultdict[tuple[str, str], list[tuple[float, float]]](list)
+        timings = defaultdict[tuple[str, str], list[tuple[float, float]]](list)
         states = defaultdict[tuple[str, int], set[str]](set)
-        changed = self._folder / wanted.CHANGED
+        changed = self._folder / target_state.CHANGED
         original = changed.read_text()
         for number in range(rounds):
             for tool, command in self.tools.items():
@@ -88,12 +88,12 @@ class Comparison:
                 for run in RUNS:
                     if run == RUNS[-1]:
                         changed.write_text(f"round {number}\n{original}")
-                    found[run, tool].append(await asyncio.to_thread(self._timed, tool, command))
+                    timings[run, tool].append(await asyncio.to_thread(self._timed, tool, command))
                     states[run, number] |= await self._everywhere(_DIGEST)
                     if len(states[run, number]) != 1:
                         raise RuntimeError(f"{tool} left the machines in another state than the others: {run}")
         await self._pool.close()
-        return dict(found)
+        return dict(timings)
 
     def _timed(self, tool: str, command: list[str]) -> tuple[float, float]:
         log = self._folder / f"{tool}.log"
@@ -113,8 +113,8 @@ class Comparison:
 def _installed(program: str) -> str:
     """A program's path, from PATH or the folder in GONDOLIER_BENCH_TOOLS; says so if there is none."""
     path = os.pathsep.join((os.environ.get("GONDOLIER_BENCH_TOOLS", ""), os.environ["PATH"]))
-    if found := shutil.which(program, path=path):
-        return found
+    if executable := shutil.which(program, path=path):
+        return executable
     print(f"same state: {program} is not installed, so it is not measured")
     return ""
 
@@ -130,19 +130,20 @@ async def compare(folder: Path, rounds: int) -> None:
     box = Box(folder / "home")
     cloud = box.cloud()
     try:
-        made = await asyncio.gather(*(cloud.create(box.spec(f"m{number}"), box.report) for number in range(1, 5)))
-        for machine in made:
+        machines = await asyncio.gather(*(cloud.create(box.spec(f"m{number}"), box.report) for number in range(1, 5)))
+        for machine in machines:
             await box.ssh(
                 machine,
                 "systemctl is-system-running --wait; command -v python3 curl || apt-get install -qy python3 curl",
             )
-        comparison = Comparison(folder, box, {machine.name: machine.address or "" for machine in made})
+        comparison = Comparison(folder, box, {machine.name: machine.address or "" for machine in machines})
         comparison.prepare()
-        found = await comparison.measure(rounds)
+        timings = await comparison.measure(rounds)
     finally:
         await cloud.remove_all(box.report)
     for run in RUNS:
-        own = statistics.median(took for took, _ in found[run, "Gondolier"])
+        baseline = statistics.median(took for took, _ in timings[run, "Gondolier"])
         for tool in comparison.tools:
-            took, used = (statistics.median(values) for values in zip(*found[run, tool], strict=True))
-            print(f"{run:<18} {tool:<10} {took:6.1f} s   processor {used:5.1f} s   {took / own:5.1f} times Gondolier's")
+            took, used = (statistics.median(values) for values in zip(*timings[run, tool], strict=True))
+            ratio = took / baseline
+            print(f"{run:<18} {tool:<10} {took:6.1f} s   processor {used:5.1f} s   {ratio:5.1f} times Gondolier's")

@@ -16,23 +16,26 @@ from core.machines.ssh.connections import Connections
 from core.machines.state import Binary, DesiredState, Directory, File, Unit
 from core.machines.steps import machine_step
 from core.store import Store
-from tests.benchmarks.same_state import wanted
+from tests.benchmarks.same_state import target_state
 
 
 def state(folder: Path) -> DesiredState:
     """The wanted state in Gondolier's own words."""
-    paths = {item.name: item.path for item in wanted.items()}
-    files = [File(one.path, (folder / one.name).read_bytes(), int(one.mode, 8), one.owner) for one in wanted.items()]
-    units = {unit: f"/etc/systemd/system/{unit}.service" for unit in wanted.UNITS}
+    paths = {item.name: item.path for item in target_state.items()}
+    files = [
+        File(file.path, (folder / file.name).read_bytes(), int(file.mode, 8), file.owner)
+        for file in target_state.items()
+    ]
+    units = {unit: f"/etc/systemd/system/{unit}.service" for unit in target_state.UNITS}
     files += [File(path, (folder / f"{unit}.service").read_bytes()) for unit, path in units.items()]
     return DesiredState(
         packages=("curl",),
-        sysctls=wanted.SYSCTLS,
-        directories=tuple(Directory(path, int(mode, 8), owner) for path, mode, owner in wanted.DIRECTORIES),
-        binaries=(Binary(wanted.PROGRAM, "program", "1"),),
+        sysctls=target_state.SYSCTLS,
+        directories=tuple(Directory(path, int(mode, 8), owner) for path, mode, owner in target_state.DIRECTORIES),
+        binaries=(Binary(target_state.PROGRAM, "program", "1"),),
         files=tuple(files),
         units=tuple(
-            Unit(f"{unit}.service", (path, *(paths[name] for name in wanted.UNITS[unit])))
+            Unit(f"{unit}.service", (path, *(paths[name] for name in target_state.UNITS[unit])))
             for unit, path in units.items()
         ),
     )
@@ -40,12 +43,12 @@ def state(folder: Path) -> DesiredState:
 
 async def main(folder: Path) -> int:
     """Run once; 0 where every machine is as it should be."""
-    given = json.loads((folder / "machines.json").read_text())
+    inventory = json.loads((folder / "machines.json").read_text())
     pool = Connections(
-        lambda name: Access(name, given["machines"][name], 22, "root", given["host"], Path(given["login"]))
+        lambda name: Access(name, inventory["machines"][name], 22, "root", inventory["host"], Path(inventory["login"]))
     )
     source = Source("https://bench.invalid/{version}/{arch}/program")
-    table = VersionTable({}, {"program": source}, {("program", "1", "amd64"): given["digest"]})
+    table = VersionTable({}, {"program": source}, {("program", "1", "amd64"): inventory["digest"]})
     artifacts, desired = Artifacts(folder / "cache", [f"file://{folder}/mirror"], table), state(folder)
     steps = [
         machine_step(
@@ -60,7 +63,7 @@ async def main(folder: Path) -> int:
             artifacts=artifacts,
             exists=lambda: True,
         )
-        for name in given["machines"]
+        for name in inventory["machines"]
     ]
 
     async def stage(report: Report) -> Graph:

@@ -29,16 +29,23 @@ class Applications(Lab):
 
     async def places(self, component: str, application: str = "") -> list[tuple[str, str, int]]:
         """Scope, address and port of the endpoints of a component, or of one application."""
-        return [(each.scope, each.address, each.port) for each in await self.endpoints(component, application)]
+        return [
+            (endpoint.scope, endpoint.address, endpoint.port)
+            for endpoint in await self.endpoints(component, application)
+        ]
 
     async def endpoints(self, component: str, application: str = "") -> list[EndpointStatus]:
         """The endpoints of a component, or of one application."""
-        found = await self.backend.environments.endpoints(self.environment)
-        return [one for one in found if one.component == component and application in ("", one.application)]
+        endpoints = await self.backend.environments.endpoints(self.environment)
+        return [
+            endpoint
+            for endpoint in endpoints
+            if endpoint.component == component and application in ("", endpoint.application)
+        ]
 
     async def endpoint(self, component: str, scope: str, application: str = "") -> EndpointStatus:
         """The first endpoint with this scope."""
-        return next(each for each in await self.endpoints(component, application) if each.scope == scope)
+        return next(endpoint for endpoint in await self.endpoints(component, application) if endpoint.scope == scope)
 
     @asynccontextmanager
     async def cluster(self) -> AsyncIterator[Cluster]:
@@ -57,8 +64,8 @@ class Applications(Lab):
         """The uids of a pod's replicas, without terminating ones."""
         async with self.cluster() as cluster:
             listed = await cluster.get(paths.pods("default"), [("labelSelector", f"id={name}")])
-        found = (each["metadata"] for each in (listed or {})["items"])
-        return {each["uid"] for each in found if not each.get("deletionTimestamp")}
+        pod_metadata = (metadata["metadata"] for metadata in (listed or {})["items"])
+        return {metadata["uid"] for metadata in pod_metadata if not metadata.get("deletionTimestamp")}
 
     async def container(self, name: str) -> Mapping[str, Any]:
         """A container of the Docker host, as returned by its engine."""
@@ -66,10 +73,10 @@ class Applications(Lab):
         async with self.backend.records.context(declared) as context:
             await context.observe()
             box = context.hosts["box"]
-            async with open_engine(await box.connect(box.node)) as found:
-                shown = await found.find_container(name)
-        assert shown is not None, f"there is no container {name}"
-        return shown
+            async with open_engine(await box.connect(box.node)) as engine:
+                container = await engine.find_container(name)
+        assert container is not None, f"there is no container {name}"
+        return container
 
 
 def first_free(wanted: int, *taken: int) -> int:

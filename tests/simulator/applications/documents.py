@@ -24,8 +24,8 @@ def document(*parts: Part, environment: str = "lab") -> str:
 
 def pod(name: str, *applications: Part, replicas: int = 1, **fields: Any) -> Part:
     """A pod of the cluster."""
-    known = {"kind": "KubernetesPod", "name": name, "cluster": "alpha", "replicas": replicas}
-    return known | {"applications": list(applications)} | fields
+    base = {"kind": "KubernetesPod", "name": name, "cluster": "alpha", "replicas": replicas}
+    return base | {"applications": list(applications)} | fields
 
 
 def host(*applications: Part) -> Part:
@@ -35,8 +35,12 @@ def host(*applications: Part) -> Part:
 
 def application(name: str, *ports: Part, image: str = "nginx:1.29", **fields: Any) -> Part:
     """An application with a readiness probe on its first TCP port."""
-    tried = [{"kind": "tcp", "port": one["port"], "period": 1} for one in ports if one.get("protocol") != "UDP"]
-    return {"name": name, "image": image, "ports": list(ports)} | ({"probe": tried[0]} if tried else {}) | fields
+    probes = [
+        {"kind": "tcp", "port": declared["port"], "period": 1}
+        for declared in ports
+        if declared.get("protocol") != "UDP"
+    ]
+    return {"name": name, "image": image, "ports": list(ports)} | ({"probe": probes[0]} if probes else {}) | fields
 
 
 def port(number: int, scope: str = "public", protocol: str = "TCP") -> Part:

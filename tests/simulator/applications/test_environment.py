@@ -32,22 +32,22 @@ async def test_other_hosts_finish_when_one_fails_and_a_retry_continues(lab: Appl
     assert (await lab.backend.environments.status("lab")).status == "deploy failure"
     for component, name in (("box", "one"), ("box", "two"), ("bax", "three")):
         assert await lab.places(component, name), f"{name} has finished"
-    assert {each["component"] for each in await lab.plan()} == {"box"}
+    assert {step["component"] for step in await lab.plan()} == {"box"}
 
-    kept = {name: (await lab.container(name))["Id"] for name in ("one", "two")}
+    ids = {name: (await lab.container(name))["Id"] for name in ("one", "two")}
     await lab.deployed_as(document(host(ONE, application("bad", port(8083)), two), other(three)))
     assert (await lab.backend.environments.status("lab")).status == "ready"
-    assert {name: (await lab.container(name))["Id"] for name in ("one", "two")} == kept
+    assert {name: (await lab.container(name))["Id"] for name in ("one", "two")} == ids
 
 
 async def test_an_unready_application_reports_its_log_without_secrets(
     lab: Applications, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("core.workloads.docker.steps.ReadyStep", _impatient)
-    said = {"kind": "secret", "env": "LAB_WORD"}
+    secret = {"kind": "secret", "env": "LAB_WORD"}
     monkeypatch.setenv("LAB_WORD", "open-sesame")
     words = ["sh", "-c", "echo open-sesame is not my password; exit 1"]
-    bad = application("bad", image="busybox:1.36", command=words, env={"WORD": said})
+    bad = application("bad", image="busybox:1.36", command=words, env={"WORD": secret})
     outcome = await lab.deploy(document(host(ONE, bad)))
     assert not outcome.good
     assert "application bad is not ready" in outcome.message
@@ -135,7 +135,7 @@ async def test_abandoning_keeps_machines_and_destroying_removes_them(lab: Applic
     outcome = await lab.backend.foreground.destroy("lab", lab.report)
     assert outcome.good, outcome.message
     assert await machines(lab.client) == {"alone": 1}
-    assert [each.environment for each in await lab.backend.environments.list()] == []
+    assert [environment.environment for environment in await lab.backend.environments.list()] == []
     assert not list((home / "keys").glob("*"))
 
 

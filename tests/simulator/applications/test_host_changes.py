@@ -20,8 +20,8 @@ async def test_both_networks_and_their_applications_change_subnets(lab: Applicat
     async with lab.backend.records.context(declared) as context:
         await context.observe()
         box = context.hosts["box"]
-        said = await (await box.connect(box.node)).read("/etc/docker/daemon.json")
-    assert json.loads(said or b"{}")["bip"] == "10.8.0.1/24"
+        settings = await (await box.connect(box.node)).read("/etc/docker/daemon.json")
+    assert json.loads(settings or b"{}")["bip"] == "10.8.0.1/24"
 
 
 async def test_a_host_gets_the_liveness_service(lab: Applications) -> None:

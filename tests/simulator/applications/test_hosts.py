@@ -45,8 +45,8 @@ async def of_pod(lab: Applications, name: str) -> dict[str, str]:
     deployment = await lab.object("apps/v1", "deployments", name)
     assert deployment
     containers = deployment["spec"]["template"]["spec"]["containers"]
-    env = next(each for each in containers if each["name"] == "grafana")["env"]
-    return {each["name"]: each["value"] for each in env if each["name"] in ADDRESS}
+    env = next(entry for entry in containers if entry["name"] == "grafana")["env"]
+    return {entry["name"]: entry["value"] for entry in env if entry["name"] in ADDRESS}
 
 
 async def of_container(lab: Applications, name: str) -> dict[str, str]:
@@ -91,23 +91,25 @@ async def _secret_of(lab: Applications, name: str) -> str:
     deployment = await lab.object("apps/v1", "deployments", name)
     assert deployment
     env = deployment["spec"]["template"]["spec"]["containers"][0]["env"]
-    found: Any = next(each for each in env if each["name"] == "INFLUXDB_TOKEN")
-    return str(found["valueFrom"]["secretKeyRef"]["name"])
+    variable: Any = next(entry for entry in env if entry["name"] == "INFLUXDB_TOKEN")
+    return str(variable["valueFrom"]["secretKeyRef"]["name"])
 
 
 async def test_the_second_application_with_port_80_gets_the_next_free_port(lab: Applications) -> None:
     first, second = await lab.endpoint("box", "public", "one"), await lab.endpoint("box", "public", "two")
-    one = first_free(80)
-    assert (first.port, second.port) == (one, first_free(80, one))
-    for each in (first, second):
-        assert (await asyncio.to_thread(opened, each))[0] == 200
+    first_port = first_free(80)
+    assert (first.port, second.port) == (first_port, first_free(80, first_port))
+    for endpoint in (first, second):
+        assert (await asyncio.to_thread(opened, endpoint))[0] == 200
 
 
 async def test_udp_ports_are_published_and_the_volume_is_mounted(lab: Applications) -> None:
-    shown = await lab.container("names")
-    assert set(shown["HostConfig"]["PortBindings"]) == {"5353/tcp", "5353/udp"}
+    container = await lab.container("names")
+    assert set(container["HostConfig"]["PortBindings"]) == {"5353/tcp", "5353/udp"}
     place = next(
-        each for each in await lab.endpoints("box", "names") if each.protocol == "UDP" and each.scope == "cloud"
+        endpoint
+        for endpoint in await lab.endpoints("box", "names")
+        if endpoint.protocol == "UDP" and endpoint.scope == "cloud"
     )
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
         client.settimeout(5)
@@ -125,7 +127,7 @@ async def test_guestbook_has_three_pods_and_a_second_deployment_no_changes(
     outcome = await lab.deploy()
     assert outcome.good, outcome.message
     pods = {name: await lab.component(f"book-{name}") for name in ("redis-master", "redis-slave", "frontend")}
-    assert {name: each.ready_replicas for name, each in pods.items()} == {
+    assert {name: component.ready_replicas for name, component in pods.items()} == {
         "redis-master": 1,
         "redis-slave": 2,
         "frontend": 3,

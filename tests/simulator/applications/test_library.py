@@ -60,17 +60,17 @@ async def test_a_failed_hook_stops_only_its_application_and_reveals_no_secret(
 ) -> None:
     outcome = await lab.deploy(DOCUMENT)
     key = next((lab.home / "keys").rglob("sieve/KEY")).read_text()
-    told = "\n".join([*lab.report.texts, outcome.message])
+    report = "\n".join([*lab.report.texts, outcome.message])
     assert not outcome.good
-    assert "Leaky.installation_started failed: RuntimeError: no water under the keel" in told
-    assert key not in told
+    assert "Leaky.installation_started failed: RuntimeError: no water under the keel" in report
+    assert key not in report
 
     place = await lab.endpoint("box", "host", "harbour")
-    (finished,) = [seen for hook, name, seen in boats.calls if (hook, name) == ("finished", "gondola")]
+    (finished,) = [address for hook, name, address in boats.calls if (hook, name) == ("finished", "gondola")]
     assert finished == (place.address, 8080)
     assert f"HARBOUR={place.address}:8080" in (await lab.container("gondola"))["Config"]["Env"]
-    found = await lab.component("box")
-    assert {each.name for each in found.instances} == {"harbour", "gondola"}
+    box = await lab.component("box")
+    assert {instance.name for instance in box.instances} == {"harbour", "gondola"}
     assert {step["id"] for step in await lab.plan()} >= {"box/sieve/started", "box/sieve/container"}
 
 
@@ -79,10 +79,10 @@ async def test_an_application_can_be_deployed_and_deleted_manually(lab: Applicat
     before = await lab.places("box")
     lines: list[str] = []
     async with hosting(lab) as box:
-        wanted = Application.model_validate(application("raft", port(8080)))
-        found = await box.host(wanted, lambda text, level="info": lines.append(text))
+        raft = Application.model_validate(application("raft", port(8080)))
+        endpoints = await box.host(raft, lambda text, level="info": lines.append(text))
         assert (box.name, box.scope_id) == ("box", "box")
-        assert {one.container_port for one in found} == {8080}
+        assert {endpoint.container_port for endpoint in endpoints} == {8080}
         assert (await lab.container("raft"))["State"]["Running"]
         await box.delete("raft", lambda text, level="info": lines.append(text))
         assert box.endpoints("raft") == []

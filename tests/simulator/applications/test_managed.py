@@ -25,11 +25,11 @@ async def runs(lab: Applications, name: str) -> dict[str, set[str]]:
     """The ids of the containers of each replica of a pod, by the replica's uid."""
     async with lab.cluster() as cluster:
         listed = await cluster.get("/api/v1/namespaces/default/pods", [("labelSelector", f"id={name}")])
-    found: list[Any] = (listed or {})["items"]
+    pods: list[Any] = (listed or {})["items"]
     return {
-        each["metadata"]["uid"]: {status["containerID"] for status in each["status"]["containerStatuses"]}
-        for each in found
-        if not each["metadata"].get("deletionTimestamp")
+        pod["metadata"]["uid"]: {status["containerID"] for status in pod["status"]["containerStatuses"]}
+        for pod in pods
+        if not pod["metadata"].get("deletionTimestamp")
     }
 
 
@@ -39,14 +39,14 @@ async def test_the_status_shows_the_workload_kind_of_each_pod(lab: Applications)
 
 @pytest.mark.parametrize("name", PODS)
 async def test_a_restart_replaces_the_containers_of_only_this_pod(lab: Applications, name: str) -> None:
-    before = {each: await runs(lab, each) for each in (*PODS, "controlled-2")}
+    before = {pod_name: await runs(lab, pod_name) for pod_name in (*PODS, "controlled-2")}
     outcome = await lab.act(name, "restart-containers")
     assert outcome.good, outcome.message
-    after = {each: await runs(lab, each) for each in before}
+    after = {pod_name: await runs(lab, pod_name) for pod_name in before}
     assert after[name].keys() == before[name].keys()
     assert all(not after[name][uid] & before[name][uid] for uid in before[name])
-    assert {each: after[each] for each in before if each != name} == {
-        each: before[each] for each in before if each != name
+    assert {pod_name: after[pod_name] for pod_name in before if pod_name != name} == {
+        pod_name: before[pod_name] for pod_name in before if pod_name != name
     }
 
 
@@ -89,12 +89,16 @@ async def test_the_managed_cluster_works_on_live_objects(lab: Applications) -> N
             await alpha.scale_rc("controlled", 5)
 
         before = await alpha.endpoints("deployed")
-        assert {one.application for one in before} == {"site", "cache"}
+        assert {endpoint.application for endpoint in before} == {"site", "cache"}
         await alpha.delete_services("deployed", "site")
-        assert {one.application for one in await alpha.endpoints("deployed") if one.scope.name != "HOST"} == {"cache"}
+        assert {
+            endpoint.application for endpoint in await alpha.endpoints("deployed") if endpoint.scope.name != "HOST"
+        } == {"cache"}
         await alpha.create_service("deployed", "site")
-        ports = {(one.application, one.scope, one.port) for one in await alpha.endpoints("deployed")}
-        assert ports == {(one.application, one.scope, one.port) for one in before}
+        ports = {
+            (endpoint.application, endpoint.scope, endpoint.port) for endpoint in await alpha.endpoints("deployed")
+        }
+        assert ports == {(endpoint.application, endpoint.scope, endpoint.port) for endpoint in before}
 
     assert (await lab.deploy()).good
     async with lab.backend.clusters.managed("lab", "alpha") as alpha:

@@ -18,29 +18,29 @@ DOCUMENT = document(host(application("one", port(80)), application("two", port(8
 
 async def run_of(lab: Applications, name: str) -> tuple[str, str]:
     """A container's id and start time."""
-    shown = await lab.container(name)
-    return shown["Id"], shown["State"]["StartedAt"]
+    container = await lab.container(name)
+    return container["Id"], container["State"]["StartedAt"]
 
 
 async def test_logs_of_one_or_all_applications_can_be_read(lab: Applications) -> None:
     async with aclosing(lab.backend.applications.logs("lab", "box", follow=False)) as lines:
-        told = [line async for line in lines]
-    assert {line.split()[0] for line in told} == {"one", "two"}
+        log_lines = [line async for line in lines]
+    assert {line.split()[0] for line in log_lines} == {"one", "two"}
     async with aclosing(lab.backend.applications.logs("lab", "box/two", follow=False)) as lines:
         assert {line.split()[0] async for line in lines} == {"two"}
 
 
 async def test_resource_usage_can_be_read(lab: Applications) -> None:
-    found = await lab.backend.applications.usage("lab", "box")
-    assert [(each.component, each.application) for each in found] == [("box", "one"), ("box", "two")]
-    assert all(0 < each.memory < each.memory_limit and each.processes for each in found)
-    assert [each.application for each in await lab.backend.applications.usage("lab", "box/two")] == ["two"]
+    usages = await lab.backend.applications.usage("lab", "box")
+    assert [(usage.component, usage.application) for usage in usages] == [("box", "one"), ("box", "two")]
+    assert all(0 < usage.memory < usage.memory_limit and usage.processes for usage in usages)
+    assert [usage.application for usage in await lab.backend.applications.usage("lab", "box/two")] == ["two"]
 
 
 async def test_the_status_lists_the_containers(lab: Applications) -> None:
-    found = await lab.component("box")
-    assert is_ready(found)
-    assert {(each.name, each.status, each.ready) for each in found.instances} == {
+    box = await lab.component("box")
+    assert is_ready(box)
+    assert {(instance.name, instance.status, instance.ready) for instance in box.instances} == {
         ("one", "running", True),
         ("two", "running", True),
     }

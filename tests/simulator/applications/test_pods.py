@@ -13,7 +13,7 @@ from core.workloads.pods import missing_images
 from tests.simulator.applications.conftest import Applications, first_free
 from tests.simulator.applications.documents import CLUSTER, application, document, pod, port, to
 from tests.simulator.lab import opened
-from tests.simulator.volumes.inside import in_pod
+from tests.simulator.volumes.container_shell import in_pod
 
 WEB = pod("web", application("site", port(80)), replicas=2)
 TWIN = pod("twin", application("site", port(80), port(22)))
@@ -77,7 +77,9 @@ async def test_zero_replicas_become_a_bare_pod_that_can_be_recreated_but_not_sca
 async def test_applications_in_one_pod_connect_over_the_loopback(lab: Applications) -> None:
     deployment = await lab.object("apps/v1", "deployments", "pair")
     assert deployment
-    front = next(each for each in deployment["spec"]["template"]["spec"]["containers"] if each["name"] == "front")
+    front = next(
+        container for container in deployment["spec"]["template"]["spec"]["containers"] if container["name"] == "front"
+    )
     assert front["env"] == [{"name": "BACK", "value": "127.0.0.1:9090"}]
     assert (await asyncio.to_thread(opened, await lab.endpoint("pair", "public", "front")))[0] == 200
     assert await lab.endpoint("pair", "internal", "back")
@@ -91,7 +93,9 @@ async def test_a_duplicate_port_in_a_pod_is_refused_before_anything_changes(lab:
 
 
 async def test_taken_ports_and_port_22_are_replaced_by_the_next_free_ones(lab: Applications) -> None:
-    twin = {each.container_port: each.port for each in await lab.endpoints("twin") if each.scope == "public"}
+    twin = {
+        endpoint.container_port: endpoint.port for endpoint in await lab.endpoints("twin") if endpoint.scope == "public"
+    }
     assert twin == {80: TWIN_PORT, 22: first_free(1025, WEB_PORT, TWIN_PORT)}
     assert (await asyncio.to_thread(opened, await lab.endpoint("twin", "public")))[0] == 200
 
@@ -124,7 +128,7 @@ async def test_replicas_can_be_scaled_and_recreated_and_containers_restarted(lab
     assert len(before) == 2
     assert (await lab.act("web", "restart-containers")).good
     assert await lab.uids("web") == before
-    assert {each.restarts for each in (await lab.component("web")).instances} == {1}
+    assert {instance.restarts for instance in (await lab.component("web")).instances} == {1}
     assert (await lab.act("web", "recreate-pod")).good
     assert not before & await lab.uids("web")
 
@@ -141,12 +145,12 @@ async def test_a_changed_image_or_variable_starts_a_rollout_and_keeps_ports(lab:
 
 
 async def test_services_are_removed_with_their_applications(lab: Applications) -> None:
-    kept = await lab.object("v1", "services", "pair-front")
+    service = await lab.object("v1", "services", "pair-front")
     alone = pod("pair", application("front", port(8081)))
     await lab.deployed_as(document(CLUSTER, alone, pod("web")))
-    assert await lab.object("v1", "services", "pair-front") == kept
+    assert await lab.object("v1", "services", "pair-front") == service
     assert await lab.object("v1", "services", "pair-back") is None
-    assert {each.application for each in await lab.endpoints("pair")} == {"front"}
+    assert {endpoint.application for endpoint in await lab.endpoints("pair")} == {"front"}
 
     assert await lab.object("v1", "services", "web-site") is None
     assert await lab.object("apps/v1", "deployments", "web") is None
@@ -172,13 +176,13 @@ async def test_a_missing_image_is_reported_and_other_pods_are_deployed(
     await lab.deployed_as(document(CLUSTER, pair))
 
 
-async def test_the_second_of_two_drafts_is_outdated(lab: Applications, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_second_of_two_drafts_is_outdated(lab: Applications) -> None:
     text = document(CLUSTER, pod("pair", application("front", port(8081)), labels={"tier": "one"}))
     for author in ("ada", "brian"):
-        monkeypatch.setenv("LOGNAME", author)
+        lab.backend.store.caller = author
         await lab.backend.documents.apply(text.replace('"one"', f'"{author}"'), "lab.yaml")
     assert (await lab.deploy()).good
-    monkeypatch.setenv("LOGNAME", "ada")
+    lab.backend.store.caller = "ada"
     with pytest.raises(Refusal, match="the draft is based on version"):
         await lab.deploy()
     deployment = await lab.object("apps/v1", "deployments", "pair")

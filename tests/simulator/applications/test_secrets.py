@@ -52,21 +52,21 @@ def text(home: Path) -> str:
 @pytest.fixture
 def commands(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     """All commands that are run on machines."""
-    found: list[str] = []
+    recorded: list[str] = []
     feed, stream = Connection.feed, Connection.stream
 
-    async def kept(self: Connection, command: str, pieces: Iterable[bytes], **given: Any) -> Completed:
-        found.append(command)
-        return await feed(self, command, pieces, **given)
+    async def kept(self: Connection, command: str, pieces: Iterable[bytes], **options: Any) -> Completed:
+        recorded.append(command)
+        return await feed(self, command, pieces, **options)
 
     async def streamed(self: Connection, command: str) -> AsyncGenerator[str, None]:
-        found.append(command)
+        recorded.append(command)
         async for line in stream(self, command):
             yield line
 
     monkeypatch.setattr(Connection, "feed", kept)
     monkeypatch.setattr(Connection, "stream", streamed)
-    return found
+    return recorded
 
 
 @pytest.fixture
@@ -85,7 +85,7 @@ async def lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncGenerator
         await Client(home).stop()
 
 
-async def shown(lab: Applications) -> dict[str, str]:
+async def views_of(lab: Applications) -> dict[str, str]:
     """The content of all views of the environment."""
     backend, cluster = lab.backend, ClusterRef("lab", "alpha")
     history = [await backend.runs.history("lab", entry.number) for entry in await backend.runs.list("lab")]
@@ -93,8 +93,8 @@ async def shown(lab: Applications) -> dict[str, str]:
     async with lab.cluster() as api:
         listed = await api.get(paths.collection("v1", "secrets", "default"))
     secrets = [
-        Target(cluster, Kind("Secret", "secrets", "v1"), one["metadata"]["name"], "default")
-        for one in (listed or {})["items"]
+        Target(cluster, Kind("Secret", "secrets", "v1"), item["metadata"]["name"], "default")
+        for item in (listed or {})["items"]
     ]
     assert secrets
     return {
@@ -106,8 +106,8 @@ async def shown(lab: Applications) -> dict[str, str]:
         "journal": repr(await backend.live.journal(JournalQuery())),
         "manifest": await backend.live.yaml(workload, managed_fields=True),
         "description": await backend.live.describe(workload),
-        "secrets": "".join([await backend.live.yaml(one, managed_fields=True) for one in secrets]),
-        "usage": repr([dataclasses.asdict(one) for one in await backend.applications.usage("lab", "box")]),
+        "secrets": "".join([await backend.live.yaml(secret, managed_fields=True) for secret in secrets]),
+        "usage": repr([dataclasses.asdict(usage) for usage in await backend.applications.usage("lab", "box")]),
     }
 
 
@@ -136,24 +136,24 @@ async def test_secrets_are_only_with_the_keys_and_where_they_are_needed(
     assert outcome.good, "\n".join([*lab.report.texts, outcome.message])
 
     keys = lab.home / "keys"
-    made = [path.read_text() for name in GENERATED for path in keys.rglob(name)]
-    assert len(made) == len(GENERATED)
+    generated = [path.read_text() for name in GENERATED for path in keys.rglob(name)]
+    assert len(generated) == len(GENERATED)
     assert all(path.stat().st_mode & 0o077 == 0 for path in keys.rglob("*") if path.is_file())
     # They are where they are needed: in the pod's Secret and in the container's environment.
     env = (await lab.container("site"))["Config"]["Env"]
-    assert {f"FROM_FILE={FILE}", f"FROM_VARIABLE={VARIABLE}", f"SHARED={made[0]}"} <= set(env)
+    assert {f"FROM_FILE={FILE}", f"FROM_VARIABLE={VARIABLE}", f"SHARED={generated[0]}"} <= set(env)
 
     (lab.home.parent / "password").write_text(CHANGED)
     changed = json.dumps(await lab.plan())
     assert "new value of variable" in changed or "content hidden" in changed or '"secret": true' in changed
-    views = await shown(lab) | {"first plan": before, "changed plan": changed}
+    views = await views_of(lab) | {"first plan": before, "changed plan": changed}
     assert (await lab.deploy()).good
-    views |= {f"{name} after the change": words for name, words in (await shown(lab)).items()}
+    views |= {f"{name} after the change": words for name, words in (await views_of(lab)).items()}
     views |= {"commands": "\n".join(commands), "log": caplog.text, "document": document_text}
     assert commands and caplog.text
 
     everything = [*((name, words.encode()) for name, words in views.items()), *kept(lab.home)]
-    for secret in (FILE, VARIABLE, PULL, CHANGED, *made):
+    for secret in (FILE, VARIABLE, PULL, CHANGED, *generated):
         leaks = [name for name, content in everything for form in forms(secret) if form in content]
         assert leaks == [], f"a secret is in {leaks}"
 
@@ -164,9 +164,9 @@ async def test_labels_and_arguments_of_containers_contain_no_secrets(lab: Applic
     async with lab.backend.records.context(declared) as context:
         await context.observe()
         box = context.hosts["box"]
-        async with open_engine(await box.connect(box.node)) as found:
-            listed = repr(await found.containers(Owner("lab", "box")))
-            inspected = dict(await found.find_container("site") or {})
+        async with open_engine(await box.connect(box.node)) as engine:
+            listed = repr(await engine.containers(Owner("lab", "box")))
+            inspected = dict(await engine.find_container("site") or {})
     inspected["Config"] = {key: value for key, value in inspected["Config"].items() if key != "Env"}
-    made = next((lab.home / "keys").rglob("BOX_KEY")).read_text()
-    assert not any(secret in listed + json.dumps(inspected) for secret in (FILE, VARIABLE, made))
+    generated = next((lab.home / "keys").rglob("BOX_KEY")).read_text()
+    assert not any(secret in listed + json.dumps(inspected) for secret in (FILE, VARIABLE, generated))

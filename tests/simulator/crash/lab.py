@@ -36,7 +36,7 @@ STEP_UNITS = {
     "network": ("calico-node",),
     "gateway": ("haproxy", "gondolier-gateway"),
 }
-"""What each phase of a machine may start anew."""
+"""What each phase of a machine may restart."""
 
 UNITS = sorted({f"{unit}.service" for units in STEP_UNITS.values() for unit in units})
 """Every daemon that a cluster's machines may have."""
@@ -57,7 +57,7 @@ class CrashLab(Lab):
         self.declare(workers=1)
 
     def declare(self, workers: int) -> None:
-        """What the environment shall be from now on, for the looks of this class."""
+        """Set the desired environment that the checks compare with."""
         self.wanted = parse(document(workers=workers, gateways=1, replicas=1), "lab.yaml")
 
     async def begin(self, action: str, point: Point | None = None) -> int:
@@ -88,34 +88,38 @@ class CrashLab(Lab):
         """Whether a step of the newest run found that what it wants holds already."""
         latest = self.backend.store.deployments.latest(self.environment)
         assert latest is not None
-        return any(each.step == step and each.event == "unchanged" for each in self.backend.store.journal.of(latest.id))
+        return any(
+            record.step == step and record.event == "unchanged" for record in self.backend.store.journal.of(latest.id)
+        )
 
     async def stamps(self) -> Stamps:
         """When the units that run now were started, on the machines that can be asked."""
         context = EnvironmentContext(self.backend.store, self.wanted)
         try:
-            machines = [seen for seen in await self.seen() if seen.status == "running"]
+            machines = [machine for machine in await self.seen() if machine.status == "running"]
             known = {record.name for record in self.backend.store.machines.list(self.environment) if record.address}
-            found = await asyncio.gather(*(self._started(context, seen) for seen in machines if seen.name in known))
+            per_machine = await asyncio.gather(
+                *(self._started(context, machine) for machine in machines if machine.name in known)
+            )
         finally:
             await context.close()
-        return {key: value for stamps in found for key, value in stamps.items()}
+        return {key: value for stamps in per_machine for key, value in stamps.items()}
 
-    async def _started(self, context: EnvironmentContext, seen: MachineStatus) -> Stamps:
-        link = await context.connections.get(seen.name)
+    async def _started(self, context: EnvironmentContext, machine: MachineStatus) -> Stamps:
+        link = await context.connections.get(machine.name)
         done = await link.run(f"systemctl show -p Id,ActiveState,ActiveEnterTimestamp {' '.join(UNITS)}")
         blocks = [dict(line.split("=", 1) for line in block.splitlines()) for block in done.stdout.split("\n\n")]
         running = [block for block in blocks if block.get("ActiveState") == "active"]
-        return {(seen.name, seen.id, block["Id"]): block["ActiveEnterTimestamp"] for block in running}
+        return {(machine.name, machine.id, block["Id"]): block["ActiveEnterTimestamp"] for block in running}
 
     async def seen(self) -> list[MachineStatus]:
         """The machines that the world has."""
         return await self.client.request("machines", list[MachineStatus], environment=self.environment)
 
-    async def recover(self, action: str, point: Point, workers: int, voters: list[str], may: Restarts) -> None:
+    async def recover(self, action: str, point: Point, workers: int, voters: list[str], allowed: Restarts) -> None:
         """Be killed at a point of an action, run again, and find everything as after an undisturbed run.
 
-        `may` are the units that an undisturbed run starts anew. Beside those only units may be touched that belong to
+        `allowed` are the units that an undisturbed run restarts. Beside those only units may be touched that belong to
         steps in which the run was killed.
         """
         print(f"{action} is killed at {point}")
@@ -124,8 +128,8 @@ class CrashLab(Lab):
         busy, running = self.in_flight(), await self.stamps()
         outcome = await self.deploy()
         await self.check(outcome, voters)
-        anew = {(machine, unit) for machine, _, unit in changed(running, await self.stamps())}
-        assert anew <= may | busy, sorted(anew - may - busy)
+        restarted = {(machine, unit) for machine, _, unit in changed(running, await self.stamps())}
+        assert restarted <= allowed | busy, sorted(restarted - allowed - busy)
 
     def in_flight(self) -> Restarts:
         """The units that belong to the steps in which a run was killed."""
@@ -142,7 +146,7 @@ class CrashLab(Lab):
         await self.backend.runs.abandon(self.environment)
 
     async def check(self, outcome: Outcome, voters: list[str]) -> None:
-        """Every invariant that must hold after a run that ended well, whatever befell the one before."""
+        """Every invariant that must hold after a run that ended well, whatever happened to the previous one."""
         nodes = declared_machines(self.wanted)["alpha"]
         assert outcome.good, "\n".join([outcome.message, *self.report.texts])
         alpha = await self.component("alpha")
@@ -153,7 +157,7 @@ class CrashLab(Lab):
         assert sorted(member.name for member in alpha.etcd.members) == voters
         assert not any(member.learner for member in alpha.etcd.members)
         self._check_records(nodes)
-        assert sorted(seen.name for seen in await self.seen()) == sorted(nodes)
+        assert sorted(machine.name for machine in await self.seen()) == sorted(nodes)
         await self._check_idle_run()
 
     def _check_records(self, nodes: Sequence[str]) -> None:
@@ -166,12 +170,12 @@ class CrashLab(Lab):
         assert not list((self.home / "run").iterdir())
         deployments = store.deployments.list(name)
         assert {deployment.state for deployment in deployments} <= {"succeeded", "interrupted"}
-        texts = [line.text for each in deployments for line in store.lines.after(each.id)]
-        texts += [entry.text + entry.changes for each in deployments for entry in store.journal.of(each.id)]
+        texts = [line.text for deployment in deployments for line in store.lines.after(deployment.id)]
+        texts += [entry.text + entry.changes for deployment in deployments for entry in store.journal.of(deployment.id)]
         assert not any("PRIVATE KEY" in text for text in texts)
 
     async def _check_idle_run(self) -> None:
-        """The next plan is empty, and the run that it belongs to starts nothing anew."""
+        """The next plan is empty, and the run that it belongs to restarts nothing."""
         assert await self.plan() == []
         before = await self.stamps()
         outcome = await self.deploy()
@@ -180,6 +184,6 @@ class CrashLab(Lab):
 
 
 def changed(before: Stamps, after: Stamps) -> set[tuple[str, str, str]]:
-    """The units that ran on machines that are there still, and were stopped or started anew."""
-    there = {key[1] for key in after}
-    return {key for key, stamp in before.items() if key[1] in there and after.get(key) != stamp}
+    """The units that ran on machines that are there still, and were stopped or restarted."""
+    machine_ids = {key[1] for key in after}
+    return {key for key, stamp in before.items() if key[1] in machine_ids and after.get(key) != stamp}

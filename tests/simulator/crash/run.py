@@ -73,9 +73,9 @@ class Watch:
 class _Counted:
     """Awaits something, and tells each time before it waits."""
 
-    def __init__(self, work: Any, told: Callable[[], None]) -> None:
+    def __init__(self, work: Any, on_wait: Callable[[], None]) -> None:
         self._work = work
-        self._told = told
+        self._told = on_wait
 
     def __await__(self) -> Generator[Any, Any, None]:
         inner = self._work.__await__()
@@ -151,8 +151,8 @@ def _point(step: str, where: str, turn: str = "0") -> Point:
 
 
 def _watched(watch: Watch, build: Callable[..., Coroutine[Any, Any, Graph]]) -> Any:
-    async def watched(*given: Any) -> Graph:
-        return watch.graph(await build(*given))
+    async def watched(*arguments: Any) -> Graph:
+        return watch.graph(await build(*arguments))
 
     return watched
 

@@ -1,4 +1,4 @@
-"""The deploying process is killed at every boundary of its steps and inside them; the next run makes all good.
+"""The deploying process is killed at every boundary of its steps and inside them; the next run converges.
 
 By default a few points by a seeded chance; `-m long` takes every point. One world sees them all: a
 deployment is forgotten after its point, scaling up and down take turns.
@@ -69,8 +69,8 @@ async def _scale(lab: CrashLab, action: str, point: Point | None, workers: int) 
         return
     before = await lab.stamps()
     await lab.recover(action, point, workers, VOTERS[workers], GATEWAYS_ETCD)
-    anew = {(machine, unit) for machine, _, unit in changed(before, await lab.stamps())}
-    assert {(machine, unit) for machine, unit in anew if machine != "kube-3"} <= GATEWAYS_ETCD
+    restarted = {(machine, unit) for machine, _, unit in changed(before, await lab.stamps())}
+    assert {(machine, unit) for machine, unit in restarted if machine != "kube-3"} <= GATEWAYS_ETCD
 
 
 async def _change_settings(lab: CrashLab, pods: int) -> None:

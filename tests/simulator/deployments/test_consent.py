@@ -1,6 +1,6 @@
 """Losses are planned, asked for and refused, and a refused command leaves the home as it was.
 
-The tests are one story: each finds the environment as the one before left it.
+The tests build on each other: each gets the environment as the previous one left it.
 """
 
 from __future__ import annotations

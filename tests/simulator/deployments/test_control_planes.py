@@ -1,6 +1,6 @@
 """A cluster with three control planes: each may die, be lost, leave or be replaced, the first one included.
 
-The tests are one story: each finds the environment as the one before left it.
+The tests build on each other: each gets the environment as the previous one left it.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ from core.kube.client import paths
 from core.operations.stored_connections import StoredConnections
 from core.store.store import Store
 from core.support.errors import Unreachable
+from tests.simulator.admin_lab import AdminLab
 from tests.simulator.home import document
 from tests.simulator.lab import is_ready
-from tests.simulator.operated import OperatedLab
 
 ALPHA = ClusterRef("lab", "alpha")
 PLANES = ("kube-1", "control-2", "control-3")
@@ -35,9 +35,9 @@ DOCUMENT = text("{count: 3}")
 
 
 @pytest.fixture
-async def lab(home: Path) -> AsyncIterator[OperatedLab]:
+async def lab(home: Path) -> AsyncIterator[AdminLab]:
     with Store(home) as store:
-        lab = OperatedLab(home, store, DOCUMENT)
+        lab = AdminLab(home, store, DOCUMENT)
         yield lab
         await lab.clear()
         await lab.close()
@@ -47,7 +47,7 @@ def voters(alpha: ComponentStatus) -> set[str]:
     return {member.name for member in alpha.etcd.members if not member.learner}
 
 
-async def deploy(lab: OperatedLab, document: str | None = None) -> ComponentStatus:
+async def deploy(lab: AdminLab, document: str | None = None) -> ComponentStatus:
     """Deploy, and find everything well and nothing left to do."""
     outcome = await lab.deploy(document)
     assert outcome.good, "\n".join([*lab.report.texts, outcome.message])
@@ -55,7 +55,7 @@ async def deploy(lab: OperatedLab, document: str | None = None) -> ComponentStat
     return await lab.until(is_ready)
 
 
-async def test_any_control_plane_may_die(lab: OperatedLab) -> None:
+async def test_any_control_plane_may_die(lab: AdminLab) -> None:
     """The console's connection and a new kubeconfig use one that lives."""
     connections = StoredConnections(lab.backend.store)
     console = (await connections.client(ALPHA)).cluster
@@ -71,14 +71,14 @@ async def test_any_control_plane_may_die(lab: OperatedLab) -> None:
     await connections.close()
 
 
-async def test_nodes_fail_over_to_the_remaining_api_servers(lab: OperatedLab) -> None:
+async def test_nodes_fail_over_to_the_remaining_api_servers(lab: AdminLab) -> None:
     """The control plane that the test before has switched off last is still off."""
     alpha = await lab.until(lambda alpha: any(not node.ready for node in alpha.nodes))
     assert [node.name for node in alpha.nodes if not node.ready] == [PLANES[-1]]
     assert voters(await deploy(lab)) == set(PLANES)
 
 
-async def test_an_unreachable_control_plane_does_not_block_workloads(lab: OperatedLab) -> None:
+async def test_an_unreachable_control_plane_does_not_block_workloads(lab: AdminLab) -> None:
     await lab.inject("connection-refused", "kube-1")
     await lab.inject("api-away", "kube-1")
     deploying = asyncio.ensure_future(lab.deploy(text("{count: 3}", replicas=2)))
@@ -88,22 +88,22 @@ async def test_an_unreachable_control_plane_does_not_block_workloads(lab: Operat
     assert (await deploying).good
 
 
-async def test_a_lost_control_plane_is_replaced(lab: OperatedLab) -> None:
+async def test_a_lost_control_plane_is_replaced(lab: AdminLab) -> None:
     await lab.inject("machine-vanished", "kube-1")
     assert voters(await deploy(lab)) == set(PLANES)
 
 
-async def test_the_first_control_plane_is_replaced_while_it_runs(lab: OperatedLab) -> None:
+async def test_the_first_control_plane_is_replaced_while_it_runs(lab: AdminLab) -> None:
     outcome = await lab.act("alpha/kube-1", "replace-node")
     assert outcome.good, "\n".join([*lab.report.texts, outcome.message])
     assert voters(await lab.until(is_ready)) == set(PLANES)
 
 
-async def test_control_planes_are_scaled_from_three_to_one_and_back(lab: OperatedLab) -> None:
+async def test_control_planes_are_scaled_from_three_to_one_and_back(lab: AdminLab) -> None:
     assert voters(await deploy(lab, text("{count: 1}"))) == {"kube-1", "kube-2", "kube-3"}
     assert voters(await deploy(lab, DOCUMENT)) == set(PLANES)
 
 
-async def test_the_first_control_plane_can_be_removed(lab: OperatedLab) -> None:
+async def test_the_first_control_plane_can_be_removed(lab: AdminLab) -> None:
     alpha = await deploy(lab, text("{count: 1, without: [kube-1]}"))
     assert voters(alpha) == {"control-2", "kube-2", "kube-3"}

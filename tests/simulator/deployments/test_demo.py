@@ -48,10 +48,10 @@ def test_the_demo_succeeds_and_says_that_it_is_simulated(home: Home) -> None:
 async def test_a_second_terminal_shows_that_every_condition_is_true(demo: Lab) -> None:
     status = await demo.backend.environments.status("demo")
     assert (status.status, status.provider, status.simulated) == ("ready", "simulated", True)
-    conditions = {each.type for part in status.components for each in part.conditions}
+    conditions = {condition.type for part in status.components for condition in part.conditions}
     assert conditions >= {"NodesReady", "EtcdHealthy", "NetworkReady", "DnsReady", "GatewaysServing", "Ready"}
     assert all(is_ready(part) for part in status.components)
-    assert [each.simulated for each in await demo.backend.environments.list()] == [True]
+    assert [environment.simulated for environment in await demo.backend.environments.list()] == [True]
 
 
 async def test_a_new_plan_has_no_steps(home: Home, demo: Lab) -> None:
@@ -66,7 +66,9 @@ def test_every_list_says_that_it_is_simulated(home: Home, listed: str) -> None:
 
 
 async def test_a_published_port_can_be_opened(demo: Lab) -> None:
-    public = next(each for each in await demo.backend.environments.endpoints("demo") if each.scope == "public")
+    public = next(
+        endpoint for endpoint in await demo.backend.environments.endpoints("demo") if endpoint.scope == "public"
+    )
     status, page = await asyncio.to_thread(opened, public)
     assert (status, b"simulated" in page) == (200, True)
 
@@ -129,7 +131,9 @@ async def test_the_environment_survives_a_restart_of_the_daemon(demo: Lab) -> No
     assert await demo.plan() == []
     assert await demo.machines() == before
     again = await demo.component("web")
-    assert [(each.name, each.node) for each in again.instances] == [(each.name, each.node) for each in web.instances]
+    assert [(instance.name, instance.node) for instance in again.instances] == [
+        (instance.name, instance.node) for instance in web.instances
+    ]
 
 
 async def test_load_can_be_added_and_removed(demo: Lab) -> None:

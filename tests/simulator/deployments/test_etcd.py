@@ -10,9 +10,9 @@ import pytest
 from core.api.status import ComponentStatus
 from core.store.store import Store
 from core.support.errors import Transient
+from tests.simulator.admin_lab import AdminLab
 from tests.simulator.home import document
 from tests.simulator.lab import is_ready
-from tests.simulator.operated import OperatedLab
 
 VOTERS = ("kube-1", "kube-2", "kube-3")
 # A control plane and two workers that vote in etcd, and a gateway that does not.
@@ -20,10 +20,10 @@ DOCUMENT = document(workers=2, gateways=1, replicas=1)
 
 
 @pytest.fixture
-async def lab(home: Path) -> AsyncIterator[OperatedLab]:
+async def lab(home: Path) -> AsyncIterator[AdminLab]:
     """The environment. After each test, the right members must vote."""
     with Store(home) as store:
-        lab = OperatedLab(home, store, DOCUMENT)
+        lab = AdminLab(home, store, DOCUMENT)
         yield lab
         await lab.clear()
         await lab.until(_whole)
@@ -31,11 +31,11 @@ async def lab(home: Path) -> AsyncIterator[OperatedLab]:
 
 
 def _whole(alpha: ComponentStatus) -> bool:
-    voting = sorted(each.name for each in alpha.etcd.members if not each.learner)
+    voting = sorted(member.name for member in alpha.etcd.members if not member.learner)
     return is_ready(alpha) and voting == sorted(VOTERS)
 
 
-async def test_the_data_of_a_removed_member_is_set_aside(lab: OperatedLab) -> None:
+async def test_the_data_of_a_removed_member_is_set_aside(lab: AdminLab) -> None:
     await lab.until(_whole)
     await lab.ctl(f"member remove {(await lab.members())['kube-3'].id}")
     outcome = await lab.deploy()
@@ -46,7 +46,7 @@ async def test_the_data_of_a_removed_member_is_set_aside(lab: OperatedLab) -> No
     assert await lab.plan() == []
 
 
-async def test_a_learner_whose_join_was_interrupted_is_started_and_promoted(lab: OperatedLab) -> None:
+async def test_a_learner_whose_join_was_interrupted_is_started_and_promoted(lab: AdminLab) -> None:
     await lab.ctl(f"member remove {(await lab.members())['kube-3'].id}")
     link = await lab.link("kube-3")
     await link.run("systemctl stop etcd.service; rm -rf /var/lib/etcd/data")
@@ -56,21 +56,21 @@ async def test_a_learner_whose_join_was_interrupted_is_started_and_promoted(lab:
     assert "etcd: kube-3 is now a voter" in lab.report.texts
 
 
-async def test_an_unwanted_learner_is_removed(lab: OperatedLab) -> None:
+async def test_an_unwanted_learner_is_removed(lab: AdminLab) -> None:
     await lab.add_learner("gateway-1")
     outcome = await lab.deploy()
     assert outcome.good, outcome.message
     assert any("etcd: removed learner" in text for text in lab.report.texts)
 
 
-async def test_the_plan_names_the_member_that_is_down(lab: OperatedLab) -> None:
+async def test_the_plan_names_the_member_that_is_down(lab: AdminLab) -> None:
     await lab.inject("etcd-member-down", "kube-2")
     waiting = [change["subject"] for step in await lab.plan() for change in step["changes"]]
     assert "etcd member kube-2" in waiting
     assert not any("kube-3" in subject for subject in waiting)
 
 
-async def test_without_a_quorum_nothing_is_changed(lab: OperatedLab) -> None:
+async def test_without_a_quorum_nothing_is_changed(lab: AdminLab) -> None:
     before = await lab.members()
     for name in ("kube-2", "kube-3"):
         await lab.inject("etcd-member-down", name)
@@ -83,11 +83,11 @@ async def test_without_a_quorum_nothing_is_changed(lab: OperatedLab) -> None:
     assert (await lab.members()).keys() == before.keys()
 
 
-async def test_a_leader_transfers_its_role_before_it_is_removed(lab: OperatedLab) -> None:
-    known = await lab.members()
-    leader = next(member.name for member in known.values() if member.leader)
+async def test_a_leader_transfers_its_role_before_it_is_removed(lab: AdminLab) -> None:
+    members = await lab.members()
+    leader = next(member.name for member in members.values() if member.leader)
     if leader != "kube-3":
-        await lab.ctl(f"move-leader {known['kube-3'].id}", leader)
+        await lab.ctl(f"move-leader {members['kube-3'].id}", leader)
     assert (await lab.act("alpha", "scale-workers-down")).good
     assert any("moving leadership from kube-3 to" in text for text in lab.report.texts)
     assert (await lab.act("alpha", "scale-workers-up")).good

@@ -1,6 +1,6 @@
 """Machines of an inventory are exchanged for others, whether they live or not, and may get other addresses.
 
-The tests are one story: each finds the environment as the one before left it.
+The tests build on each other: each gets the environment as the previous one left it.
 """
 
 from __future__ import annotations
@@ -18,10 +18,10 @@ from core.simulator.machine.machine import Machine
 from core.simulator.world import World
 from core.support.errors import Refusal
 from tests.simulator.applications.documents import application, pod
+from tests.simulator.inventory_lab import InventoryLab, use_fake_artifacts
 from tests.simulator.keys import Keys
 from tests.simulator.lab import Lab, is_ready
-from tests.simulator.owned import Owned, with_stand_ins
-from tests.simulator.volumes.inside import in_pod
+from tests.simulator.volumes.container_shell import in_pod
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")
 
@@ -31,11 +31,11 @@ LEDGER = pod("db", application("main", volumes={"/data": {"kind": "claim", "clai
 class Site:
     """An environment whose inventory changes: `hosts` are its machines by name in the document."""
 
-    def __init__(self, owned: Owned, keys: Keys, folder: Path) -> None:
-        self.owned = owned
+    def __init__(self, inventory_lab: InventoryLab, keys: Keys, folder: Path) -> None:
+        self.inventory_lab = inventory_lab
         self.hosts: dict[str, tuple[Machine, Keys]] = {}
         self.workers: dict[str, Any] = {"count": 1, "max": 4}
-        self.lab: Lab = owned.home("ada")
+        self.lab: Lab = inventory_lab.home("ada")
         self._keys, self._folder = keys, folder
 
     async def add(self, name: str, node: str) -> Machine:
@@ -44,14 +44,14 @@ class Site:
         folder.mkdir()
         own = Keys.make(folder)
         keys = replace(self._keys, host=own.host, host_public=own.host_public)
-        machine = await self.owned.world.create(keys.spec(node, environment=name))
+        machine = await self.inventory_lab.world.create(keys.spec(node, environment=name))
         self.hosts[name] = machine, keys
         return machine
 
     def document(self) -> str:
-        document = json.loads(self.owned.document([machine for machine, _ in self.hosts.values()][:4]))
+        document = json.loads(self.inventory_lab.document([machine for machine, _ in self.hosts.values()][:4]))
         document["provider"]["machines"] = [
-            self.owned.entry(machine, name) | {"host_key": keys.host_public}
+            self.inventory_lab.entry(machine, name) | {"host_key": keys.host_public}
             for name, (machine, keys) in self.hosts.items()
         ]
         document["components"][0]["workers"] = self.workers
@@ -84,14 +84,14 @@ async def site(tmp_path_factory: pytest.TempPathFactory, keys: Keys) -> AsyncIte
     folder = tmp_path_factory.mktemp("exchanged")
     world = await World.open(folder / "world")
     with pytest.MonkeyPatch.context() as monkeypatch:
-        with_stand_ins(monkeypatch, folder)
-        owned = Owned(world, keys, folder)
-        site = Site(owned, keys, folder)
+        use_fake_artifacts(monkeypatch, folder)
+        inventory_lab = InventoryLab(world, keys, folder)
+        site = Site(inventory_lab, keys, folder)
         for name, node in (("one", "kube-1"), ("two", "kube-2"), ("three", "gateway-1")):
             await site.add(name, node)
         await site.deploy()
         yield site
-        owned.close()
+        inventory_lab.close()
     await world.close()
 
 
@@ -124,7 +124,7 @@ async def _planned(site: Site) -> list[dict[str, list[dict[str, str]]]]:
 
 async def test_the_only_control_plane_is_dead_and_exchanged(site: Site) -> None:
     old, _ = site.hosts.pop("next-kube-1")
-    await site.owned.world.power_off(old, orderly=False)
+    await site.inventory_lab.world.power_off(old, orderly=False)
     new = await site.add("four", "kube-1")
     await site.deploy()
     assert await site.address("kube-1") == new.address
@@ -132,7 +132,7 @@ async def test_the_only_control_plane_is_dead_and_exchanged(site: Site) -> None:
 
 async def test_a_machine_keeps_its_data_at_another_address_and_under_another_name(site: Site) -> None:
     machine, _ = site.hosts["moved"] = site.hosts.pop("four")
-    await _move(site.owned.world, machine)
+    await _move(site.inventory_lab.world, machine)
     await site.deploy()
     assert any("has moved from" in text for text in site.lab.report.texts)
     assert not any("as a learner" in text or "draining" in text for text in site.lab.report.texts)
@@ -165,7 +165,7 @@ async def test_an_action_exchanges_a_machine_for_a_free_one(site: Site) -> None:
 async def test_the_claim_of_a_dead_worker_is_named_and_starts_empty_on_its_successor(site: Site) -> None:
     del site.hosts["next-kube-2"]  # It is free, and would be the successor.
     old, _ = site.hosts.pop("five")
-    await site.owned.world.power_off(old, orderly=False)
+    await site.inventory_lab.world.power_off(old, orderly=False)
     await site.add("six", "kube-2")
     assert [loss["name"] for step in await _planned(site) for loss in step["losses"]] == ["alpha/default/ledger"]
     await site.deploy()
@@ -179,13 +179,13 @@ async def test_a_dead_worker_leaves_without_a_successor_and_its_old_data_does_no
     site.workers["count"] = 2
     await site.deploy()
     old, keys = site.hosts.pop("six")
-    await site.owned.world.power_off(old, orderly=False)
+    await site.inventory_lab.world.power_off(old, orderly=False)
     site.workers = {"count": 1, "max": 4, "without": ["kube-2"]}
     assert [loss["name"] for step in await _planned(site) for loss in step["losses"]] == ["alpha/default/ledger"]
     await site.deploy()
     assert await in_pod(site.lab, "id=db", "ls /data; echo new > /data/rows") == ""
 
-    await site.owned.world.power_on(old)
+    await site.inventory_lab.world.power_on(old)
     site.hosts["six"], site.workers = (old, keys), {"count": 2, "max": 4}
     await site.deploy()
     assert await site.rows() == "new\n"

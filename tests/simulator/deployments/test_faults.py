@@ -101,9 +101,15 @@ async def test_an_etcd_member_that_is_down_is_not_healthy(lab: Lab) -> None:
 
 
 async def test_gateways_keep_working_without_the_api(lab: Lab) -> None:
-    endpoint = next(each for each in await lab.backend.environments.endpoints("lab") if each.scope == "public")
+    endpoint = next(
+        endpoint for endpoint in await lab.backend.environments.endpoints("lab") if endpoint.scope == "public"
+    )
     await lab.inject("api-away", "kube-1")
-    await lab.until(lambda alpha: ("NodesReady", "Unknown") in {(each.type, each.status) for each in alpha.conditions})
+    await lab.until(
+        lambda alpha: (
+            ("NodesReady", "Unknown") in {(condition.type, condition.status) for condition in alpha.conditions}
+        )
+    )
     alpha = await lab.component("alpha")
     assert (alpha.seen, {node.note for node in alpha.nodes}) == (0, {"status unknown"})
     assert (await lab.component("web")).seen == 0
@@ -133,20 +139,19 @@ async def test_a_slow_machine_causes_no_changes_in_the_plan(lab: Lab) -> None:
 
 async def test_a_pod_in_a_crash_loop_is_not_ready(lab: Lab) -> None:
     def crashing(web: ComponentStatus) -> bool:
-        return any(each.restarts > 0 and each.status == "CrashLoopBackOff" for each in web.instances)
+        return any(instance.restarts > 0 and instance.status == "CrashLoopBackOff" for instance in web.instances)
 
     await lab.inject("pod-crash-loop", pod="web")
     await lab.act("web", "restart-containers")
-    found = await lab.until(crashing, "web")
-    assert not is_ready(found)
+    assert not is_ready(await lab.until(crashing, "web"))
 
 
 async def test_a_vanished_machine_is_recreated(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     before = await lab.component("alpha")
     monkeypatch.setenv("GONDOLIER_HOME", str(lab.home))
-    said = await asyncio.to_thread(CliRunner().invoke, simulator, ["inject", "machine-vanished", "lab/kube-2"])
-    assert "the machine and its disk disappear without notice" in said.output
-    assert "yet" not in said.output
+    injection = await asyncio.to_thread(CliRunner().invoke, simulator, ["inject", "machine-vanished", "lab/kube-2"])
+    assert "the machine and its disk disappear without notice" in injection.output
+    assert "yet" not in injection.output
     plan = await lab.plan()
     assert "alpha/kube-2/create" in {step["id"] for step in plan}
 

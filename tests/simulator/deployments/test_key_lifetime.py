@@ -1,6 +1,6 @@
 """A key lives as long as something needs it: restores and imports before and after rotations.
 
-The tests are one story: each finds the environment as the one before left it.
+The tests build on each other: each gets the environment as the previous one left it.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from core.cluster.spec.keyring import ENCRYPTION, configuration, new_key
 from core.engine.lock import acquire
 from core.store.store import Store
 from tests.simulator.lab import deployed
-from tests.simulator.story import Story
+from tests.simulator.scenario import Scenario
 
 TEXT = """\
 environment: lab
@@ -26,94 +26,94 @@ components:
 
 
 @pytest.fixture(scope="module")
-def story(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Story]:
+def scenario(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Scenario]:
     """Secret "first" is in a backup and a snapshot with key-1; then came key-2 and Secret "second"."""
-    story = Story(tmp_path_factory.mktemp("keys"), TEXT)
-    with deployed(story.home, TEXT):
-        story.make_secret("first")
-        story.run("backup", "lab", story.home / "lab.backup")
-        story.run("rotate", "lab", "encryption-key")
-        story.make_secret("second")
-        yield story
+    scenario = Scenario(tmp_path_factory.mktemp("keys"), TEXT)
+    with deployed(scenario.home, TEXT):
+        scenario.make_secret("first")
+        scenario.run("backup", "lab", scenario.home / "lab.backup")
+        scenario.run("rotate", "lab", "encryption-key")
+        scenario.make_secret("second")
+        yield scenario
 
 
 @pytest.fixture(scope="module")
-def backup(story: Story) -> Path:
-    return story.home / "lab.backup"
+def backup(scenario: Scenario) -> Path:
+    return scenario.home / "lab.backup"
 
 
-def test_a_refused_restore_leaves_the_keys_alone(story: Story, backup: Path) -> None:
-    with Store(story.home) as store:
+def test_a_refused_restore_leaves_the_keys_alone(scenario: Scenario, backup: Path) -> None:
+    with Store(scenario.home) as store:
         lock = acquire(store, "lab")
-        assert "has been active" in story.refused("restore", backup, "--yes")
+        assert "has been active" in scenario.refused("restore", backup, "--yes")
         lock.release()
-    assert "name does not match" in story.refused("restore", backup)
-    assert story.secrets() == {"first", "second"}
+    assert "name does not match" in scenario.refused("restore", backup)
+    assert scenario.secrets() == {"first", "second"}
 
 
-def test_a_restore_adds_its_key_and_leaves_a_draft_alone(story: Story, backup: Path) -> None:
-    present = story.keyring.active
-    story.apply(TEXT.replace('"1.36"', '"1.35"'))
-    story.run("restore", backup, "--yes")
-    assert story.secrets() == {"first"}
-    assert story.keyring.accepted == present
-    assert "cannot be downgraded" in story.run("plan", "lab", status=4)
-    story.apply(TEXT)
-    story.assert_settled()
+def test_a_restore_adds_its_key_and_leaves_a_draft_alone(scenario: Scenario, backup: Path) -> None:
+    present = scenario.keyring.active
+    scenario.apply(TEXT.replace('"1.36"', '"1.35"'))
+    scenario.run("restore", backup, "--yes")
+    assert scenario.secrets() == {"first"}
+    assert scenario.keyring.accepted == present
+    assert "cannot be downgraded" in scenario.run("plan", "lab", status=4)
+    scenario.apply(TEXT)
+    scenario.assert_settled()
 
 
-def test_a_snapshot_from_before_a_rotation_is_restored(story: Story) -> None:
+def test_a_snapshot_from_before_a_rotation_is_restored(scenario: Scenario) -> None:
     """This one also undoes the restore before: it is the snapshot that the restore took."""
-    before_the_restore = story.snapshots()[-1]
-    story.run("rotate", "lab", "encryption-key")
-    assert [key.name for key in story.keys_on_machine()] == ["key-3"]
-    story.run("restore", before_the_restore, "--yes")
-    assert story.secrets() == {"first", "second"}
-    story.assert_settled()
+    before_the_restore = scenario.snapshots()[-1]
+    scenario.run("rotate", "lab", "encryption-key")
+    assert [key.name for key in scenario.keys_on_machine()] == ["key-3"]
+    scenario.run("restore", before_the_restore, "--yes")
+    assert scenario.secrets() == {"first", "second"}
+    scenario.assert_settled()
 
 
-def test_a_key_goes_with_its_last_snapshot_and_a_copy_of_that_is_refused(story: Story) -> None:
-    oldest = story.snapshots()[0]
+def test_a_key_goes_with_its_last_snapshot_and_a_copy_of_that_is_refused(scenario: Scenario) -> None:
+    oldest = scenario.snapshots()[0]
     content = oldest.read_bytes()
-    assert [key.name for key in story.keyring.retired] == ["key-1", "key-2"]
-    story.run("maintain", "lab", "--keep", "1")
-    assert story.keyring.retired == []
+    assert [key.name for key in scenario.keyring.retired] == ["key-1", "key-2"]
+    scenario.run("maintain", "lab", "--keep", "1")
+    assert scenario.keyring.retired == []
     for copy in (content, gzip.compress(gzip.decompress(content))):
         oldest.write_bytes(copy)
-        assert "a key that this home does not have (key-1 " in story.refused("restore", oldest, "--yes")
+        assert "a key that this home does not have (key-1 " in scenario.refused("restore", oldest, "--yes")
     oldest.write_bytes(content[:-20])
-    assert "damaged or incomplete" in story.refused("restore", oldest, "--yes")
+    assert "damaged or incomplete" in scenario.refused("restore", oldest, "--yes")
     oldest.unlink()
 
 
-def test_an_old_export_does_not_take_the_newer_key_from_the_machine(story: Story) -> None:
-    story.run("export", "lab", story.home / "lab.export")
-    story.run("rotate", "lab", "encryption-key")
-    newer = story.keyring.active
-    story.run("abandon", "lab", "--yes")
-    assert "this home lacked, and has now: key-4" in story.run("import", story.home / "lab.export")
-    assert story.keyring.accepted == newer
-    story.assert_settled()
+def test_an_old_export_does_not_take_the_newer_key_from_the_machine(scenario: Scenario) -> None:
+    scenario.run("export", "lab", scenario.home / "lab.export")
+    scenario.run("rotate", "lab", "encryption-key")
+    newer = scenario.keyring.active
+    scenario.run("abandon", "lab", "--yes")
+    assert "this home lacked, and has now: key-4" in scenario.run("import", scenario.home / "lab.export")
+    assert scenario.keyring.accepted == newer
+    scenario.assert_settled()
 
 
-def test_a_deployment_takes_an_unknown_key_into_the_home(story: Story) -> None:
+def test_a_deployment_takes_an_unknown_key_into_the_home(scenario: Scenario) -> None:
     """As in a home that was copied back from the backup of a disk."""
-    newer, directory = story.keyring.active, story.home / "keys/lab/clusters/alpha"
+    newer, directory = scenario.keyring.active, scenario.home / "keys/lab/clusters/alpha"
     (directory / ENCRYPTION).write_bytes(configuration([new_key(4)]))
-    assert "copy of kube-1's key-4 in this home" in story.run("plan", "lab")
-    story.run("deploy", "lab")
-    assert story.keyring.accepted == newer
-    assert story.secrets() == {"first", "second"}
-    story.assert_settled()
+    assert "copy of kube-1's key-4 in this home" in scenario.run("plan", "lab")
+    scenario.run("deploy", "lab")
+    assert scenario.keyring.accepted == newer
+    assert scenario.secrets() == {"first", "second"}
+    scenario.assert_settled()
 
 
-def test_an_old_export_puts_its_authorities_back_only_on_request(story: Story) -> None:
-    story.run("export", "lab", story.home / "before.export")
-    story.run("rotate", "lab", "authorities")
-    story.run("abandon", "lab", "--yes")
-    assert "have newer authorities than this home" in story.run("import", story.home / "before.export")
-    assert "have newer authorities than this home" in story.run("deploy", "lab", status=1)
-    command = story.refused("plan", "lab").split("`")[-2]
-    story.run(*command.split()[1:])
-    assert story.secrets() == {"first", "second"}
-    story.assert_settled()
+def test_an_old_export_puts_its_authorities_back_only_on_request(scenario: Scenario) -> None:
+    scenario.run("export", "lab", scenario.home / "before.export")
+    scenario.run("rotate", "lab", "authorities")
+    scenario.run("abandon", "lab", "--yes")
+    assert "have newer authorities than this home" in scenario.run("import", scenario.home / "before.export")
+    assert "have newer authorities than this home" in scenario.run("deploy", "lab", status=1)
+    command = scenario.refused("plan", "lab").split("`")[-2]
+    scenario.run(*command.split()[1:])
+    assert scenario.secrets() == {"first", "second"}
+    scenario.assert_settled()

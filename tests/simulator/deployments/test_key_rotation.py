@@ -1,4 +1,4 @@
-"""Authorities and the encryption key are exchanged while clients keep asking, each phase rolling over all machines."""
+"""Authorities and the encryption key are rotated under steady requests, each phase rolling over all machines."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ import pytest
 
 from core.cluster.spec.key_rotation import ROTATIONS
 from core.store.store import Store
+from tests.simulator.admin_lab import AdminLab
 from tests.simulator.home import document
 from tests.simulator.lab import Lines
-from tests.simulator.operated import OperatedLab
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
 
@@ -21,13 +21,13 @@ DOCUMENT = document(workers=1, gateways=1, replicas=1).replace("workers:", "cont
 
 async def test_keys_are_rotated_under_steady_requests(home: Path) -> None:
     with Store(home) as store:
-        lab = OperatedLab(home, store, DOCUMENT)
+        lab = AdminLab(home, store, DOCUMENT)
         await _exchange(lab)
         assert await lab.plan() == []
         await lab.close()
 
 
-async def _exchange(lab: OperatedLab) -> None:
+async def _exchange(lab: AdminLab) -> None:
     failures: list[str] = []
     async with await lab.pod_client() as pod:
         asking = asyncio.create_task(lab.ask_steadily(failures))

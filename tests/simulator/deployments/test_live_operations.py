@@ -61,27 +61,29 @@ print(*sorted({".".join(name.split(".")[:2]) for name in sys.modules if name.sta
 def test_listing_pods_imports_no_provisioning_packages(home: Path) -> None:
     environment = os.environ | {"GONDOLIER_HOME": str(home)}
     done = subprocess.run([sys.executable, "-c", _PODS], env=environment, capture_output=True, text=True, check=True)
-    rooms = {*done.stdout.split()}
-    assert "core.kube" in rooms
-    assert rooms.isdisjoint({"core.catalogue", "core.cluster", "core.environment", "core.providers", "core.workloads"})
+    packages = {*done.stdout.split()}
+    assert "core.kube" in packages
+    assert packages.isdisjoint(
+        {"core.catalogue", "core.cluster", "core.environment", "core.providers", "core.workloads"}
+    )
 
 
 async def test_the_status_of_etcd_members_is_available(lab: Lab) -> None:
-    found = await lab.backend.live.etcd(ALPHA)
-    assert {member.name for member in found.members} == {"kube-1", "kube-2", "gateway-1"}
-    assert sum(member.leader for member in found.members) == 1
-    assert all(member.latency is not None and member.db_size > 0 for member in found.members)
-    assert (found.quorum, found.tolerates, found.alarms) == (2, 1, ())
+    etcd = await lab.backend.live.etcd(ALPHA)
+    assert {member.name for member in etcd.members} == {"kube-1", "kube-2", "gateway-1"}
+    assert sum(member.leader for member in etcd.members) == 1
+    assert all(member.latency is not None and member.db_size > 0 for member in etcd.members)
+    assert (etcd.quorum, etcd.tolerates, etcd.alarms) == (2, 1, ())
 
 
 async def test_a_gateway_reports_its_traffic(lab: Lab) -> None:
-    public = [one for one in await lab.backend.environments.endpoints("lab") if one.scope == "public"]
+    public = [entry for entry in await lab.backend.environments.endpoints("lab") if entry.scope == "public"]
     await asyncio.to_thread(opened, public[0])
-    found = await lab.backend.live.gateway(ALPHA, "gateway-1")
-    assert found.trouble == ""
-    assert found.api_connected
-    assert [(one.service, one.state) for one in found.publications] == [("default/web-site", "served")]
-    (proxy,) = found.proxies
+    gateway = await lab.backend.live.gateway(ALPHA, "gateway-1")
+    assert gateway.trouble == ""
+    assert gateway.api_connected
+    assert [(entry.service, entry.state) for entry in gateway.publications] == [("default/web-site", "served")]
+    (proxy,) = gateway.proxies
     assert (proxy.service, proxy.bind) == ("default/web-site", f":{public[0].port}")
     assert proxy.sessions_total >= 1
     assert [server.status for server in proxy.servers] == ["UP"]
@@ -92,16 +94,16 @@ async def test_a_gateway_reports_its_traffic(lab: Lab) -> None:
 )
 async def test_journals_of_units_can_be_read(lab: Lab, machine: str, unit: str) -> None:
     log = lab.backend.live.service_logs(ALPHA, machine, unit, tail=5, follow=False)
-    found = [record async for batch in log for record in batch]
-    assert found
-    assert all(record.time > 0 and record.text for record in found)
-    assert {record.source.pod for record in found} == {machine}
+    records = [record async for batch in log for record in batch]
+    assert records
+    assert all(record.time > 0 and record.text for record in records)
+    assert {record.source.pod for record in records} == {machine}
 
 
 async def test_the_ssh_command_logs_in_to_the_machine(lab: Lab) -> None:
-    words = list(await lab.backend.live.ssh(ALPHA, "kube-2"))
+    command = list(await lab.backend.live.ssh(ALPHA, "kube-2"))
     done = await asyncio.to_thread(
-        subprocess.run, [*words, "hostname"], capture_output=True, text=True, timeout=20, check=False
+        subprocess.run, [*command, "hostname"], capture_output=True, text=True, timeout=20, check=False
     )
     assert done.stdout == "kube-2\n", done.stderr
 
@@ -116,9 +118,9 @@ async def _pod(live: LiveApi) -> Target:
 
 
 async def _done(live: LiveApi, action: str, target: Target) -> Finished:
-    told = [one async for one in live.perform(action, [target], {})]
-    assert isinstance(told[-1], Finished)
-    return told[-1]
+    updates = [update async for update in live.perform(action, [target], {})]
+    assert isinstance(updates[-1], Finished)
+    return updates[-1]
 
 
 async def test_containers_are_restarted_on_their_node(lab: Lab) -> None:
@@ -133,11 +135,11 @@ async def test_a_stopped_kubelet_is_diagnosed_with_its_remedy(lab: Lab) -> None:
     node = Target(ALPHA, NODE, "kube-2")
     machine = await lab.backend.connections.machine(ALPHA, "kube-2")
     await machine.run("systemctl stop kubelet")
-    found = await lab.backend.diagnosis.explain(node)
-    assert found.reason.endswith("its kubelet is stopped")
-    (finding,) = found.findings
+    diagnosis = await lab.backend.diagnosis.explain(node)
+    assert diagnosis.reason.endswith("its kubelet is stopped")
+    (finding,) = diagnosis.findings
     assert any("Stopped kubelet.service" in evidence.text for evidence in finding.evidence)
-    assert [(way.action, way.target.name) for way in finding.remedies] == [("deploy", "lab")]
+    assert [(remedy.action, remedy.target.name) for remedy in finding.remedies] == [("deploy", "lab")]
     assert (await lab.deploy()).good
     assert (await lab.backend.diagnosis.explain(node)).reason == "node kube-2 is healthy: it accepts and runs pods"
 
@@ -149,23 +151,23 @@ async def test_a_machines_node_is_never_deleted_alone(lab: Lab) -> None:
 
 
 async def test_logs_of_a_container_can_be_read(lab: Lab) -> None:
-    found: list[LogRecord] = []
+    records: list[LogRecord] = []
     query = LogQuery((WEB,), tail=5)
     async with asyncio.timeout(20), aclosing(lab.backend.live.logs(query)) as batches:
         async for batch in batches:
-            found += batch
+            records += batch
             break
-    assert found
-    assert all(record.source.pod.startswith("web-") for record in found)
+    assert records
+    assert all(record.source.pod.startswith("web-") for record in records)
 
 
 async def test_a_port_conflict_affects_only_the_second_service(lab: Lab) -> None:
-    port = next(one.port for one in await lab.backend.environments.endpoints("lab") if one.scope == "public")
+    port = next(entry.port for entry in await lab.backend.environments.endpoints("lab") if entry.scope == "public")
     late = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "late", "namespace": "default"}}
     async with Cluster(yaml.safe_load(await lab.backend.clusters.kubeconfig("lab", "alpha")), "alpha") as cluster:
         await cluster.apply(late | {"spec": {"selector": {"app": "late"}, "ports": [{"port": port}]}})
-        said = f"service default/late is not published: {port}/TCP is already published for default/web-site"
-        alpha = await lab.until(lambda alpha: any(said in each.message for each in alpha.conditions))
+        message = f"service default/late is not published: {port}/TCP is already published for default/web-site"
+        alpha = await lab.until(lambda alpha: any(message in condition.message for condition in alpha.conditions))
         assert is_ready(alpha)
         assert await lab.plan() == []
         assert (await lab.deploy()).good
@@ -173,18 +175,18 @@ async def test_a_port_conflict_affects_only_the_second_service(lab: Lab) -> None
 
 
 async def test_status_is_reported_while_the_control_plane_is_off(lab: Lab) -> None:
-    words = list(await lab.backend.live.ssh(ALPHA, "kube-1"))
+    command = list(await lab.backend.live.ssh(ALPHA, "kube-1"))
     await asyncio.to_thread(
-        subprocess.run, [*words, "systemctl poweroff"], capture_output=True, timeout=20, check=False
+        subprocess.run, [*command, "systemctl poweroff"], capture_output=True, timeout=20, check=False
     )
     off = "the control plane's machine kube-1 is stopped; deploy the environment to start it"
-    alpha = await lab.until(lambda alpha: any(off in each.message for each in alpha.conditions))
-    told = {each.type: (each.status, each.message) for each in alpha.conditions}
-    assert told["NodesReady"] == ("Unknown", off)
-    assert told["EtcdHealthy"] == ("False", "not healthy: kube-1; 2 of 3 voters healthy, 2 needed")
-    assert told["GatewaysServing"][0] == "True"
+    alpha = await lab.until(lambda alpha: any(off in condition.message for condition in alpha.conditions))
+    conditions = {condition.type: (condition.status, condition.message) for condition in alpha.conditions}
+    assert conditions["NodesReady"] == ("Unknown", off)
+    assert conditions["EtcdHealthy"] == ("False", "not healthy: kube-1; 2 of 3 voters healthy, 2 needed")
+    assert conditions["GatewaysServing"][0] == "True"
     assert (await lab.condition("Ready", "web")) == ("Unknown", off)
-    public = next(one for one in await lab.backend.environments.endpoints("lab") if one.scope == "public")
+    public = next(entry for entry in await lab.backend.environments.endpoints("lab") if entry.scope == "public")
     assert (await asyncio.to_thread(opened, public))[0] == 200
     members = (await lab.backend.live.etcd(ALPHA)).members
     assert {member.name: bool(member.trouble) for member in members} == {

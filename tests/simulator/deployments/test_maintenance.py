@@ -1,4 +1,4 @@
-"""Regular care of a cluster, and an exchange of keys that was killed."""
+"""Regular maintenance of a cluster, and a key rotation that was killed."""
 
 from __future__ import annotations
 
@@ -18,23 +18,23 @@ from core.operations.guards import READ_ONLY
 from core.store.keys import keys_directory
 from core.store.store import Store
 from core.support.errors import Refusal
+from tests.simulator.admin_lab import AdminLab
 from tests.simulator.home import document
 from tests.simulator.lab import Lines
-from tests.simulator.operated import OperatedLab
 
 # One control plane, one worker and one gateway, which all vote.
 DOCUMENT = document(workers=1, gateways=1, replicas=1)
 
 
 @pytest.fixture
-async def lab(home: Path) -> AsyncIterator[OperatedLab]:
+async def lab(home: Path) -> AsyncIterator[AdminLab]:
     with Store(home) as store:
-        lab = OperatedLab(home, store, DOCUMENT)
+        lab = AdminLab(home, store, DOCUMENT)
         yield lab
         await lab.close()
 
 
-async def test_maintenance_renews_saves_and_checks(lab: OperatedLab, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_maintenance_renews_saves_and_checks(lab: AdminLab, monkeypatch: pytest.MonkeyPatch) -> None:
     await make_due(lab, monkeypatch)
     assert "expires on" in (await lab.condition("CertificatesValid"))[1]
     for renewing in (True, False):
@@ -52,7 +52,7 @@ async def test_maintenance_renews_saves_and_checks(lab: OperatedLab, monkeypatch
     assert await lab.plan() == []
 
 
-async def make_due(lab: OperatedLab, monkeypatch: pytest.MonkeyPatch) -> None:
+async def make_due(lab: AdminLab, monkeypatch: pytest.MonkeyPatch) -> None:
     with monkeypatch.context() as patched:
         patched.setattr(pki, "LEAF_LIFE", timedelta(days=80))
         await lab.expire()
@@ -64,7 +64,7 @@ def saved(report: Lines) -> bool:
 
 @pytest.mark.parametrize("due", [False, True])
 async def test_a_read_only_environment_gets_its_snapshot_and_no_change(
-    lab: OperatedLab, monkeypatch: pytest.MonkeyPatch, due: bool
+    lab: AdminLab, monkeypatch: pytest.MonkeyPatch, due: bool
 ) -> None:
     store = lab.backend.store
     if due:
@@ -78,7 +78,7 @@ async def test_a_read_only_environment_gets_its_snapshot_and_no_change(
 
 
 async def test_a_full_disk_stops_neither_the_snapshot_nor_the_jobs_after_the_renewal(
-    lab: OperatedLab, monkeypatch: pytest.MonkeyPatch
+    lab: AdminLab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     await make_due(lab, monkeypatch)
     await lab.inject("disk-full", "kube-1")
@@ -89,7 +89,7 @@ async def test_a_full_disk_stops_neither_the_snapshot_nor_the_jobs_after_the_ren
     assert any(text.startswith("etcd's databases") for text in report.texts)
 
 
-async def test_a_renewal_brings_no_newer_version(lab: OperatedLab, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_renewal_brings_no_newer_version(lab: AdminLab, monkeypatch: pytest.MonkeyPatch) -> None:
     await make_due(lab, monkeypatch)
     row = dict(version_table().versions("1.36"))
     newer = row | {"kubernetes": "1.36.99", "coredns": "1.14.99", "metrics-server": "0.8.99"}
@@ -102,7 +102,7 @@ async def test_a_renewal_brings_no_newer_version(lab: OperatedLab, monkeypatch: 
     assert (await lab.plan(), (await lab.component("alpha")).version) == ([], row["kubernetes"])
 
 
-async def test_maintenance_creates_no_machine(lab: OperatedLab, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_maintenance_creates_no_machine(lab: AdminLab, monkeypatch: pytest.MonkeyPatch) -> None:
     await make_due(lab, monkeypatch)
     await lab.inject("machine-vanished", "kube-2")
     with pytest.raises(Refusal, match="machines that do not exist: kube-2"):
@@ -115,14 +115,14 @@ async def test_maintenance_creates_no_machine(lab: OperatedLab, monkeypatch: pyt
     assert "creating machine kube-2" in lab.report.texts
 
 
-async def test_maintenance_is_refused_during_a_run(lab: OperatedLab) -> None:
+async def test_maintenance_is_refused_during_a_run(lab: AdminLab) -> None:
     async with hold_lock(lab.backend.store, "lab"):
         with pytest.raises(Refusal, match="has been active"):
             await lab.backend.maintenance.maintain("lab", Lines(), Retention())
     assert (await lab.backend.maintenance.maintain("lab", Lines(), Retention())).good
 
 
-async def test_a_rotation_that_was_killed_between_two_phases_is_finished(lab: OperatedLab) -> None:
+async def test_a_rotation_that_was_killed_between_two_phases_is_finished(lab: AdminLab) -> None:
     keys = ROTATIONS["encryption-key"](_pki(lab))
     begin(keys)
     assert (await lab.deploy()).good
@@ -137,5 +137,5 @@ async def test_a_rotation_that_was_killed_between_two_phases_is_finished(lab: Op
     assert await lab.plan() == []
 
 
-def _pki(lab: OperatedLab) -> pki.Pki:
+def _pki(lab: AdminLab) -> pki.Pki:
     return pki.Pki(keys_directory(lab.home, "lab") / "clusters" / "alpha")

@@ -60,9 +60,9 @@ async def test_objects_exist_and_a_new_plan_has_no_steps(home: Path, lab: Lab) -
     component = await lab.component("base")
     assert is_ready(component)
     assert component.conditions[0].message == "3 of 3 objects are as declared"
-    found = await read(home, GONDOLA)
-    assert found is not None
-    assert found["spec"] == {"seats": 6}
+    gondola = await read(home, GONDOLA)
+    assert gondola is not None
+    assert gondola["spec"] == {"seats": 6}
     assert await lab.plan() == []
 
 

@@ -1,6 +1,6 @@
 """A cluster's state is saved, and comes back: after a deletion by mistake, and on new machines.
 
-The tests are one story: each finds the environment as the one before left it.
+The tests build on each other: each gets the environment as the previous one left it.
 """
 
 from __future__ import annotations
@@ -24,9 +24,9 @@ from core.model.document import parse
 from core.simulator.client import Client
 from core.store.store import Store
 from core.support.errors import Refusal
+from tests.simulator.admin_lab import AdminLab
 from tests.simulator.home import document
 from tests.simulator.lab import Lab, deployed, is_ready
-from tests.simulator.operated import OperatedLab
 
 TEXT = document(workers=1, gateways=1, replicas=1)
 SHOP = "/api/v1/namespaces/shop"
@@ -57,7 +57,7 @@ def with_api(home: Path, work: Callable[[Cluster], Awaitable[Any]]) -> Any:
 
     async def inside() -> Any:
         with Store(home) as store:
-            lab = OperatedLab(home, store, TEXT)
+            lab = AdminLab(home, store, TEXT)
             api = await lab.api()
             try:
                 return await work(api)
@@ -77,8 +77,8 @@ def run(home: Path, *words: str, answer: str = "", status: int = 0) -> str:
 
 
 async def prices(api: Cluster) -> Any:
-    found = await api.get(f"{SHOP}/configmaps/prices")
-    return found and found["data"]
+    config_map = await api.get(f"{SHOP}/configmaps/prices")
+    return config_map and config_map["data"]
 
 
 async def settled(home: Path) -> None:
@@ -116,9 +116,9 @@ def test_a_deleted_namespace_comes_back(home: Path, backup: Path) -> None:
             await asyncio.sleep(0.1)
 
     with_api(home, mistake)
-    told = run(home, "restore", str(backup), answer="lab")
-    assert "cluster alpha goes back to " in told
-    assert "created since, and lost: 1 namespaces" in told
+    output = run(home, "restore", str(backup), answer="lab")
+    assert "cluster alpha goes back to " in output
+    assert "created since, and lost: 1 namespaces" in output
     assert with_api(home, prices) == {"apple": "3"}
     assert with_api(home, lambda api: api.get("/api/v1/namespaces/later")) is None
     asyncio.run(settled(home))
@@ -136,8 +136,8 @@ def test_the_file_alone_makes_a_destroyed_cluster_again(home: Path, backup: Path
     """In another home, which could not reach the machines of the first one either."""
     run(home, "destroy", "lab", "--yes")
     assert not (home / "snapshots" / "lab").exists()
-    told = run(elsewhere, "restore", str(backup), answer="lab")
-    assert "environment lab is not here: it is made from the file" in told
+    output = run(elsewhere, "restore", str(backup), answer="lab")
+    assert "environment lab is not here: it is made from the file" in output
     assert with_api(elsewhere, prices) == {"apple": "3"}
     asyncio.run(settled(elsewhere))
 
@@ -148,19 +148,19 @@ async def lose(home: Path, *names: str) -> tuple[str, str]:
         lab = Lab(home, store)
         for name in names:
             await lab.inject("machine-vanished", name)
-        told = (await lab.condition("EtcdHealthy"))[1]
+        output = (await lab.condition("EtcdHealthy"))[1]
         outcome = await lab.deploy()
         assert not outcome.good
-        return told, outcome.message
+        return output, outcome.message
 
 
 def test_a_lost_quorum_is_recovered_from_the_member_that_is_left(elsewhere: Path) -> None:
-    told, refused = asyncio.run(lose(elsewhere, "kube-2", "gateway-1"))
-    assert "lost its quorum, and does not answer on kube-2, gateway-1" in told
-    assert "`gondolier recover lab/alpha`" in told
+    output, refused = asyncio.run(lose(elsewhere, "kube-2", "gateway-1"))
+    assert "lost its quorum, and does not answer on kube-2, gateway-1" in output
+    assert "`gondolier recover lab/alpha`" in output
     assert "`gondolier recover lab/alpha`" in refused
-    asked = run(elsewhere, "recover", "lab/alpha", answer="lab")
-    assert "etcd of alpha restarts from the state of kube-1, revision " in asked
+    question = run(elsewhere, "recover", "lab/alpha", answer="lab")
+    assert "etcd of alpha restarts from the state of kube-1, revision " in question
     assert with_api(elsewhere, prices) == {"apple": "3"}
     asyncio.run(settled(elsewhere))
 

@@ -1,6 +1,6 @@
 """Restores across an upgrade, new authorities and another cluster of the same name.
 
-The tests are one story: each finds the environment as the one before left it.
+The tests build on each other: each gets the environment as the previous one left it.
 """
 
 from __future__ import annotations
@@ -22,9 +22,9 @@ from core.engine.step import Step
 from core.machines.state import File
 from core.providers.marks import UNREADABLE, read_mark
 from core.support.errors import Refusal
+from tests.simulator.admin_lab import AdminLab
 from tests.simulator.lab import deployed
-from tests.simulator.operated import OperatedLab
-from tests.simulator.story import Story
+from tests.simulator.scenario import Scenario
 
 TEXT = """\
 environment: lab
@@ -37,82 +37,82 @@ CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage":
 
 
 @pytest.fixture(scope="module")
-def story(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Story]:
+def scenario(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Scenario]:
     """Secret "first" is in a backup and in the snapshot of an upgrade to 1.36; Secret "second" came after it."""
-    story = Story(tmp_path_factory.mktemp("back"), TEXT)
-    with deployed(story.home, TEXT):
-        story.make_secret("first")
-        story.run("backup", "lab", story.home / "lab.backup")
-        story.apply(TEXT.replace("1.35", "1.36"))
-        story.run("deploy", "lab")
-        shutil.copy(story.snapshots()[-1], story.home / "copy.gz")
-        story.make_secret("second")
-        yield story
+    scenario = Scenario(tmp_path_factory.mktemp("back"), TEXT)
+    with deployed(scenario.home, TEXT):
+        scenario.make_secret("first")
+        scenario.run("backup", "lab", scenario.home / "lab.backup")
+        scenario.apply(TEXT.replace("1.35", "1.36"))
+        scenario.run("deploy", "lab")
+        shutil.copy(scenario.snapshots()[-1], scenario.home / "copy.gz")
+        scenario.make_secret("second")
+        yield scenario
 
 
 @pytest.fixture(scope="module")
-def copy(story: Story) -> Path:
+def copy(scenario: Scenario) -> Path:
     """The snapshot that the upgrade took, outside the home's directory and with another name."""
-    return story.home / "copy.gz"
+    return scenario.home / "copy.gz"
 
 
-def versions(story: Story) -> set[str]:
+def versions(scenario: Scenario) -> set[str]:
     """The minor versions of the API server and the kubelets."""
-    kubelets = [node["status"]["nodeInfo"]["kubeletVersion"] for node in story.ask("get", "/api/v1/nodes")["items"]]
-    return {version[1:5] for version in (story.ask("get", "/version")["gitVersion"], *kubelets)}
+    kubelets = [node["status"]["nodeInfo"]["kubeletVersion"] for node in scenario.ask("get", "/api/v1/nodes")["items"]]
+    return {version[1:5] for version in (scenario.ask("get", "/version")["gitVersion"], *kubelets)}
 
 
-def revision(story: Story) -> int:
-    return int(story.ask("get", "/api/v1/namespaces")["metadata"]["resourceVersion"])
+def revision(scenario: Scenario) -> int:
+    return int(scenario.ask("get", "/api/v1/namespaces")["metadata"]["resourceVersion"])
 
 
-def test_a_restore_keeps_the_versions_and_names_the_claims_that_it_loses(story: Story, copy: Path) -> None:
+def test_a_restore_keeps_the_versions_and_names_the_claims_that_it_loses(scenario: Scenario, copy: Path) -> None:
     claims = "/api/v1/namespaces/default/persistentvolumeclaims"
-    story.ask("create", claims, {"metadata": {"name": "ledger"}, "spec": CLAIM})
-    story.ask("delete", "/api/v1/namespaces/kube-system/services/kube-dns")
-    told = story.run("restore", copy, "--yes")
-    assert "lost: alpha/default/ledger" in told
-    assert "keeps its versions; --roll-back would undo its upgrade: kubernetes 1.36" in told
-    assert (story.secrets(), versions(story)) == ({"first"}, {"1.36"})
+    scenario.ask("create", claims, {"metadata": {"name": "ledger"}, "spec": CLAIM})
+    scenario.ask("delete", "/api/v1/namespaces/kube-system/services/kube-dns")
+    output = scenario.run("restore", copy, "--yes")
+    assert "lost: alpha/default/ledger" in output
+    assert "keeps its versions; --roll-back would undo its upgrade: kubernetes 1.36" in output
+    assert (scenario.secrets(), versions(scenario)) == ({"first"}, {"1.36"})
 
 
-def test_a_snapshot_without_a_label_is_restored_and_the_revision_leaps_again(story: Story, copy: Path) -> None:
-    old = story.home / story.snapshots()[0].name
+def test_a_snapshot_without_a_label_is_restored_and_the_revision_leaps_again(scenario: Scenario, copy: Path) -> None:
+    old = scenario.home / scenario.snapshots()[0].name
     old.write_bytes(gzip.compress(gzip.decompress(copy.read_bytes())))
-    assert "does not say which versions" in story.refused("restore", old, "--yes", "--roll-back")
-    before = revision(story)
-    story.run("restore", old, "--yes")
-    assert revision(story) > before + REVISION_BUMP // 2
-    assert story.secrets() == {"first"}
+    assert "does not say which versions" in scenario.refused("restore", old, "--yes", "--roll-back")
+    before = revision(scenario)
+    scenario.run("restore", old, "--yes")
+    assert revision(scenario) > before + REVISION_BUMP // 2
+    assert scenario.secrets() == {"first"}
 
 
 def test_a_deployment_finishes_an_interrupted_rollback(
-    story: Story, copy: Path, monkeypatch: pytest.MonkeyPatch
+    scenario: Scenario, copy: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def interrupted(*arguments: object) -> None:
         raise Refusal("interrupted")
 
     with monkeypatch.context() as patched:
         patched.setattr(restore, "_exchange", interrupted)
-        story.run("restore", copy, "--yes", "--roll-back", status=1)
-    story.run("deploy", "lab")
-    assert (story.secrets(), versions(story)) == ({"first"}, {"1.35"})
-    story.assert_settled()
-    assert "Kubernetes 1.36 wrote it" in story.refused("restore", story.snapshots()[-1], "--yes")
+        scenario.run("restore", copy, "--yes", "--roll-back", status=1)
+    scenario.run("deploy", "lab")
+    assert (scenario.secrets(), versions(scenario)) == ({"first"}, {"1.35"})
+    scenario.assert_settled()
+    assert "Kubernetes 1.36 wrote it" in scenario.refused("restore", scenario.snapshots()[-1], "--yes")
 
 
-def test_an_upgrade_that_stopped_is_undone_with_its_snapshot(story: Story) -> None:
-    story.apply(TEXT.replace("1.35", "1.36"))
+def test_an_upgrade_that_stopped_is_undone_with_its_snapshot(scenario: Scenario) -> None:
+    scenario.apply(TEXT.replace("1.35", "1.36"))
     with pytest.MonkeyPatch.context() as patched:
         patched.setattr("core.cluster.updates.rolling.begin_update_step", _failing_on_the_worker())
-        story.run("deploy", "lab", status=1)
-    assert versions(story) == {"1.35", "1.36"}
-    way_back = story.snapshots()[-1]
-    story.run("maintain", "lab", "--keep", "1", status=1)
-    assert story.snapshots()[:-1] == [way_back]
-    assert "the upgrade of alpha is undone" in story.run("restore", way_back, "--roll-back", answer="lab")
-    assert (story.secrets(), versions(story)) == ({"first"}, {"1.35"})
-    story.assert_settled()
+        scenario.run("deploy", "lab", status=1)
+    assert versions(scenario) == {"1.35", "1.36"}
+    upgrade_snapshot = scenario.snapshots()[-1]
+    scenario.run("maintain", "lab", "--keep", "1", status=1)
+    assert scenario.snapshots()[:-1] == [upgrade_snapshot]
+    assert "the upgrade of alpha is undone" in scenario.run("restore", upgrade_snapshot, "--roll-back", answer="lab")
+    assert (scenario.secrets(), versions(scenario)) == ({"first"}, {"1.35"})
+    scenario.assert_settled()
 
 
 def _failing_on_the_worker() -> Callable[..., Step]:
@@ -120,48 +120,48 @@ def _failing_on_the_worker() -> Callable[..., Step]:
         raise Refusal("it does not come back")
 
     def step(context: ClusterContext, node: Node, restarting: Sequence[Step]) -> Step:
-        turn = begin_update_step(context, node, restarting)
-        return replace(turn, apply=fail) if node.role == "worker" else turn
+        begin_update = begin_update_step(context, node, restarting)
+        return replace(begin_update, apply=fail) if node.role == "worker" else begin_update
 
     return step
 
 
-def test_a_protected_cluster_with_new_authorities_needs_only_the_loss_accepted(story: Story) -> None:
-    story.apply(f"protected: true\n{TEXT}")
-    story.run("deploy", "lab")
-    story.run("rotate", "lab", "authorities")
-    authority = story.home / "keys/lab/clusters/alpha/ca.crt"
+def test_a_protected_cluster_with_new_authorities_needs_only_the_loss_accepted(scenario: Scenario) -> None:
+    scenario.apply(f"protected: true\n{TEXT}")
+    scenario.run("deploy", "lab")
+    scenario.run("rotate", "lab", "authorities")
+    authority = scenario.home / "keys/lab/clusters/alpha/ca.crt"
     present = authority.read_bytes()
-    assert "`--accept-loss alpha`" in story.refused("restore", story.home / "lab.backup", "--yes")
-    story.run("restore", story.home / "lab.backup", "--yes", "--accept-loss", "alpha")
-    assert (story.secrets(), authority.read_bytes()) == ({"first"}, present)
-    story.apply(f"protected: false\n{TEXT}")
-    story.run("deploy", "lab")
+    assert "`--accept-loss alpha`" in scenario.refused("restore", scenario.home / "lab.backup", "--yes")
+    scenario.run("restore", scenario.home / "lab.backup", "--yes", "--accept-loss", "alpha")
+    assert (scenario.secrets(), authority.read_bytes()) == ({"first"}, present)
+    scenario.apply(f"protected: false\n{TEXT}")
+    scenario.run("deploy", "lab")
 
 
-def test_an_old_backup_takes_its_machines_back_from_a_later_home(story: Story) -> None:
+def test_an_old_backup_takes_its_machines_back_from_a_later_home(scenario: Scenario) -> None:
     """They have newer authorities, a newer key, and the mark of a home with a higher term."""
 
-    async def moved(lab: OperatedLab) -> None:
+    async def moved(lab: AdminLab) -> None:
         machine = await lab.link("kube-1")
         mark = replace(read_mark(await machine.read(MARK) or b"") or UNREADABLE, home="another", term=3)
         await machine.put(File(MARK, mark.text))
 
-    story.run("rotate", "lab", "encryption-key")
-    newer = story.keyring.active
-    story.with_lab(moved)
-    story.run("abandon", "lab", "--yes")
-    story.run("restore", story.home / "lab.backup", "--yes")
-    assert (story.secrets(), story.keyring.active) == ({"first"}, newer)
-    story.assert_settled()
+    scenario.run("rotate", "lab", "encryption-key")
+    newer = scenario.keyring.active
+    scenario.with_lab(moved)
+    scenario.run("abandon", "lab", "--yes")
+    scenario.run("restore", scenario.home / "lab.backup", "--yes")
+    assert (scenario.secrets(), scenario.keyring.active) == ({"first"}, newer)
+    scenario.assert_settled()
 
 
-def test_a_backup_is_restored_into_a_later_cluster_whose_key_has_the_same_name(story: Story) -> None:
-    story.run("destroy", "lab", "--yes")
-    story.apply(TEXT)
-    story.run("deploy", "lab")
-    present = story.keyring.active
-    story.run("restore", story.home / "lab.backup", "--yes")
-    assert [key.name for key in story.keyring.known] == ["key-1", "key-1"]
-    assert (story.secrets(), story.keyring.active) == ({"first"}, present)
-    story.assert_settled()
+def test_a_backup_is_restored_into_a_later_cluster_whose_key_has_the_same_name(scenario: Scenario) -> None:
+    scenario.run("destroy", "lab", "--yes")
+    scenario.apply(TEXT)
+    scenario.run("deploy", "lab")
+    present = scenario.keyring.active
+    scenario.run("restore", scenario.home / "lab.backup", "--yes")
+    assert [key.name for key in scenario.keyring.known] == ["key-1", "key-1"]
+    assert (scenario.secrets(), scenario.keyring.active) == ({"first"}, present)
+    scenario.assert_settled()

@@ -1,4 +1,4 @@
-"""Nodes that serve are changed one after another. The tests are one story."""
+"""Nodes that serve are changed one after another. The tests build on each other."""
 
 from __future__ import annotations
 
@@ -35,10 +35,10 @@ def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
 
 def changed(texts: Sequence[str]) -> list[tuple[str, str]]:
     """What happened to which node: drained, its kubelet restarted, ready."""
-    found = re.findall(
+    matches = re.findall(
         r"^(?:(draining) (\S+):|(\S+): (restarted) kubelet|node (\S+) is (ready))", "\n".join(texts), re.M
     )
-    return [(one[1] or one[2] or one[4], one[0] or one[3] or one[5]) for one in found]
+    return [(groups[1] or groups[2] or groups[4], groups[0] or groups[3] or groups[5]) for groups in matches]
 
 
 async def test_a_new_version_drains_and_changes_one_node_after_another(lab: Lab) -> None:

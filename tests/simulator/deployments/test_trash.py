@@ -1,4 +1,7 @@
-"""A cluster is removed, abandoned and destroyed, and comes back from the trash each time. The tests are one story."""
+"""A cluster is removed, abandoned and destroyed, and restored from the trash each time.
+
+The tests build on each other.
+"""
 
 from __future__ import annotations
 
@@ -80,9 +83,9 @@ async def test_a_cluster_that_gives_no_last_snapshot_comes_back_from_one_under_a
 
 
 async def test_an_abandoned_environment_operates_its_machines_again(lab: Lab) -> None:
-    said = await lab.backend.runs.abandon("lab")
+    message = await lab.backend.runs.abandon("lab")
     entry = lab.backend.trash.listed()[0]
-    assert (entry["reason"], entry["id"] in said, (lab.home / "keys" / "lab").exists()) == ("abandoned", True, False)
+    assert (entry["reason"], entry["id"] in message, (lab.home / "keys" / "lab").exists()) == ("abandoned", True, False)
     lab.backend.trash.restore(entry["id"])
     assert await lab.plan() == []
     assert await secrets(lab) == {"after-the-night"}

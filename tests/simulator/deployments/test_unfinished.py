@@ -1,4 +1,4 @@
-"""Blocked and unfinished upgrades and removals, and upkeep beside them. The tests are one story."""
+"""Blocked and unfinished upgrades and removals, and upkeep beside them. The tests build on each other."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ from core.cluster.spec import pki
 from core.machines.artifacts import version_table
 from core.store.store import Store
 from core.support.errors import Refusal
+from tests.simulator.admin_lab import AdminLab
 from tests.simulator.lab import Lines, deployed
-from tests.simulator.operated import OperatedLab
 
 pytestmark = pytest.mark.timeout(300)
 
@@ -47,9 +47,9 @@ def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
 
 
 @pytest.fixture
-async def lab(home: Path) -> AsyncIterator[OperatedLab]:
+async def lab(home: Path) -> AsyncIterator[AdminLab]:
     with Store(home) as store:
-        lab = OperatedLab(home, store, store.environments.require("lab").document or "")
+        lab = AdminLab(home, store, store.environments.require("lab").document or "")
         yield lab
         await lab.close()
 
@@ -58,13 +58,13 @@ def pod_spec() -> dict[str, Any]:
     return {"nodeName": "kube-3", "containers": [{"name": "main", "image": "nginx:1.29"}]}
 
 
-async def kubelets(lab: OperatedLab) -> dict[str, str]:
+async def kubelets(lab: AdminLab) -> dict[str, str]:
     async with await lab.api() as api:
         nodes = await api.list("/api/v1/nodes", dict)
     return {node["metadata"]["name"]: node["status"]["nodeInfo"]["kubeletVersion"][1:] for node in nodes}
 
 
-async def refused_untouched(lab: OperatedLab, reason: str) -> None:
+async def refused_untouched(lab: AdminLab, reason: str) -> None:
     """An upgrade, a scale-down and a replacement are refused, and none is recorded."""
     store = lab.backend.store
     before = store.deployments.latest("lab"), store.values.all("lab", "alpha")
@@ -76,7 +76,7 @@ async def refused_untouched(lab: OperatedLab, reason: str) -> None:
     assert (store.deployments.latest("lab"), store.values.all("lab", "alpha")) == before
 
 
-async def test_a_pod_without_controller_blocks_before_the_first_change(lab: OperatedLab) -> None:
+async def test_a_pod_without_controller_blocks_before_the_first_change(lab: AdminLab) -> None:
     async with await lab.api() as api:
         await api.create(PODS, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "bare"}, "spec": pod_spec()})
         await refused_untouched(lab, "no controller would recreate these pods of node kube-3: default/bare")
@@ -89,7 +89,7 @@ def budget(least: int) -> dict[str, Any]:
     return {"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": metadata, "spec": spec}
 
 
-async def test_a_budget_that_needs_all_its_pods_blocks_before_the_first_change(lab: OperatedLab) -> None:
+async def test_a_budget_that_needs_all_its_pods_blocks_before_the_first_change(lab: AdminLab) -> None:
     template = {"metadata": {"labels": {"app": "held"}}, "spec": pod_spec()}
     spec = {"replicas": 1, "selector": {"matchLabels": {"app": "held"}}, "template": template}
     async with await lab.api() as api:
@@ -103,7 +103,7 @@ async def test_a_budget_that_needs_all_its_pods_blocks_before_the_first_change(l
         await api.delete("/apis/apps/v1/namespaces/default/deployments/held")
 
 
-async def test_a_stalled_upgrade_sets_a_condition_and_blocks_the_next_minor(lab: OperatedLab) -> None:
+async def test_a_stalled_upgrade_sets_a_condition_and_blocks_the_next_minor(lab: AdminLab) -> None:
     # Nothing shows beforehand that this pod will not go.
     owner = {"apiVersion": "v1", "kind": "Node", "name": "kube-3", "controller": True}
     async with await lab.api() as api:
@@ -111,8 +111,8 @@ async def test_a_stalled_upgrade_sets_a_condition_and_blocks_the_next_minor(lab:
         metadata = {"name": "stuck", "finalizers": ["example.org/stay"], "ownerReferences": [owner]}
         await api.create(PODS, {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": pod_spec()})
     await lab.deploy(document("1.36", drain="{timeout: 8}"))
-    assert "is not empty after 8 s" in (said := "\n".join(lab.report.texts)), said
-    assert "updates.drain.force" in said
+    assert "is not empty after 8 s" in (report := "\n".join(lab.report.texts)), report
+    assert "updates.drain.force" in report
     status, message = await lab.condition("VersionsMatch")
     assert (status, f"kube-3 has kubernetes {OLD} instead of {NEW}" in message) == ("False", True)
     with pytest.raises(Refusal, match=r"the upgrade to 1\.36 is not finished on gateway-1, kube-3"):
@@ -121,7 +121,7 @@ async def test_a_stalled_upgrade_sets_a_condition_and_blocks_the_next_minor(lab:
         await lab.deploy(document("1.35"))
 
 
-async def test_a_renewal_keeps_mixed_versions_and_the_draft(lab: OperatedLab, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_renewal_keeps_mixed_versions_and_the_draft(lab: AdminLab, monkeypatch: pytest.MonkeyPatch) -> None:
     store, before = lab.backend.store, await kubelets(lab)
     assert set(before.values()) == {OLD, NEW}
     with monkeypatch.context() as patched:
@@ -137,7 +137,7 @@ async def test_a_renewal_keeps_mixed_versions_and_the_draft(lab: OperatedLab, mo
     assert (record.status, [draft.base for draft in store.drafts.list("lab")]) == ("deploy failure", [record.version])
 
 
-async def test_a_rotation_keeps_the_machine_that_could_not_be_removed(lab: OperatedLab) -> None:
+async def test_a_rotation_keeps_the_machine_that_could_not_be_removed(lab: AdminLab) -> None:
     assert not (await lab.deploy(document("1.36", workers=1))).good
     async with await lab.api() as api:
         await api.patch(f"{PODS}/stuck", {"metadata": {"finalizers": None}})
@@ -149,7 +149,7 @@ async def test_a_rotation_keeps_the_machine_that_could_not_be_removed(lab: Opera
     assert any(text.startswith("etcd: the snapshot from") for text in report.texts[-4:])
 
 
-async def test_a_forced_drain_names_the_pods_that_it_deletes(lab: OperatedLab) -> None:
+async def test_a_forced_drain_names_the_pods_that_it_deletes(lab: AdminLab) -> None:
     async with await lab.api() as api:
         await api.create(PODS, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "bare"}, "spec": pod_spec()})
     await lab.backend.documents.apply(document("1.36", workers=1, drain="{force: true}"), "lab.yaml")

@@ -40,17 +40,17 @@ def upgrade(plan: list[dict[str, Any]]) -> dict[str, Any]:
 
 @pytest.mark.parametrize("minor", ["1.36", "1.37"])
 async def test_an_upgrade_shows_versions_and_removals_first(old: Path, minor: str) -> None:
-    wanted = version_table().versions(minor)
+    versions = version_table().versions(minor)
     with Store(old) as store:
         lab = Lab(old, store)
         await lab.backend.documents.apply(document(minor), "lab.yaml")
-        found = upgrade(await lab.plan())
-        assert f"→ {wanted['kubernetes']}" in found["changes"][0]["subject"]
-        assert any(f"Kubernetes {minor} ends" in text for text in found["advice"])
+        step = upgrade(await lab.plan())
+        assert f"→ {versions['kubernetes']}" in step["changes"][0]["subject"]
+        assert any(f"Kubernetes {minor} ends" in text for text in step["advice"])
         outcome = await lab.deploy()
         assert outcome.good, lab.report.texts
         assert any(text.startswith("etcd: the snapshot from") for text in lab.report.texts)
-        assert (await lab.component("alpha")).version == wanted["kubernetes"]
+        assert (await lab.component("alpha")).version == versions["kubernetes"]
         assert await lab.plan() == []
 
 

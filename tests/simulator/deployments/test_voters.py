@@ -1,6 +1,6 @@
 """A machine is removed from a cluster of five voters while some are down. Impossible changes are refused first.
 
-The tests are one story: each finds the environment as the one before left it.
+The tests build on each other: each gets the environment as the previous one left it.
 """
 
 from __future__ import annotations
@@ -13,17 +13,17 @@ import pytest
 from core.environment.plan import graph
 from core.store.store import Store
 from core.support.errors import Refusal
+from tests.simulator.admin_lab import AdminLab
 from tests.simulator.home import document
-from tests.simulator.operated import OperatedLab
 
 # The control plane and four workers vote in etcd; the gateway replaces a removed worker.
 DOCUMENT = document(workers=4, gateways=1, replicas=1)
 
 
 @pytest.fixture
-async def lab(home: Path) -> AsyncIterator[OperatedLab]:
+async def lab(home: Path) -> AsyncIterator[AdminLab]:
     with Store(home) as store:
-        lab = OperatedLab(home, store, DOCUMENT)
+        lab = AdminLab(home, store, DOCUMENT)
         yield lab
         await lab.clear()
         await lab.until(lambda alpha: all(member.healthy for member in alpha.etcd.members))
@@ -31,7 +31,7 @@ async def lab(home: Path) -> AsyncIterator[OperatedLab]:
 
 
 async def test_a_removal_is_refused_if_etcd_would_not_accept_a_successor(
-    lab: OperatedLab, monkeypatch: pytest.MonkeyPatch
+    lab: AdminLab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(graph, "_RETRY_PAUSE", 0.05)
     for name in ("kube-3", "kube-4"):
@@ -44,7 +44,7 @@ async def test_a_removal_is_refused_if_etcd_would_not_accept_a_successor(
     assert set(await lab.members()) == {"kube-1", "kube-2", "kube-3", "kube-4", "kube-5"}
 
 
-async def test_a_successor_joins_while_one_voter_of_five_is_down(lab: OperatedLab) -> None:
+async def test_a_successor_joins_while_one_voter_of_five_is_down(lab: AdminLab) -> None:
     await lab.inject("etcd-member-down", "kube-3", duration=10)
     outcome = await lab.act("alpha", "scale-workers-down")
     assert outcome.good, "\n".join([*lab.report.texts, outcome.message])
@@ -52,7 +52,7 @@ async def test_a_successor_joins_while_one_voter_of_five_is_down(lab: OperatedLa
     assert (await lab.act("alpha", "scale-workers-up")).good
 
 
-async def test_a_leaver_that_is_down_leaves_before_its_successor_joins(lab: OperatedLab) -> None:
+async def test_a_leaver_that_is_down_leaves_before_its_successor_joins(lab: AdminLab) -> None:
     await lab.inject("etcd-member-down", "kube-5")
     outcome = await lab.act("alpha", "scale-workers-down")
     assert outcome.good, "\n".join([*lab.report.texts, outcome.message])

@@ -13,8 +13,8 @@ import yaml
 from core.kube.client.api import Cluster
 from core.store.store import Store
 from core.support.errors import Refusal
+from tests.simulator.admin_lab import AdminLab
 from tests.simulator.home import document
-from tests.simulator.operated import OperatedLab
 
 Part = dict[str, Any]
 
@@ -29,32 +29,34 @@ DEFAULT = "storageclass.kubernetes.io/is-default-class"
 
 
 @pytest.fixture
-async def lab(home: Path) -> AsyncIterator[OperatedLab]:
+async def lab(home: Path) -> AsyncIterator[AdminLab]:
     with Store(home) as store:
-        lab = OperatedLab(home, store, DOCUMENT)
+        lab = AdminLab(home, store, DOCUMENT)
         yield lab
         await lab.close()
 
 
 @pytest.fixture
-async def api(lab: OperatedLab) -> AsyncIterator[Cluster]:
+async def api(lab: AdminLab) -> AsyncIterator[Cluster]:
     async with await lab.api() as api:
         yield api
 
 
-async def deploy(lab: OperatedLab, *manifests: Part, addons: Part | None = None, **pod: Any) -> None:
+async def deploy(lab: AdminLab, *manifests: Part, addons: Part | None = None, **pod: Any) -> None:
     """Deploy the document with changes; afterwards nothing is left to do."""
-    wish = yaml.safe_load(DOCUMENT)
-    wish["components"][0]["addons"] = addons or {}
-    wish["components"][1] |= pod
-    wish["components"].append({"kind": "KubernetesManifest", "name": "raw", "cluster": "alpha", "manifests": manifests})
-    outcome = await lab.deploy(json.dumps(wish))
+    declared = yaml.safe_load(DOCUMENT)
+    declared["components"][0]["addons"] = addons or {}
+    declared["components"][1] |= pod
+    declared["components"].append(
+        {"kind": "KubernetesManifest", "name": "raw", "cluster": "alpha", "manifests": manifests}
+    )
+    outcome = await lab.deploy(json.dumps(declared))
     assert outcome.good, outcome.message
     assert await lab.plan() == []
 
 
 async def named(api: Cluster, path: str) -> dict[str, Part]:
-    return {one["metadata"]["name"]: one for one in await api.list(path, dict)}
+    return {manifest["metadata"]["name"]: manifest for manifest in await api.list(path, dict)}
 
 
 def storage_class(name: str) -> Part:
@@ -68,17 +70,19 @@ def storage_class(name: str) -> Part:
 
 
 async def defaults(api: Cluster) -> dict[str, str]:
-    return {name: one["metadata"]["annotations"][DEFAULT] for name, one in (await named(api, CLASSES)).items()}
+    return {
+        name: manifest["metadata"]["annotations"][DEFAULT] for name, manifest in (await named(api, CLASSES)).items()
+    }
 
 
-async def test_another_default_class_takes_precedence_while_it_exists(lab: OperatedLab, api: Cluster) -> None:
+async def test_another_default_class_takes_precedence_while_it_exists(lab: AdminLab, api: Cluster) -> None:
     await deploy(lab, storage_class("fast"))
     assert await defaults(api) == {"fast": "true", "local-path": "false"}
     await deploy(lab)
     assert await defaults(api) == {"local-path": "true"}
 
 
-async def test_a_document_may_bring_its_own_local_path(lab: OperatedLab, api: Cluster) -> None:
+async def test_a_document_may_bring_its_own_local_path(lab: AdminLab, api: Cluster) -> None:
     await deploy(lab, storage_class("local-path"))
     assert (await named(api, CLASSES))["local-path"]["provisioner"] == "example.org/x"
     assert "gondolier-storage" not in await named(api, SYSTEM)
@@ -86,18 +90,20 @@ async def test_a_document_may_bring_its_own_local_path(lab: OperatedLab, api: Cl
     assert (await named(api, CLASSES))["local-path"]["provisioner"] == "gondolier.io/local-path"
 
 
-async def test_an_add_on_is_removed_and_the_one_of_a_user_stays(lab: OperatedLab, api: Cluster) -> None:
+async def test_an_add_on_is_removed_and_the_one_of_a_user_stays(lab: AdminLab, api: Cluster) -> None:
     assert await api.get(METRICS)
     await deploy(lab, addons={"metrics": False})
     assert await api.get(METRICS) is None
-    head = {"apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService"}
-    theirs = await api.apply(head | {"metadata": {"name": "v1beta1.metrics.k8s.io"}, "spec": {"version": "v1beta1"}})
+    type_meta = {"apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService"}
+    user_service = await api.apply(
+        type_meta | {"metadata": {"name": "v1beta1.metrics.k8s.io"}, "spec": {"version": "v1beta1"}}
+    )
     await deploy(lab)
-    assert await api.get(METRICS) == theirs
+    assert await api.get(METRICS) == user_service
     assert "gondolier-metrics" not in await named(api, SYSTEM)
 
 
-async def test_a_budget_only_where_it_cannot_stop_every_drain(lab: OperatedLab, api: Cluster) -> None:
+async def test_a_budget_only_where_it_cannot_stop_every_drain(lab: AdminLab, api: Cluster) -> None:
     assert [*await named(api, BUDGETS)] == ["web"]
     spec = {"minAvailable": 1, "selector": {"matchExpressions": [{"key": "id", "operator": "Exists"}]}}
     await deploy(
@@ -108,7 +114,7 @@ async def test_a_budget_only_where_it_cannot_stop_every_drain(lab: OperatedLab, 
     assert await named(api, BUDGETS) == {}
 
 
-async def test_deployments_keep_what_the_autoscaler_chose(lab: OperatedLab, api: Cluster) -> None:
+async def test_deployments_keep_what_the_autoscaler_chose(lab: AdminLab, api: Cluster) -> None:
     site = {"name": "site", "image": "nginx:1.29", "resources": {"requests": {"cpu": "10m"}}}
     await deploy(lab, replicas={"max": 5}, applications=[site])
     assert (await named(api, SCALERS))["web"]["spec"]["maxReplicas"] == 5

@@ -24,26 +24,26 @@ PORT = 18080
 
 async def test_the_engine_identifies_itself_as_simulated(docker: Docker) -> None:
     assert (await docker.version())["ApiVersion"] == "1.45"
-    told = await docker.system.info()
-    assert told["Name"] == "docker"
-    assert "simulated" in told["OperatingSystem"]
+    info = await docker.system.info()
+    assert info["Name"] == "docker"
+    assert "simulated" in info["OperatingSystem"]
 
 
 async def test_an_image_is_pulled_with_progress_listed_and_removed(docker: Docker) -> None:
-    told = [line["status"] async for line in docker.images.pull("nginx:1.29", stream=True)]
-    assert told[0] == "Pulling from library/nginx"
-    assert told.count("Pull complete") == 3
-    assert told[-1] == "Status: Downloaded newer image for nginx:1.29"
+    statuses = [line["status"] async for line in docker.images.pull("nginx:1.29", stream=True)]
+    assert statuses[0] == "Pulling from library/nginx"
+    assert statuses.count("Pull complete") == 3
+    assert statuses[-1] == "Status: Downloaded newer image for nginx:1.29"
     assert (await docker.images.inspect("docker.io/library/nginx:1.29"))["RepoTags"] == ["nginx:1.29"]
     again = await docker.images.pull("nginx:1.29")
     assert again[-1]["status"] == "Status: Image is up to date for nginx:1.29"
     await docker.images.tag("nginx:1.29", "registry.example.org/mine", tag="7")
-    assert [each["Untagged"] for each in await docker.images.delete("nginx:1.29")] == ["nginx:1.29"]
+    assert [entry["Untagged"] for entry in await docker.images.delete("nginx:1.29")] == ["nginx:1.29"]
     assert [image["RepoTags"] for image in await docker.images.list()] == [["registry.example.org/mine:7"]]
 
 
 @pytest.mark.parametrize(
-    ("image", "status", "words"),
+    ("image", "status", "message"),
     [
         ("nginx:no-such-tag", 404, "manifest for nginx:no-such-tag not found"),
         ("no-such-image:1", 404, "pull access denied for no-such-image"),
@@ -51,16 +51,16 @@ async def test_an_image_is_pulled_with_progress_listed_and_removed(docker: Docke
         ("Not/An:Image:x", 400, "invalid reference format"),
     ],
 )
-async def test_missing_images_give_dockers_errors(docker: Docker, image: str, status: int, words: str) -> None:
-    with pytest.raises(DockerError, match=words) as refusal:
+async def test_missing_images_give_dockers_errors(docker: Docker, image: str, status: int, message: str) -> None:
+    with pytest.raises(DockerError, match=message) as refusal:
         await docker.images.pull(image)
     assert refusal.value.status == status
 
 
 async def test_a_container_can_be_created_run_and_removed(docker: Docker, run: Runner) -> None:
     container = await run("web", Labels={"a": "b"})
-    shown = await container.show()
-    assert (shown["Name"], shown["State"]["Status"]) == ("/web", "running")
+    details = await container.show()
+    assert (details["Name"], details["State"]["Status"]) == ("/web", "running")
     with pytest.raises(DockerError, match="container is running: stop the container before removing"):
         await container.delete()
     await container.stop()
@@ -88,7 +88,7 @@ async def test_missing_objects_and_taken_names_are_refused(docker: Docker, run: 
 
 
 @pytest.mark.parametrize(
-    ("limits", "words"),
+    ("limits", "message"),
     [
         ({"Memory": 6_000_000}, "Minimum memory limit allowed is 6MB"),
         ({"MemoryReservation": 1_000_000}, "Minimum memory reservation allowed is 6MB"),
@@ -96,8 +96,10 @@ async def test_missing_objects_and_taken_names_are_refused(docker: Docker, run: 
         ({"NanoCpus": 5 * 10**9}, r"Range of CPUs is from 0\.01 to 4\.00"),
     ],
 )
-async def test_limits_that_the_real_engine_refuses_are_refused(run: Runner, limits: dict[str, int], words: str) -> None:
-    with pytest.raises(DockerError, match=words):
+async def test_limits_that_the_real_engine_refuses_are_refused(
+    run: Runner, limits: dict[str, int], message: str
+) -> None:
+    with pytest.raises(DockerError, match=message):
         await run("web", HostConfig=limits)
 
 
@@ -107,10 +109,10 @@ async def test_a_published_port_answers_on_the_machines_address(
     container = await run("web", HostConfig={"PortBindings": {"80/tcp": [{"HostPort": str(PORT)}]}})
     page = await fetched(host.address, PORT)
     assert "200 OK" in page and "web" in page and "simulated" in page
-    shown = await container.show()
-    assert shown["NetworkSettings"]["Ports"] == {"80/tcp": [{"HostIp": "0.0.0.0", "HostPort": str(PORT)}]}
+    details = await container.show()
+    assert details["NetworkSettings"]["Ports"] == {"80/tcp": [{"HostIp": "0.0.0.0", "HostPort": str(PORT)}]}
     link = await connections.get(host.name)
-    for place in (("127.0.0.1", PORT), (shown["NetworkSettings"]["IPAddress"], 80)):
+    for place in (("127.0.0.1", PORT), (details["NetworkSettings"]["IPAddress"], 80)):
         async with link.tcp(*place) as (reader, writer):
             writer.write(b"GET / HTTP/1.0\r\n\r\n")
             assert (await reader.readline()).endswith(b"200 OK\r\n")
@@ -151,20 +153,20 @@ async def test_logs_are_read_and_followed(docker: Docker, run: Runner) -> None:
 async def test_a_line_of_any_length_is_one_line(host: Machine, connections: Connections, run: Runner) -> None:
     text = "ü" * 20_000
     container = await run("job", "busybox:1", Cmd=["sh", "-c", f"echo {text}; echo b; exit 0"])
-    async with open_engine(await connections.get(host.name)) as found:
-        assert [line.partition(" ")[2] async for line in found.lines(container.id, follow=True)] == [text, "b"]
-        assert await found.last_lines(container.id, 1) == ["b"]
+    async with open_engine(await connections.get(host.name)) as engine:
+        assert [line.partition(" ")[2] async for line in engine.lines(container.id, follow=True)] == [text, "b"]
+        assert await engine.last_lines(container.id, 1) == ["b"]
         with pytest.raises(Trouble, match="reading a container's log: No such container: missing"):
-            await found.last_lines("missing", 1)
-        assert await found.containers_in("missing") == {} and await found.volume("missing") is None
+            await engine.last_lines("missing", 1)
+        assert await engine.containers_in("missing") == {} and await engine.volume("missing") is None
 
 
 async def test_a_failed_container_is_restarted_by_its_policy(docker: Docker, run: Runner) -> None:
     policy = {"RestartPolicy": {"Name": "on-failure", "MaximumRetryCount": 2}}
     container = await run("job", "busybox:1", Cmd=["sh", "-c", "exit 1"], HostConfig=policy)
-    while (shown := await container.show())["RestartCount"] < 2 or shown["State"]["Status"] != "exited":
+    while (details := await container.show())["RestartCount"] < 2 or details["State"]["Status"] != "exited":
         await asyncio.sleep(0.02)
-    assert shown["State"]["ExitCode"] == 1
+    assert details["State"]["ExitCode"] == 1
 
 
 async def test_containers_get_the_requested_addresses(docker: Docker, run: Runner) -> None:
@@ -195,11 +197,11 @@ async def test_events_are_reported(docker: Any, run: Runner) -> None:
     events = docker.events.subscribe()
     container = await run("web")
     await container.delete(force=True)
-    seen: list[str] = []
-    while "destroy" not in seen:
+    actions: list[str] = []
+    while "destroy" not in actions:
         event: Any = await events.get()
-        seen += [event["Action"]] if event["Type"] == "container" else []
-    assert seen == ["create", "start", "die", "destroy"]
+        actions += [event["Action"]] if event["Type"] == "container" else []
+    assert actions == ["create", "start", "die", "destroy"]
 
 
 async def test_statistics_and_simple_commands_are_answered(run: Runner) -> None:
@@ -235,9 +237,9 @@ async def test_files_can_be_copied_into_and_out_of_containers(run: Runner) -> No
     async with command.start() as stream:
         message = await stream.read_out()
         assert message and message.data == b"hello"
-    taken = await container.get_archive("/etc/site")
-    assert taken.getnames() == ["site", "site/words.conf"]
-    assert taken.getmember("site/words.conf").mode == 0o640
+    downloaded = await container.get_archive("/etc/site")
+    assert downloaded.getnames() == ["site", "site/words.conf"]
+    assert downloaded.getmember("site/words.conf").mode == 0o640
     with pytest.raises(DockerError, match="Could not find the file /nowhere"):
         await container.get_archive("/nowhere")
 
@@ -252,7 +254,7 @@ async def test_containers_are_restarted_after_a_reboot_by_their_policy(
     await world.power_off(host, orderly=False)
     await world.power_on(host)
     await _until_served(host)
-    states = {each.name: each.state for each in engine_of(host).containers.values()}
+    states = {container.name: container.state for container in engine_of(host).containers.values()}
     assert states == {"up": "running", "halted": "exited", "once": "exited"}
 
 

@@ -11,27 +11,29 @@ import pytest
 from core.simulator.programs.docker import engine_of
 from core.simulator.world import World
 from tests.simulator.docker.test_ownership import theirs
+from tests.simulator.inventory_lab import InventoryLab, use_fake_artifacts
 from tests.simulator.keys import Keys
-from tests.simulator.owned import Owned, with_stand_ins
 
 SITE = {"name": "site", "image": "nginx:1.29", "probe": {"kind": "tcp", "port": 80}}
 
 
 @pytest.fixture
-async def owned(world: World, keys: Keys, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Owned]:
+async def inventory_lab(
+    world: World, keys: Keys, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> AsyncIterator[InventoryLab]:
     """Bare machines, and home directories from which they are deployed."""
-    with_stand_ins(monkeypatch, tmp_path)
-    found = Owned(world, keys, tmp_path)
-    yield found
-    found.close()
+    use_fake_artifacts(monkeypatch, tmp_path)
+    inventory = InventoryLab(world, keys, tmp_path)
+    yield inventory
+    inventory.close()
 
 
-async def test_a_machine_with_a_nonroot_login_is_planned_deployed_and_released(owned: Owned) -> None:
-    (machine,) = await owned.machines("box")
+async def test_a_machine_with_a_nonroot_login_is_planned_deployed_and_released(inventory_lab: InventoryLab) -> None:
+    (machine,) = await inventory_lab.machines("box")
     machine.files.mkdir("/home/debian")
-    document = json.loads(owned.document([machine], user="debian"))
+    document = json.loads(inventory_lab.document([machine], user="debian"))
     document["components"] = [{"kind": "DockerStandaloneHost", "name": "box", "applications": [SITE]}]
-    home = owned.home("ada")
+    home = inventory_lab.home("ada")
     await home.backend.documents.apply(json.dumps(document), "site.yaml")
     planned = await home.plan()
     assert not any(step["trouble"] for step in planned)

@@ -37,9 +37,9 @@ async def test_containers_with_failed_liveness_probes_are_restarted(box: Box) ->
         {"kind": "command", "command": ["frobnicate"], "failures": 2},
     )
     async with asyncio.timeout(30):
-        while any(len(each.runs) < 3 for each in containers):
+        while any(len(entry.runs) < 3 for entry in containers):
             await asyncio.sleep(0.1)
-    journal = "\n".join(str(each) for each in box.machine.journal.lines("gondolier-liveness.service"))
+    journal = "\n".join(str(entry) for entry in box.machine.journal.lines("gondolier-liveness.service"))
     for container in containers:
         assert f"{container.name} is restarted: its liveness probe failed 2 times" in journal
 
@@ -48,4 +48,4 @@ async def test_live_containers_are_not_restarted(box: Box) -> None:
     probes = ({"kind": "tcp", "port": 80}, {"kind": "http", "port": 80}, {"kind": "command", "command": ["echo"]})
     containers = await deployed(box, *({"failures": 1} | probe for probe in probes))
     await asyncio.sleep(4)
-    assert [len(each.runs) for each in containers] == [1, 1, 1]
+    assert [len(container.runs) for container in containers] == [1, 1, 1]

@@ -42,17 +42,17 @@ async def theirs(engine: Engine, name: str, **marks: str) -> str:
     engine.images.add("redis:7")
     mounts = [{"Type": "volume", "Source": name, "Target": "/data"}]
     labels = {key: value for key, value in marks.items() if value}
-    made = engine.create(name, {"Image": "redis:7", "Labels": labels, "HostConfig": {"Mounts": mounts}})
-    await engine.start(made)
-    return made.id
+    container = engine.create(name, {"Image": "redis:7", "Labels": labels, "HostConfig": {"Mounts": mounts}})
+    await engine.start(container)
+    return container.id
 
 
 def state(engine: Engine, containers: Sequence[str]) -> list[Any]:
     """The properties of foreign containers, volumes and networks that must not change."""
-    found = [engine.containers[id] for id in containers]
-    runs = [(each.id, each.state, [run.started for run in each.runs]) for each in found]
-    volumes = sorted(each.name for each in engine.volumes.values() if HOST not in each.labels)
-    networks = sorted(each.name for each in engine.networks.all.values() if HOST not in each.labels)
+    foreign = [engine.containers[id] for id in containers]
+    runs = [(entry.id, entry.state, [run.started for run in entry.runs]) for entry in foreign]
+    volumes = sorted(entry.name for entry in engine.volumes.values() if HOST not in entry.labels)
+    networks = sorted(entry.name for entry in engine.networks.all.values() if HOST not in entry.labels)
     return [*runs, volumes, networks]
 
 
@@ -126,8 +126,8 @@ async def test_a_foreign_volume_with_our_name_stops_the_deployment(box: Box) -> 
     with pytest.raises(Refusal, match="volume data already exists and was not created by Gondolier for box"):
         await box.deploy(box.site(SITE))
     assert not box.engine.containers
-    asked = {"/data": {"kind": "claim", "claim": "data"}}
-    await box.deploy(box.site(SITE | {"volumes": asked}))
+    volumes = {"/data": {"kind": "claim", "claim": "data"}}
+    await box.deploy(box.site(SITE | {"volumes": volumes}))
     assert box.engine.volumes["data"].labels == {"whose": "theirs"}, "a claim without a size asks for what is there"
 
 

@@ -30,19 +30,19 @@ async def test_credentials_for_docker_hub_do_not_prevent_a_pull(box: Box, monkey
 
 
 @pytest.mark.parametrize(
-    ("said", "passes"),
+    ("error", "transient"),
     [("unexpected EOF", True), ("write /var/lib/docker/tmp/x: no space left on device", False)],
 )
 async def test_an_interrupted_pull_is_transient_unless_the_disk_is_full(
-    box: Box, monkeypatch: pytest.MonkeyPatch, said: str, passes: bool
+    box: Box, monkeypatch: pytest.MonkeyPatch, error: str, transient: bool
 ) -> None:
     def pull(reference: str) -> Iterator[dict[str, Any]]:
         yield {"status": "Pulling from library/nginx", "id": "1.29"}
-        yield broken(said)
+        yield broken(error)
 
     site = box.site({"name": "site", "image": "nginx:1.29"})
     step = ImageStep(site, site.host.applications[0])
     monkeypatch.setattr(box.engine.images, "pull", pull)
-    with pytest.raises(Trouble, match=said) as trouble:
+    with pytest.raises(Trouble, match=error) as trouble:
         await step.apply((), box.report)
-    assert isinstance(trouble.value, Transient) is passes
+    assert isinstance(trouble.value, Transient) is transient

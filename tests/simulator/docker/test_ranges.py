@@ -41,7 +41,7 @@ async def test_dockers_default_bridge_moves_although_a_container_was_running(box
     moved = box.site(SITE, bridge_cidr="10.8.0.0/24")
     await box.deploy(moved)
     assert subnets(box)["bridge"] == "10.8.0.0/24"
-    assert [each.state for each in box.engine.containers.values()] == ["running"]
+    assert [container.state for container in box.engine.containers.values()] == ["running"]
     assert await box.deploy(moved) == []
 
 
@@ -58,7 +58,7 @@ async def test_foreign_containers_are_not_stopped_for_a_change(box: Box) -> None
     await theirs(box.engine, "payroll")
     with pytest.raises(Refusal, match="while foreign containers use it: payroll"):
         await box.deploy(box.site(SITE, container_cidr="10.9.0.0/24", bridge_cidr="10.8.0.0/24"))
-    assert all(each.running for each in box.engine.containers.values())
+    assert all(container.running for container in box.engine.containers.values())
 
 
 async def test_an_unlabelled_network_is_not_removed(box: Box) -> None:
@@ -66,4 +66,4 @@ async def test_an_unlabelled_network_is_not_removed(box: Box) -> None:
     box.engine.networks.all["gondolier"].labels = {}
     with pytest.raises(Refusal, match="network gondolier has no labels"):
         await box.deploy(box.site(SITE, container_cidr="10.9.0.0/24", bridge_cidr="10.8.0.0/24"))
-    assert all(each.running for each in box.engine.containers.values())
+    assert all(container.running for container in box.engine.containers.values())

@@ -29,9 +29,9 @@ MIRRORS = [
 
 @pytest.mark.parametrize("mirror", MIRRORS)
 def test_the_engine_accepts_every_valid_mirror(mirror: str) -> None:
-    said = daemon_settings(Registry(mirror=mirror), Quirks())
-    assert said["registry-mirrors"] == [mirror]
-    assert settings_error(said) == ""
+    settings = daemon_settings(Registry(mirror=mirror), Quirks())
+    assert settings["registry-mirrors"] == [mirror]
+    assert settings_error(settings) == ""
 
 
 async def test_an_engine_with_invalid_settings_does_not_start(host: Machine) -> None:
@@ -54,10 +54,10 @@ def test_a_mirror_with_a_path_is_refused_before_an_old_docker_is_installed(
 
 
 @pytest.mark.parametrize(
-    ("image", "told"), [("nginx:1.29", ""), ("ghcr.io/me/app:1", "pulled directly from ghcr.io, because Docker uses")]
+    ("image", "note"), [("nginx:1.29", ""), ("ghcr.io/me/app:1", "pulled directly from ghcr.io, because Docker uses")]
 )
-async def test_the_plan_shows_which_images_bypass_the_mirror(box: Box, image: str, told: str) -> None:
+async def test_the_plan_shows_which_images_bypass_the_mirror(box: Box, image: str, note: str) -> None:
     site = box.site({"name": "site", "image": image}, registry={"mirror": MIRRORS[0]})
     (change,) = await ImageStep(site, site.host.applications[0]).probe()
-    assert change.after.startswith(told)
-    assert bool(change.after) is bool(told)
+    assert change.after.startswith(note)
+    assert bool(change.after) is bool(note)

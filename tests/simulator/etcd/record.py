@@ -53,7 +53,7 @@ class RealMembers:
 
     async def begin(self, name: str, *, existing: bool) -> None:
         """Start a process without waiting for it."""
-        roster = {each: f"https://{ADDRESSES[each]}:2380" for each in dict.fromkeys((*FOUNDERS, name))}
+        roster = {member: f"https://{ADDRESSES[member]}:2380" for member in dict.fromkeys((*FOUNDERS, name))}
         initial = initial_file(roster, existing=existing, token="lab-alpha").content.decode()
         lines = (self._settings(name) + initial).splitlines()
         environ = os.environ | dict(line.split("=", 1) for line in lines if "=" in line)
@@ -62,7 +62,7 @@ class RealMembers:
 
     def _settings(self, name: str) -> str:
         text = files("core.cluster").joinpath("templates/etcd.env.j2").read_text()
-        given = {
+        replacements = {
             "{{ node.name }}": name,
             "{{ node.address }}": ADDRESSES[name],
             "{{ member_name }}": ETCD_MEMBER,
@@ -71,7 +71,7 @@ class RealMembers:
             # On one machine, only one member could use this.
             ",https://127.0.0.1:2379": "",
         }
-        for mark, value in given.items():
+        for mark, value in replacements.items():
             text = text.replace(mark, value)
         return text
 
@@ -98,7 +98,7 @@ async def main(programs: Path) -> None:
             answers = await played(members)
         finally:
             await members.close()
-    RECORDED.write_text("[\n" + ",\n".join(json.dumps(each) for each in answers) + "\n]\n")
+    RECORDED.write_text("[\n" + ",\n".join(json.dumps(answer) for answer in answers) + "\n]\n")
 
 
 if __name__ == "__main__":

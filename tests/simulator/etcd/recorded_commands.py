@@ -132,8 +132,8 @@ async def played(members: Members) -> list[dict[str, Any]]:
             continue
         done = await members.run(_command(step, ids))
         ids = await _ids(members, ids)
-        said = {"stdout": lasting(done.stdout, ids), "stderr": lasting(_last(done.stderr), ids)}
-        answers.append({"asked": step.command, "of": step.of, "status": done.status, **said})
+        output = {"stdout": lasting(done.stdout, ids), "stderr": lasting(_last(done.stderr), ids)}
+        answers.append({"asked": step.command, "of": step.of, "status": done.status, **output})
     return answers
 
 
@@ -151,7 +151,7 @@ async def _ids(members: Members, known: dict[str, str]) -> dict[str, str]:
     if done.status:
         return known
     names = {f"https://{address}:2380": name for name, address in ADDRESSES.items()}
-    return known | {names[one["peerURLs"][0]]: f"{one['ID']:x}" for one in json.loads(done.stdout)["members"]}
+    return known | {names[member["peerURLs"][0]]: f"{member['ID']:x}" for member in json.loads(done.stdout)["members"]}
 
 
 _VARYING = {"raft_term", "raftTerm", "raftIndex", "raftAppliedIndex", "dbSize", "dbSizeInUse", "took", "cluster_id"}
@@ -171,7 +171,7 @@ def lasting(text: str, ids: Mapping[str, str]) -> Any:
         # Some answers pad ids that start with zeros, which is the case for one in sixteen.
         text = text.replace(str(int(id, 16)), f'"{name}"').replace(f"{id:>16}", name).replace(id, name)
     text = _CLUSTER.sub(r"\1ID", _FIELDS.sub(r'"\1" : N', text))
-    text = _ROSTER.sub(lambda found: ",".join(sorted(found[0].split(","))), text)
+    text = _ROSTER.sub(lambda match: ",".join(sorted(match[0].split(","))), text)
     if text.startswith(("{", "[")):
         return _document(json.loads(text.splitlines()[0]))
     return "\n".join(sorted(text.splitlines())) if text.count(", started, ") > 1 else text
@@ -179,9 +179,9 @@ def lasting(text: str, ids: Mapping[str, str]) -> Any:
 
 def _document(value: Any) -> Any:
     if isinstance(value, dict):
-        return {key: "…" if key in _VARYING else _document(each) for key, each in value.items()}
+        return {key: "…" if key in _VARYING else _document(element) for key, element in value.items()}
     if isinstance(value, list):
-        return sorted((_document(each) for each in value), key=lambda each: json.dumps(_identity(each)))
+        return sorted((_document(element) for element in value), key=lambda element: json.dumps(_identity(element)))
     return value
 
 

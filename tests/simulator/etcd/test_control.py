@@ -32,16 +32,16 @@ async def ctl(world: World, command: str, name: str = "a", endpoints: str = prod
 
 
 async def test_the_product_reads_the_members(world: World) -> None:
-    found = await product.list_members(connection(world))
-    assert {member.name for member in found} == {"a", "b", "c"}
-    assert all(member.healthy and not member.learner for member in found)
-    assert [member.leader for member in found].count(True) == 1
+    members = await product.list_members(connection(world))
+    assert {member.name for member in members} == {"a", "b", "c"}
+    assert all(member.healthy and not member.learner for member in members)
+    assert [member.leader for member in members].count(True) == 1
 
 
 async def test_a_voter_that_is_down_is_unhealthy(world: World) -> None:
     world.machine("c").powered = False
-    found = await product.list_members(connection(world))
-    assert {member.name: member.healthy for member in found} == {"a": True, "b": True, "c": False}
+    members = await product.list_members(connection(world))
+    assert {member.name: member.healthy for member in members} == {"a": True, "b": True, "c": False}
 
 
 async def test_without_a_quorum_there_is_no_answer(world: World) -> None:
@@ -62,37 +62,37 @@ async def test_a_learner_joins_and_is_promoted_at_the_leader_only(world: World) 
     await _with_access_control(world)
     (etcd_cluster,) = world.etcd_clusters.values()
     await ctl(world, f"member add d --learner --peer-urls={world.peer('d')}")
-    known = await product.list_members(connection(world))
-    own = product.find_member(known, world.peer("d"))
-    assert own and own.learner and not own.name
-    world.start(etcd_cluster, etcd_cluster.members[int(own.id, 16)], "d")
+    members = await product.list_members(connection(world))
+    learner = product.find_member(members, world.peer("d"))
+    assert learner and learner.learner and not learner.name
+    world.start(etcd_cluster, etcd_cluster.members[int(learner.id, 16)], "d")
     with pytest.raises(Transient, match="rpc not supported for learner"):
         await product.list_members(connection(world, "d"))
     with pytest.raises(Transient, match="in sync with leader"):
-        await ctl(world, f"member promote {own.id}", endpoints=product.leader_endpoint(known))
+        await ctl(world, f"member promote {learner.id}", endpoints=product.leader_endpoint(members))
     world.clock.now += 1
-    follower = next(m.peer for m in known if not m.leader and not m.learner).replace(":2380", ":2379")
+    follower = next(m.peer for m in members if not m.leader and not m.learner).replace(":2380", ":2379")
     with pytest.raises(Transient, match="deadline"):
-        await ctl(world, f"member promote {own.id}", endpoints=follower)
-    await ctl(world, f"member promote {own.id}", endpoints=product.leader_endpoint(known))
+        await ctl(world, f"member promote {learner.id}", endpoints=follower)
+    await ctl(world, f"member promote {learner.id}", endpoints=product.leader_endpoint(members))
     assert len([m for m in await product.list_members(connection(world)) if not m.learner]) == 4
 
 
 async def test_only_the_leader_can_transfer_leadership(world: World) -> None:
-    known = await product.list_members(connection(world))
-    leader = next(member for member in known if member.leader)
-    heir = next(member for member in known if not member.leader)
+    members = await product.list_members(connection(world))
+    leader = next(member for member in members if member.leader)
+    successor = next(member for member in members if not member.leader)
     with pytest.raises(Transient, match="no leader endpoint given at"):
-        await ctl(world, f"move-leader {leader.id}", heir.name)
-    await ctl(world, f"move-leader {heir.id}", leader.name)
-    assert next(m.name for m in await product.list_members(connection(world)) if m.leader) == heir.name
+        await ctl(world, f"move-leader {leader.id}", successor.name)
+    await ctl(world, f"move-leader {successor.id}", leader.name)
+    assert next(m.name for m in await product.list_members(connection(world)) if m.leader) == successor.name
 
 
 async def test_a_removed_member_is_unknown(world: World) -> None:
-    known = await product.list_members(connection(world))
-    await ctl(world, f"member remove {known[2].id}", known[0].name)
+    members = await product.list_members(connection(world))
+    await ctl(world, f"member remove {members[2].id}", members[0].name)
     with pytest.raises(Transient, match="member not found"):
-        await ctl(world, f"member remove {known[2].id}", known[0].name)
+        await ctl(world, f"member remove {members[2].id}", members[0].name)
 
 
 async def test_keys_are_read_as_the_product_reads_them(world: World) -> None:

@@ -12,20 +12,24 @@ CHANGE = st.tuples(st.sampled_from(["put", "delete", "clear"]), WORD.filter(bool
 
 
 @given(st.lists(CHANGE), WORD, st.booleans())
-def test_a_range_matches_a_simple_search(changes: list[tuple[str, str]], asked: str, prefix: bool) -> None:
+def test_a_range_matches_a_simple_search(changes: list[tuple[str, str]], start: str, prefix: bool) -> None:
     keys, plain = Keys(), dict[str, str]()
     for number, (kind, key) in enumerate(changes):
         if kind == "put":
             keys.put(key, str(number))
             plain[key] = str(number)
         else:
-            gone = [each for each in plain if (each.startswith(key) if kind == "clear" else each == key)]
-            assert keys.delete(Range.of(key, prefix=kind == "clear")) == len(gone)
-            for each in gone:
-                del plain[each]
-    wanted = sorted(key for key in plain if (key.startswith(asked) if prefix else key == asked))
-    assert [(pair.key, pair.value) for pair in keys.get(Range.of(asked, prefix=prefix))] == [
-        (key, plain[key]) for key in wanted
+            deleted = [
+                stored_key
+                for stored_key in plain
+                if (stored_key.startswith(key) if kind == "clear" else stored_key == key)
+            ]
+            assert keys.delete(Range.of(key, prefix=kind == "clear")) == len(deleted)
+            for stored_key in deleted:
+                del plain[stored_key]
+    expected = sorted(key for key in plain if (key.startswith(start) if prefix else key == start))
+    assert [(pair.key, pair.value) for pair in keys.get(Range.of(start, prefix=prefix))] == [
+        (key, plain[key]) for key in expected
     ]
 
 

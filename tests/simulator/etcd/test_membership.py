@@ -50,17 +50,19 @@ class Reconfigurations(RuleBasedStateMachine):
     @rule(choice=CHOICE, learner=st.booleans())
     def add(self, choice: int, learner: bool) -> None:
         single = len(self.etcd_cluster.voters) == 1
-        self._change(choice, lambda asked: self.etcd_cluster.add(asked, [self._peer()], learner=learner), single)
+        self._change(
+            choice, lambda contacted: self.etcd_cluster.add(contacted, [self._peer()], learner=learner), single
+        )
 
     @rule(choice=CHOICE, other=CHOICE)
     def remove(self, choice: int, other: int) -> None:
-        self._change(choice, lambda asked: self.etcd_cluster.remove(asked, self._one(other).id))
+        self._change(choice, lambda contacted: self.etcd_cluster.remove(contacted, self._one(other).id))
 
     @rule(choice=CHOICE)
     def promote(self, choice: int) -> None:
         learner = next((m for m in self.etcd_cluster.members.values() if m.learner), None)
         if learner:
-            self._change(choice, lambda asked: self.etcd_cluster.promote(asked, learner.id))
+            self._change(choice, lambda contacted: self.etcd_cluster.promote(contacted, learner.id))
 
     @rule(other=CHOICE)
     def move_leader(self, other: int) -> None:
@@ -87,17 +89,17 @@ class Reconfigurations(RuleBasedStateMachine):
 
     @invariant()
     def a_saved_cluster_is_restored_completely(self) -> None:
-        kept = load(dump(self.etcd_cluster))
-        assert dump(kept) == dump(self.etcd_cluster)
+        restored = load(dump(self.etcd_cluster))
+        assert dump(restored) == dump(self.etcd_cluster)
 
     def _change(self, choice: int, change: object, may_lose_quorum: bool = False) -> None:
         """No accepted change costs the cluster its quorum, except the one that etcd allows deliberately."""
         before = self.etcd_cluster.has_quorum()
-        asked = self._one(choice)
-        if not asked.up or asked.learner:
+        contacted = self._one(choice)
+        if not contacted.up or contacted.learner:
             return
         try:
-            change(asked)  # type: ignore[operator]
+            change(contacted)  # type: ignore[operator]
         except EtcdError:
             assert self.etcd_cluster.has_quorum() == before
         else:
@@ -154,19 +156,19 @@ def test_a_learner_is_promoted_only_when_in_sync() -> None:
 def test_the_strict_check_waits_for_new_members() -> None:
     world = World()
     etcd_cluster = world.bootstrapped("a", "b", "c")
-    asked, other = list(etcd_cluster.members.values())[:2]
+    contacted, other = list(etcd_cluster.members.values())[:2]
     etcd_cluster.stop_process(other)
     with pytest.raises(EtcdError, match=errors.UNHEALTHY):
-        etcd_cluster.add(asked, [world.peer("d")], learner=True)
+        etcd_cluster.add(contacted, [world.peer("d")], learner=True)
     world.start(etcd_cluster, other, "b")
     with pytest.raises(EtcdError, match=errors.UNHEALTHY):
-        etcd_cluster.add(asked, [world.peer("d")], learner=True)
+        etcd_cluster.add(contacted, [world.peer("d")], learner=True)
     world.clock.now += 1
-    etcd_cluster.add(asked, [world.peer("d")], learner=True)
+    etcd_cluster.add(contacted, [world.peer("d")], learner=True)
     with pytest.raises(EtcdError, match=errors.PEER_EXISTS):
-        etcd_cluster.add(asked, [world.peer("d")], learner=True)
+        etcd_cluster.add(contacted, [world.peer("d")], learner=True)
     with pytest.raises(EtcdError, match=errors.TOO_MANY_LEARNERS):
-        etcd_cluster.add(asked, [world.peer("e")], learner=True)
+        etcd_cluster.add(contacted, [world.peer("e")], learner=True)
 
 
 def test_a_member_can_join_five_with_one_down() -> None:
@@ -218,9 +220,9 @@ def test_leadership_moves_to_voters_that_are_up() -> None:
     world = World()
     etcd_cluster = world.bootstrapped("a", "b", "c")
     leader = etcd_cluster.leader
-    heir, down = [voter for voter in etcd_cluster.voters if voter is not leader]
+    successor, down = [voter for voter in etcd_cluster.voters if voter is not leader]
     etcd_cluster.stop_process(down)
     with pytest.raises(EtcdError, match=errors.BAD_TRANSFEREE):
         etcd_cluster.move_leader(down.id)
-    etcd_cluster.move_leader(heir.id)
-    assert etcd_cluster.leader is heir
+    etcd_cluster.move_leader(successor.id)
+    assert etcd_cluster.leader is successor

@@ -24,8 +24,8 @@ async def bootstrapped(make: Maker, *names: str) -> dict[str, Machine]:
     machines = {name: await make(name) for name in names}
     for machine in machines.values():
         prepare(machine, machines)
-    said = await asyncio.gather(*(machine.units.start(ETCD) for machine in machines.values()))
-    assert said == [[] for _ in machines]
+    errors = await asyncio.gather(*(machine.units.start(ETCD) for machine in machines.values()))
+    assert errors == [[] for _ in machines]
     return machines
 
 
@@ -55,13 +55,13 @@ async def test_a_worker_joins_votes_and_leaves(make: Maker, connections: Connect
             await asyncio.sleep(0.05)
     prepare(d, {**machines, "d": d}, existing=True)
     assert await d.units.start(ETCD) == []
-    known = await list_members(voter)
-    own = find_member(known, peer(d))
-    assert own and own.learner
+    members = await list_members(voter)
+    learner = find_member(members, peer(d))
+    assert learner and learner.learner
     await asyncio.sleep(SYNC_SECONDS)
-    await etcdctl(voter, f"member promote {own.id}", endpoints=leader_endpoint(known))
+    await etcdctl(voter, f"member promote {learner.id}", endpoints=leader_endpoint(members))
     await asyncio.sleep(CONTACT_SECONDS)
-    await etcdctl(voter, f"member remove {own.id}")
+    await etcdctl(voter, f"member remove {learner.id}")
     await _until_at_rest(d)
     assert "permanently removed" in "\n".join(str(line) for line in d.journal.lines(ETCD))
     assert await d.units.start(ETCD) == []

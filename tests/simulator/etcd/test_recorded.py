@@ -36,6 +36,6 @@ class SimulatedMembers:
 
 async def test_every_command_gives_the_recorded_answer() -> None:
     recorded = json.loads(RECORDED.read_text())
-    assert [each["asked"] for each in recorded] == [step.command for step in STEPS if isinstance(step, Asked)]
+    assert [record["asked"] for record in recorded] == [step.command for step in STEPS if isinstance(step, Asked)]
     for real, simulated in zip(recorded, await played(SimulatedMembers()), strict=True):
         assert simulated == real

@@ -9,9 +9,9 @@ import pytest
 
 from core.api.status import ComponentStatus
 from core.store.store import Store
+from tests.simulator.admin_lab import AdminLab
 from tests.simulator.home import document
 from tests.simulator.lab import deployed, is_ready
-from tests.simulator.operated import OperatedLab
 
 TEXT = document(workers=2, gateways=1, replicas=1)
 
@@ -25,10 +25,10 @@ def home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
 
 
 @pytest.fixture
-async def lab(home: Path) -> AsyncIterator[OperatedLab]:
+async def lab(home: Path) -> AsyncIterator[AdminLab]:
     """The environment; at the end of each test nothing is left to do, and the right members vote."""
     with Store(home) as store:
-        lab = OperatedLab(home, store, TEXT)
+        lab = AdminLab(home, store, TEXT)
         if len(store.machines.list("lab")) != 4:
             # A test before this one has failed half-way: that is no reason to fail as well.
             assert (await lab.deploy(TEXT)).good
@@ -41,5 +41,5 @@ async def lab(home: Path) -> AsyncIterator[OperatedLab]:
 
 
 def _whole(alpha: ComponentStatus) -> bool:
-    voting = sorted(each.name for each in alpha.etcd.members if not each.learner)
+    voting = sorted(member.name for member in alpha.etcd.members if not member.learner)
     return is_ready(alpha) and voting == ["kube-1", "kube-2", "kube-3"]

@@ -1,4 +1,4 @@
-"""What befalls machines and the ways to them in the middle of a run."""
+"""Faults of machines and their connections during a run."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ from core.kube.client import paths
 from core.simulator.client import Client
 from core.simulator.messages import MachineStatus
 from core.store.keys import host_key_file, keys_directory
-from tests.simulator.operated import OperatedLab
+from tests.simulator.admin_lab import AdminLab
 
 
-async def test_connections_that_drop_all_the_time_only_cost_time(lab: OperatedLab) -> None:
+async def test_connections_that_drop_all_the_time_only_cost_time(lab: AdminLab) -> None:
     await lab.inject("ssh-drop", "kube-4", count=5)
     outcome = await lab.act("alpha", "scale-workers-up")
     assert outcome.good, outcome.message
@@ -32,18 +32,18 @@ async def test_connections_that_drop_all_the_time_only_cost_time(lab: OperatedLa
 
 
 async def test_a_lost_response_to_a_creation_creates_no_duplicate(
-    lab: OperatedLab, monkeypatch: pytest.MonkeyPatch
+    lab: AdminLab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    asked = Client._send
+    send = Client._send
     created = []
 
-    async def losing(client: Client, request: str, answer: type[Any], given: dict[str, Any]) -> Any:
-        found = await asked(client, request, answer, given)
+    async def losing(client: Client, request: str, answer: type[Any], fields: dict[str, Any]) -> Any:
+        response = await send(client, request, answer, fields)
         if request == "create":
-            created.append(found.id)
+            created.append(response.id)
             if len(created) == 1:
                 raise ConnectionResetError("the answer is lost")
-        return found
+        return response
 
     monkeypatch.setattr(Client, "_send", losing)
     assert (await lab.act("alpha", "scale-workers-up")).good
@@ -52,7 +52,7 @@ async def test_a_lost_response_to_a_creation_creates_no_duplicate(
     assert (await lab.act("alpha", "scale-workers-down")).good
 
 
-async def test_a_machine_that_reboots_in_the_middle_is_waited_for(lab: OperatedLab) -> None:
+async def test_a_machine_that_reboots_in_the_middle_is_waited_for(lab: AdminLab) -> None:
     link = await lab.link("kube-2")
     await link.run("systemctl stop kubelet.service kube-proxy.service")
     deploying = asyncio.ensure_future(lab.deploy())
@@ -61,9 +61,7 @@ async def test_a_machine_that_reboots_in_the_middle_is_waited_for(lab: OperatedL
     assert outcome.good, outcome.message
 
 
-async def test_a_node_that_someone_deleted_is_registered_again(
-    lab: OperatedLab, monkeypatch: pytest.MonkeyPatch
-) -> None:
+async def test_a_node_that_someone_deleted_is_registered_again(lab: AdminLab, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(registration, "REGISTRATION_TIMEOUT", 0.3)
     async with await lab.api() as api:
         assert await api.delete(paths.node("kube-2"))
@@ -73,7 +71,7 @@ async def test_a_node_that_someone_deleted_is_registered_again(
     assert len([text for text in lab.report.texts if text.startswith(restarted)]) == 1
 
 
-async def test_a_node_without_a_tunnel_is_named(lab: OperatedLab) -> None:
+async def test_a_node_without_a_tunnel_is_named(lab: AdminLab) -> None:
     link = await lab.link("kube-2")
     await link.run("ip link delete vxlan.calico")
     _, message = await lab.condition("NetworkReady")
@@ -81,7 +79,7 @@ async def test_a_node_without_a_tunnel_is_named(lab: OperatedLab) -> None:
     await link.run("systemctl restart calico-node.service")
 
 
-async def test_a_slow_machine_keeps_its_place_in_the_update_order(lab: OperatedLab) -> None:
+async def test_a_slow_machine_keeps_its_place_in_the_update_order(lab: AdminLab) -> None:
     for name in ("kube-2", "kube-3"):
         await (await lab.link(name)).run("systemctl stop kube-proxy.service")
     await lab.inject("slow-machine", "kube-2", parameters={"latency_ms": 200})
@@ -92,7 +90,7 @@ async def test_a_slow_machine_keeps_its_place_in_the_update_order(lab: OperatedL
     assert "kube-3" in done[-1]
 
 
-async def test_an_api_that_is_away_for_a_while_is_waited_for_before_a_node_leaves(lab: OperatedLab) -> None:
+async def test_an_api_that_is_away_for_a_while_is_waited_for_before_a_node_leaves(lab: AdminLab) -> None:
     await lab.inject("api-away", "kube-1", duration=1.5)
     outcome = await lab.act("alpha", "scale-workers-down")
     assert outcome.good, outcome.message
@@ -101,7 +99,7 @@ async def test_an_api_that_is_away_for_a_while_is_waited_for_before_a_node_leave
     assert (await lab.act("alpha", "scale-workers-up")).good
 
 
-async def test_the_next_machine_of_a_name_has_another_host_key(lab: OperatedLab) -> None:
+async def test_the_next_machine_of_a_name_has_another_host_key(lab: AdminLab) -> None:
     path = host_key_file(lab.home, "lab", "kube-3")
     before = path.read_bytes()
     assert (await lab.act("alpha", "scale-workers-down")).good
@@ -111,7 +109,7 @@ async def test_the_next_machine_of_a_name_has_another_host_key(lab: OperatedLab)
 
 
 async def test_certificates_that_expired_between_runs_are_reissued(
-    lab: OperatedLab, monkeypatch: pytest.MonkeyPatch
+    lab: AdminLab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     authorities = _authorities(lab.home)
     with monkeypatch.context() as patched:
@@ -126,7 +124,7 @@ async def test_certificates_that_expired_between_runs_are_reissued(
 
 
 async def test_a_cluster_whose_certificates_have_all_expired_is_repaired(
-    lab: OperatedLab, monkeypatch: pytest.MonkeyPatch
+    lab: AdminLab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     with monkeypatch.context() as patched:
         patched.setattr(pki, "LEAF_LIFE", timedelta(seconds=-1))
@@ -151,7 +149,7 @@ def _authorities(home: Path) -> list[bytes]:
     return [Pki(_pki(home)).authority(name) for name in ("ca", "etcd-ca", "front-proxy-ca")]
 
 
-async def test_an_exhausted_quota_is_refused_before_anything_is_created(lab: OperatedLab) -> None:
+async def test_an_exhausted_quota_is_refused_before_anything_is_created(lab: AdminLab) -> None:
     await lab.inject("quota-exceeded", parameters={"machines": 4})
     before = await lab.client.request("machines", list[MachineStatus], environment="lab")
     with pytest.raises(Exception, match="the quota allows 4 machines: 4 exist, 1 more needed"):

@@ -1,4 +1,4 @@
-"""What befalls etcd's members while they come and go, and what the product refuses then."""
+"""Faults of etcd members while they join and leave, and the changes that are refused then."""
 
 from __future__ import annotations
 
@@ -7,11 +7,11 @@ import pytest
 from core.environment.plan import graph
 from core.machines.state import File
 from core.support.errors import Refusal
+from tests.simulator.admin_lab import AdminLab
 from tests.simulator.faults.conftest import TEXT
-from tests.simulator.operated import OperatedLab
 
 
-async def test_a_learner_whose_machine_died_leaves_and_its_successor_votes(lab: OperatedLab) -> None:
+async def test_a_learner_whose_machine_died_leaves_and_its_successor_votes(lab: AdminLab) -> None:
     await lab.ctl(f"member remove {(await lab.members())['kube-3'].id}")
     await lab.add_learner("kube-3")
     await lab.inject("machine-vanished", "kube-3")
@@ -20,7 +20,7 @@ async def test_a_learner_whose_machine_died_leaves_and_its_successor_votes(lab: 
     assert "etcd: kube-3 is now a voter" in lab.report.texts
 
 
-async def test_a_learner_that_joined_and_was_not_promoted_is_promoted(lab: OperatedLab) -> None:
+async def test_a_learner_that_joined_and_was_not_promoted_is_promoted(lab: AdminLab) -> None:
     await lab.ctl(f"member remove {(await lab.members())['kube-3'].id}")
     link = await lab.link("kube-3")
     await link.run("systemctl stop etcd.service; rm -rf /var/lib/etcd/data")
@@ -39,7 +39,7 @@ async def test_a_learner_that_joined_and_was_not_promoted_is_promoted(lab: Opera
 
 
 async def test_while_one_of_three_is_down_another_is_not_removed(
-    lab: OperatedLab, monkeypatch: pytest.MonkeyPatch
+    lab: AdminLab, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(graph, "_RETRY_PAUSE", 0.05)
     await lab.inject("etcd-member-down", "kube-2")
@@ -56,7 +56,7 @@ async def test_while_one_of_three_is_down_another_is_not_removed(
     await lab.backend.documents.discard("lab")
 
 
-async def test_without_a_quorum_no_member_is_removed(lab: OperatedLab) -> None:
+async def test_without_a_quorum_no_member_is_removed(lab: AdminLab) -> None:
     for name in ("kube-2", "kube-3"):
         await lab.inject("etcd-member-down", name)
     with pytest.raises(Refusal) as refused:

@@ -1,4 +1,4 @@
-"""What befalls the deploying process and its memory: a second one, a cancel, a database that is cut or lost."""
+"""Faults of the deploying process: a concurrent run, a cancellation, a truncated or lost database."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ from core.engine.events import StepReported
 from core.simulator.messages import MachineStatus
 from core.store.store import Store
 from core.support.errors import Refusal
+from tests.simulator.admin_lab import AdminLab
 from tests.simulator.faults.conftest import TEXT
 from tests.simulator.home import Home
 from tests.simulator.lab import Lab
-from tests.simulator.operated import OperatedLab
 
 DATABASE = "gondolier.db"
 
 
-async def test_a_second_run_is_refused_with_the_first_ones_process(lab: OperatedLab) -> None:
+async def test_a_second_run_is_refused_with_the_first_ones_process(lab: AdminLab) -> None:
     await lab.inject("slow-machine", parameters={"latency_ms": 20})
     first = Home(lab.home).start("deploy", "lab")
     assert first.stdout is not None
@@ -35,7 +35,7 @@ async def test_a_second_run_is_refused_with_the_first_ones_process(lab: Operated
     assert first.returncode == 0, output
 
 
-async def test_a_cancelled_run_says_what_was_not_done_and_the_next_one_goes_on(lab: OperatedLab) -> None:
+async def test_a_cancelled_run_says_what_was_not_done_and_the_next_one_goes_on(lab: AdminLab) -> None:
     run = Home(lab.home).start("action", "lab/alpha", "scale-workers-up")
     output = await asyncio.to_thread(_interrupted, run)
     assert run.returncode == 130, output
@@ -59,7 +59,7 @@ def _interrupted(run: subprocess.Popen[str]) -> str:
     return "".join(lines)
 
 
-async def test_a_run_of_the_console_goes_on_without_it_and_is_followed_from_elsewhere(lab: OperatedLab) -> None:
+async def test_a_run_of_the_console_goes_on_without_it_and_is_followed_from_elsewhere(lab: AdminLab) -> None:
     await lab.inject("slow-machine", parameters={"latency_ms": 10})
     await Backend(lab.backend.store).runs.deploy("lab")
     with Store(lab.home) as store:
@@ -73,7 +73,7 @@ async def test_a_run_of_the_console_goes_on_without_it_and_is_followed_from_else
     assert lines[-1] == "deploy finished"
 
 
-async def test_a_database_whose_last_writes_were_cut_is_read_up_to_there(lab: OperatedLab, tmp_path: Path) -> None:
+async def test_a_database_whose_last_writes_were_cut_is_read_up_to_there(lab: AdminLab, tmp_path: Path) -> None:
     deployment = lab.backend.store.deployments.latest("lab")
     assert deployment is not None
     whole = lab.backend.store.lines.after(deployment.id)
@@ -102,5 +102,5 @@ async def test_a_lost_database_is_rebuilt_from_the_machines(home: Path) -> None:
 
 
 async def _identities(lab: Lab) -> dict[str, str]:
-    seen = await lab.client.request("machines", list[MachineStatus], environment=lab.environment)
-    return {each.name: each.id for each in seen}
+    machines = await lab.client.request("machines", list[MachineStatus], environment=lab.environment)
+    return {machine.name: machine.id for machine in machines}

@@ -33,10 +33,13 @@ def test_haproxy_serves_what_the_agent_publishes() -> None:
     settings = rules.Settings(server="https://x", ca="", cert="", key="", node="gateway-1")
     services = [rules.service_of(service("web", 8080)), rules.service_of(service("db", 5432))]
     slices = [rules.slice_of(slice_of("web", "192.168.0.1", "192.168.0.2"))]
-    found = rules.publications(services, slices, ("22",), {2022})
-    served = [one for one in found if one.state == "served"]
+    publications = rules.publications(services, slices, ("22",), {2022})
+    served = [publication for publication in publications if publication.state == "served"]
 
-    assert [(one.port, one.state) for one in found] == [(5432, "no endpoints"), (8080, "served")]
+    assert [(publication.port, publication.state) for publication in publications] == [
+        (5432, "no endpoints"),
+        (8080, "served"),
+    ]
     assert parse_configuration(rules.render_haproxy(served, settings)) == {
         8080: (("192.168.0.1", 80), ("192.168.0.2", 80)),
     }

@@ -40,8 +40,8 @@ class Site:
 
     def status(self) -> dict[str, Any]:
         """The agent's status."""
-        found: dict[str, Any] = json.loads(self.machine.files.text(STATUS) or "{}")
-        return found
+        status: dict[str, Any] = json.loads(self.machine.files.text(STATUS) or "{}")
+        return status
 
     def rows(self) -> dict[int, dict[str, Any]]:
         """The status of each port."""
@@ -54,8 +54,8 @@ class Site:
 
     def publish(self, name: str, port: int, address: str, *pods: str) -> None:
         """Create a web application with a Service that the gateway publishes."""
-        for number, each in enumerate(pods):
-            run(self.objects, pod(f"{name}-{number}", each, "nginx:1.29", 80, app=name))
+        for number, pod_address in enumerate(pods):
+            run(self.objects, pod(f"{name}-{number}", pod_address, "nginx:1.29", 80, app=name))
         self.objects.create("services", service(name, address, port))
         self.objects.create("endpointslices.discovery.k8s.io", endpoints(name, 80, *pods))
 
@@ -72,9 +72,9 @@ async def site(make: Maker, tmp_path: Path) -> AsyncIterator[Site]:
         await machine.packages.install("haproxy")
         for unit in ("gondolier-gateway.service", "haproxy.service"):
             assert await machine.units.restart(unit) == []
-        found = Site(machine, served)
-        await found.until(lambda: found.status().get("api", {}).get("connected"))
-        yield found
+        gateway = Site(machine, served)
+        await gateway.until(lambda: gateway.status().get("api", {}).get("connected"))
+        yield gateway
         await machine.units.stop("gondolier-gateway.service")
 
 
@@ -169,5 +169,7 @@ async def test_a_load_balancer_gets_the_address_or_an_event(site: Site) -> None:
         spec = {"type": "LoadBalancer", "ports": [{"port": PORT}]}
         site.objects.create("services", {"metadata": {"name": name, "namespace": "kube-system"}, "spec": spec})
     await site.until(lambda: site.objects.list("events", "kube-system"))
-    first, second = (one["status"].get("loadBalancer", {}) for one in site.objects.list("services", "kube-system"))
+    first, second = (
+        balancer["status"].get("loadBalancer", {}) for balancer in site.objects.list("services", "kube-system")
+    )
     assert (first, second) == ({"ingress": [{"ip": "192.0.2.1", "ipMode": "Proxy"}]}, {})

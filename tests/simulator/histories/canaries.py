@@ -17,7 +17,7 @@ from core.model.document import parse
 from core.store.store import Store
 from core.support.errors import Transient
 from tests.simulator.histories.documents import CLUSTER, HOST, MANIFEST, MOUNT, POD, Object, component
-from tests.simulator.histories.premises import Premises
+from tests.simulator.histories.sandbox import Sandbox
 from tests.simulator.lab import PATIENCE
 
 Result = TypeVar("Result")
@@ -58,19 +58,19 @@ def read_secret(kubeconfig: str) -> str | None:
     return asyncio.run(read())
 
 
-def exchange(premises: Premises, document: Object, values: Mapping[Canary, str]) -> dict[Canary, str]:
+def exchange(sandbox: Sandbox, document: Object, values: Mapping[Canary, str]) -> dict[Canary, str]:
     """Write new values as the applications do, and return those that they found: "" where there was none."""
 
     async def work(context: EnvironmentContext) -> dict[Canary, str]:
         return {canary: await _EXCHANGES[canary](context, document, value) for canary, value in values.items()}
 
-    return asyncio.run(_with_context(premises, document, work))
+    return asyncio.run(_with_context(sandbox, document, work))
 
 
 async def _with_context(
-    premises: Premises, document: Object, work: Callable[[EnvironmentContext], Awaitable[Result]]
+    sandbox: Sandbox, document: Object, work: Callable[[EnvironmentContext], Awaitable[Result]]
 ) -> Result:
-    with Store(premises.home) as store:
+    with Store(sandbox.home) as store:
         context = EnvironmentContext(store, parse(yaml.safe_dump(document), "lab.yaml"))
         try:
             await context.find_machines()

@@ -17,8 +17,8 @@ from tests.simulator.histories.canaries import CANARIES, SECRET
 from tests.simulator.histories.commands import KILLED
 from tests.simulator.histories.documents import CLUSTER, EDITS, HOST, POD, component, first_document
 from tests.simulator.histories.model import Model
-from tests.simulator.histories.operating import REFUSED, Operator
-from tests.simulator.histories.premises import Premises
+from tests.simulator.histories.operator import REFUSED, Operator
+from tests.simulator.histories.sandbox import Sandbox
 
 Item = TypeVar("Item")
 
@@ -33,9 +33,9 @@ choices = st.sampled_from(range(12))
 edits = st.sampled_from(sorted(EDITS))
 
 
-def prepare(premises: Premises) -> Model:
+def prepare(sandbox: Sandbox) -> Model:
     """The beginning of every history: deployed, used, with a nightly snapshot, a backup and an export."""
-    history = History(premises, Model())
+    history = History(sandbox, Model())
     history.operator.apply(first_document())
     assert history.operator.deploy().code == 0
     for command in ("maintain", "backup --volumes", "export"):
@@ -47,12 +47,12 @@ def prepare(premises: Premises) -> Model:
 class History(RuleBasedStateMachine):
     """Rules have no preconditions: what is not possible now must be refused, and change nothing."""
 
-    def __init__(self, premises: Premises, model: Model) -> None:
+    def __init__(self, sandbox: Sandbox, model: Model) -> None:
         super().__init__()
-        self.premises = premises
+        self.sandbox = sandbox
         self.model = model
-        self.operator = Operator(premises, model)
-        self._beginning = premises.state()
+        self.operator = Operator(sandbox, model)
+        self._beginning = sandbox.state()
 
     @invariant()
     def nothing_is_lost_unannounced(self) -> None:
@@ -66,7 +66,7 @@ class History(RuleBasedStateMachine):
     @rule(edit=edits)
     def apply(self, edit: str) -> None:
         print(f"# {edit}")
-        document = self.premises.document(draft=True) or first_document()
+        document = self.sandbox.document(draft=True) or first_document()
         EDITS[edit](document)
         self.operator.apply(document)
 
@@ -81,10 +81,10 @@ class History(RuleBasedStateMachine):
         self.operator.act(_pick(self._targets(action), choice), action, kill_at)
 
     def _targets(self, action: str) -> list[str]:
-        document = self.premises.document(draft=False) or {}
+        document = self.sandbox.document(draft=False) or {}
         pod, host = component(document, POD).get("name", "books"), component(document, HOST).get("name", "box")
         if action.endswith("-node"):
-            nodes = [disk.machine for disk in self.premises.disks() if disk.role != "docker-host"]
+            nodes = [disk.machine for disk in self.sandbox.disks() if disk.role != "docker-host"]
             return [f"alpha/{node}" for node in nodes or ["kube-1"]]
         if "workers" in action:
             return ["alpha", *(f"alpha/{pool['name']}" for pool in component(document, CLUSTER).get("pools", ()))]
@@ -99,7 +99,7 @@ class History(RuleBasedStateMachine):
     @rule(command=st.sampled_from(["maintain", "backup", "backup --volumes", "export"]), kill_at=kills)
     def save(self, command: str, kill_at: int | None) -> None:
         name, *options = command.split()
-        file = self.premises.directory / f"{len(self._files(name)):02}.{name}"
+        file = self.sandbox.directory / f"{len(self._files(name)):02}.{name}"
         self.operator.perform(
             name, "lab", *(["--keep", "2"] if name == "maintain" else [str(file)]), *options, kill_at=kill_at
         )
@@ -108,13 +108,13 @@ class History(RuleBasedStateMachine):
 
     @rule(source=st.sampled_from(["snapshot", "backup"]), choice=choices, roll_back=st.booleans(), kill_at=kills)
     def restore(self, source: str, choice: int, roll_back: bool, kill_at: int | None) -> None:
-        files = self.premises.snapshots() if source == "snapshot" else []
+        files = self.sandbox.snapshots() if source == "snapshot" else []
         self.operator.restore(_pick(files or self._files("backup"), choice), kill_at, roll_back=roll_back)
 
     @rule(first=choices, second=st.none() | choices, recover=st.booleans(), kill_at=kills)
     def lose_machines(self, first: int, second: int | None, recover: bool, kill_at: int | None) -> None:
         for choice in (first, second):
-            if choice is not None and (disks := self.premises.disks()):
+            if choice is not None and (disks := self.sandbox.disks()):
                 self.operator.lose(_pick(disks, choice))
         if recover:
             self.operator.go_back("recover", "lab/alpha", "--yes", kill_at=kill_at)
@@ -151,7 +151,7 @@ class History(RuleBasedStateMachine):
     def repair(self) -> None:
         """Whatever happened, an operator who follows the advice gets a sound environment."""
         self._take_back()
-        self.operator.apply(self.premises.document(draft=False) or self.premises.document(draft=True) or {})
+        self.operator.apply(self.sandbox.document(draft=False) or self.sandbox.document(draft=True) or {})
         for _ in range(3):
             result = self.operator.deploy()
             if result.code == 0:
@@ -169,19 +169,19 @@ class History(RuleBasedStateMachine):
     def teardown(self) -> None:
         """A history that changed something ends with a repair, and with the restore of each kept snapshot."""
         try:
-            if sys.exception() is None and self.premises.state() != self._beginning:
+            if sys.exception() is None and self.sandbox.state() != self._beginning:
                 self.repair()
                 self._restore_all()
         finally:
-            self.premises.stop()
+            self.sandbox.stop()
 
     def _restore_all(self) -> None:
         assert json.loads(self.operator.run("plan", "lab", "--json").stdout) == []
-        for snapshot in self.premises.snapshots():
+        for snapshot in self.sandbox.snapshots():
             self.operator.restore(snapshot)
 
     def _take_back(self) -> None:
-        if self.premises.document(draft=True) is None:
+        if self.sandbox.document(draft=True) is None:
             assert self.operator.run("trash", "restore", self._trash()[-1]).code == 0
 
     def _trash(self) -> list[str]:
@@ -190,14 +190,14 @@ class History(RuleBasedStateMachine):
         return [entry["id"] for entry in sorted(entries, key=lambda entry: entry["time"])]
 
     def _files(self, suffix: str) -> list[Path]:
-        return sorted(self.premises.directory.glob(f"*.{suffix}"))
+        return sorted(self.sandbox.directory.glob(f"*.{suffix}"))
 
 
-def copy_of(beginning: Path, directory: Path) -> Premises:
+def copy_of(beginning: Path, directory: Path) -> Sandbox:
     """Put the beginning of all histories in the place of the last one."""
     shutil.rmtree(directory, ignore_errors=True)
     shutil.copytree(beginning, directory)
-    return Premises(directory)
+    return Sandbox(directory)
 
 
 def _pick(items: Sequence[Item], choice: int) -> Item:

@@ -12,7 +12,7 @@ from hypothesis import HealthCheck, Phase, seed, settings
 from hypothesis.stateful import run_state_machine_as_test
 
 from tests.simulator.histories.history import History, copy_of, prepare
-from tests.simulator.histories.premises import Premises
+from tests.simulator.histories.sandbox import Sandbox
 
 Begin = Callable[[], History]
 
@@ -21,13 +21,13 @@ Begin = Callable[[], History]
 def begin(tmp_path_factory: pytest.TempPathFactory) -> Begin:
     """Begins a history with a copy of an environment that is deployed once."""
     directory = tmp_path_factory.mktemp("histories")
-    premises = Premises(directory / "current")
+    sandbox = Sandbox(directory / "current")
     try:
-        model = prepare(premises)
+        model = prepare(sandbox)
     finally:
-        premises.stop()
-    shutil.copytree(premises.directory, directory / "beginning")
-    return lambda: History(copy_of(directory / "beginning", premises.directory), copy.deepcopy(model))
+        sandbox.stop()
+    shutil.copytree(sandbox.directory, directory / "beginning")
+    return lambda: History(copy_of(directory / "beginning", sandbox.directory), copy.deepcopy(model))
 
 
 def try_histories(begin: Begin, part: str, histories: int, steps: int) -> None:

@@ -17,14 +17,14 @@ from tests.simulator.kubernetes.serving import Served, serving
 
 @pytest.fixture
 async def served(tmp_path: Path) -> AsyncIterator[Served]:
-    async with serving(tmp_path) as found:
-        yield found
+    async with serving(tmp_path) as server:
+        yield server
 
 
 @pytest.fixture
 async def cluster(served: Served) -> AsyncIterator[Cluster]:
-    async with served.cluster() as found:
-        yield found
+    async with served.cluster() as client:
+        yield client
 
 
 @pytest.fixture

@@ -19,17 +19,17 @@ PKI = "/etc/kubernetes/pki"
 
 def make_pki(directory: Path) -> Pki:
     """Create a cluster's authorities and the certificates that do not belong to a machine."""
-    found = Pki(directory)
+    pki = Pki(directory)
     for name in ("ca", "etcd-ca", "front-proxy-ca"):
-        found.make_authority(name, name)
-    found.make_signing_pair("sa")
+        pki.make_authority(name, name)
+    pki.make_signing_pair("sa")
     for leaf in (
         Leaf("admin", "ca", "admin", "system:masters"),
         Leaf("apiserver-kubelet-client", "ca", "kubelet-client"),
         Leaf("front-proxy-client", "front-proxy-ca", "front-proxy-client"),
     ):
-        found.issue(leaf)
-    return found
+        pki.issue(leaf)
+    return pki
 
 
 def furnish(machine: Machine, pki: Pki) -> None:
@@ -57,7 +57,7 @@ def furnish(machine: Machine, pki: Pki) -> None:
 def client(machine: Machine, pki: Pki) -> Cluster:
     """The product's client as an administrator."""
     pair = pki.pair("admin")
-    texts = [base64.b64encode(each).decode() for each in (pki.authority("ca"), pair.certificate, pair.key)]
+    texts = [base64.b64encode(pem).decode() for pem in (pki.authority("ca"), pair.certificate, pair.key)]
     server = {"server": f"https://{machine.address}:6443", "certificate-authority-data": texts[0]}
     keys = {"client-certificate-data": texts[1], "client-key-data": texts[2]}
     config = {

@@ -22,9 +22,9 @@ def programs() -> list[Path]:
     """All available kubectls, one per version."""
     if named := os.environ.get("GONDOLIER_TEST_KUBECTL"):
         return [Path(named)]
-    found = [path for pattern in _IN_CACHE for path in sorted(cache().glob(pattern))]
+    cached = [path for pattern in _IN_CACHE for path in sorted(cache().glob(pattern))]
     in_path = shutil.which("kubectl")
-    return found or ([Path(in_path)] if in_path else [])
+    return cached or ([Path(in_path)] if in_path else [])
 
 
 @dataclass(frozen=True)
@@ -47,9 +47,9 @@ class Kubectl:
         """Run a command and return its output; its exit status must be `code`."""
         process = await self.start(*arguments, **environment)
         try:
-            said = (await process.communicate(stdin.encode()))[0].decode()
+            output = (await process.communicate(stdin.encode()))[0].decode()
         except asyncio.CancelledError:
             process.kill()
             raise
-        assert process.returncode == code, f"kubectl {' '.join(arguments)}: {process.returncode}\n{said}"
-        return said
+        assert process.returncode == code, f"kubectl {' '.join(arguments)}: {process.returncode}\n{output}"
+        return output

@@ -44,18 +44,18 @@ class FakeKubelets:
         return self.kept.setdefault((pod, container), Log())
 
     async def logs(self, pod: Object, container: str, options: LogOptions) -> AsyncIterator[bytes]:
-        found = self.kept.get((pod["metadata"]["name"], container))
-        if found is None or options.previous:
+        log = self.kept.get((pod["metadata"]["name"], container))
+        if log is None or options.previous:
             raise bad_request(f'container "{container}" in pod "{pod["metadata"]["name"]}" is waiting to start')
-        told = len(found.lines)
-        for line in found.lines if options.tail is None else found.lines[told - options.tail :]:
+        sent = len(log.lines)
+        for line in log.lines if options.tail is None else log.lines[sent - options.tail :]:
             yield line
-        while options.follow and not found.ended:
-            async with found.grown:
-                while len(found.lines) == told and not found.ended:
-                    await found.grown.wait()
-            yield b"".join(found.lines[told:])
-            told = len(found.lines)
+        while options.follow and not log.ended:
+            async with log.grown:
+                while len(log.lines) == sent and not log.ended:
+                    await log.grown.wait()
+            yield b"".join(log.lines[sent:])
+            sent = len(log.lines)
 
     async def execute(self, pod: Object, container: str, command: list[str], streams: Streams) -> int:
         self.commands.append(command)

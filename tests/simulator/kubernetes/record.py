@@ -35,8 +35,8 @@ async def ask(http: ClientSession, server: str | None, request: Request) -> Obje
 def common(value: Any) -> Any:
     """Remove nulls, and values that differ between servers."""
     if isinstance(value, dict):
-        return {key: common(each) for key, each in value.items() if key not in _OWN and each is not None}
-    return [common(each) for each in value] if isinstance(value, list) else value
+        return {key: common(element) for key, element in value.items() if key not in _OWN and element is not None}
+    return [common(element) for element in value] if isinstance(value, list) else value
 
 
 async def main(kubeconfig: Path) -> None:
@@ -44,7 +44,7 @@ async def main(kubeconfig: Path) -> None:
     client = await open_client(kubeconfig, "real")
     http, server = client.pool, client.host
     answers = [await ask(http, server, request) for request in REQUESTS]
-    RECORDED.write_text("[\n" + ",\n".join(json.dumps(each, sort_keys=True) for each in answers) + "\n]\n")
+    RECORDED.write_text("[\n" + ",\n".join(json.dumps(element, sort_keys=True) for element in answers) + "\n]\n")
     await client.close()
 
 

@@ -59,9 +59,9 @@ class Running:
         subscription = self.objects.subscribe(resource)
         try:
             async with asyncio.timeout(10):
-                while not done(found := self.objects.list(resource, namespace)):
+                while not done(matching := self.objects.list(resource, namespace)):
                     await subscription.batch()
-                return found
+                return matching
         except TimeoutError:
             raise AssertionError(f"never came true of {self.objects.list(resource, namespace)}") from None
         finally:
@@ -77,15 +77,18 @@ class Running:
 
     def change(self, resource: str, name: str, change: Callable[[Object], None], namespace: str = "default") -> None:
         """Change an object like a user with kubectl."""
-        found = self.objects.get(resource, namespace, name)
-        assert found is not None
-        change(found)
-        self.objects.update(resource, found)
+        manifest = self.objects.get(resource, namespace, name)
+        assert manifest is not None
+        change(manifest)
+        self.objects.update(resource, manifest)
 
 
 def is_ready(pod: Object) -> bool:
     """Whether a pod is ready."""
-    return any(one["type"] == "Ready" and one["status"] == "True" for one in pod["status"].get("conditions", ()))
+    return any(
+        condition["type"] == "Ready" and condition["status"] == "True"
+        for condition in pod["status"].get("conditions", ())
+    )
 
 
 def _usable(node: Object) -> bool:
@@ -106,7 +109,7 @@ async def cluster(nodes: Iterable[str] = ("kube-1", "kube-2", "kube-3"), pace: P
         for name in nodes:
             await running.join(name)
         count = len(running.kubelets)
-        await running.until("nodes", lambda found: len(found) == count and all(map(_usable, found)), "")
+        await running.until("nodes", lambda registered: len(registered) == count and all(map(_usable, registered)), "")
         yield running
     finally:
         for kubelet in running.kubelets.values():

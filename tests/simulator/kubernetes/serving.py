@@ -74,14 +74,14 @@ async def serving(
     pki.make_authority("ca", "kubernetes-ca")
     pki.make_signing_pair("sa")
     pki.issue(Leaf("apiserver", "ca", "kube-apiserver", uses=("server",), names=(ADDRESS, "localhost")))
-    own, kept, kubelets = pki.pair("apiserver"), objects or Objects(), kubelets or FakeKubelets()
-    wanted = {"signing_key": (directory / "sa.key").read_bytes(), **settings}
+    pair, store, kubelets = pki.pair("apiserver"), objects or Objects(), kubelets or FakeKubelets()
+    options = {"signing_key": (directory / "sa.key").read_bytes(), **settings}
     server = ApiServer(
-        kept, ServerSettings(ADDRESS, 0, own.certificate, own.key, pki.authority("ca"), **wanted), kubelets
+        store, ServerSettings(ADDRESS, 0, pair.certificate, pair.key, pki.authority("ca"), **options), kubelets
     )
     await server.start()
     try:
-        yield Served(kept, server, kubelets, pki)
+        yield Served(store, server, kubelets, pki)
     finally:
         await server.stop()
 

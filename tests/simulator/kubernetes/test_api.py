@@ -26,30 +26,30 @@ TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json"
 
 async def lines(cluster: Cluster, path: str, **query: str) -> list[Object]:
     """All events that a watch sends within a second."""
-    asked = [("watch", "true"), ("timeoutSeconds", "1"), *query.items()]
-    async with cluster.stream(path, asked) as response:
+    parameters = [("watch", "true"), ("timeoutSeconds", "1"), *query.items()]
+    async with cluster.stream(path, parameters) as response:
         return [json.loads(line) async for line in response.content]
 
 
 async def test_a_watch_without_a_version_starts_with_the_existing_objects(cluster: Cluster, served: Served) -> None:
     run_pod(served.objects, "a")
-    told = await lines(cluster, PODS, sendInitialEvents="true", allowWatchBookmarks="true")
-    assert [each["type"] for each in told] == ["ADDED", "BOOKMARK", "BOOKMARK"]
-    assert told[1]["object"]["metadata"]["annotations"] == {"k8s.io/initial-events-end": "true"}
-    assert told[2]["object"]["metadata"]["resourceVersion"] == str(served.objects.version)
+    events = await lines(cluster, PODS, sendInitialEvents="true", allowWatchBookmarks="true")
+    assert [event["type"] for event in events] == ["ADDED", "BOOKMARK", "BOOKMARK"]
+    assert events[1]["object"]["metadata"]["annotations"] == {"k8s.io/initial-events-end": "true"}
+    assert events[2]["object"]["metadata"]["resourceVersion"] == str(served.objects.version)
 
 
 async def test_bookmarks_are_sent_without_changes(tmp_path: Path) -> None:
     async with serving(tmp_path, bookmarks=0.05) as served, served.cluster() as cluster:
         version = str(served.objects.version)
-        told = await lines(cluster, PODS, resourceVersion=version, allowWatchBookmarks="true")
-        assert len(told) > 3 and {each["type"] for each in told} == {"BOOKMARK"}
+        events = await lines(cluster, PODS, resourceVersion=version, allowWatchBookmarks="true")
+        assert len(events) > 3 and {event["type"] for event in events} == {"BOOKMARK"}
 
 
 async def test_versions_that_are_too_old_or_too_new(cluster: Cluster, served: Served) -> None:
     served.objects.history.compact(served.objects.version)
-    [told] = await lines(cluster, PODS, resourceVersion="3")
-    assert told["type"] == "ERROR" and told["object"]["code"] == 410 and told["object"]["reason"] == "Expired"
+    [events] = await lines(cluster, PODS, resourceVersion="3")
+    assert events["type"] == "ERROR" and events["object"]["code"] == 410 and events["object"]["reason"] == "Expired"
     with pytest.raises(Trouble, match="Too large resource version"):
         await lines(cluster, PODS, resourceVersion=str(served.objects.version + 5))
     with pytest.raises(Refusal, match="invalid syntax"):
@@ -65,12 +65,12 @@ async def test_tables_in_lists_and_watches(served: Served) -> None:
     assert listed["kind"] == "Table" and listed["rows"][0]["cells"][:3] == ["a", "1/1", "Running"]
     query = {"watch": "1", "timeoutSeconds": "1"}
     async with http.get(f"{served.url}{PODS}", headers={"Accept": TABLE}, params=query) as response:
-        told = [json.loads(line) async for line in response.content]
-    assert told[0]["type"] == "ADDED" and told[0]["object"]["rows"][0]["cells"][0] == "a"
+        events = [json.loads(line) async for line in response.content]
+    assert events[0]["type"] == "ADDED" and events[0]["object"]["rows"][0]["cells"][0] == "a"
     partial = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io"
     async with http.get(f"{served.url}{PODS}", headers={"Accept": partial}) as response:
-        found = await response.json()
-    assert found["kind"] == "PartialObjectMetadataList" and "spec" not in found["items"][0]
+        partial_list = await response.json()
+    assert partial_list["kind"] == "PartialObjectMetadataList" and "spec" not in partial_list["items"][0]
     async with http.get(f"{served.url}{PODS}", headers={"Accept": "text/html"}) as response:
         assert response.status == 406
     await client.close()
@@ -80,11 +80,11 @@ async def test_discovery_lists_all_resources(cluster: Cluster) -> None:
     groups = await cluster.get("/apis")
     assert groups is not None
     for group in groups["groups"]:
-        found = await cluster.get(f"/apis/{group['preferredVersion']['groupVersion']}")
-        assert found is not None and found["resources"]
+        resource_list = await cluster.get(f"/apis/{group['preferredVersion']['groupVersion']}")
+        assert resource_list is not None and resource_list["resources"]
     core = await cluster.get("/api/v1")
     assert core is not None
-    names = {each["name"]: each for each in core["resources"]}
+    names = {resource["name"]: resource for resource in core["resources"]}
     assert names["pods/eviction"]["group"] == "policy" and names["pods"]["shortNames"] == ["po"]
     assert await cluster.get("/apis/nothing.io/v1") is None
     document, third = await cluster.get("/openapi/v2"), await cluster.get("/openapi/v3")
@@ -103,8 +103,8 @@ async def test_a_status_update_changes_only_the_status(cluster: Cluster, served:
 
 
 async def test_a_patch_can_require_a_version(cluster: Cluster) -> None:
-    made = await cluster.apply(deployment("web"))
-    version = made["metadata"]["resourceVersion"]
+    created = await cluster.apply(deployment("web"))
+    version = created["metadata"]["resourceVersion"]
     await cluster.patch(DEPLOYMENT, {"metadata": {"resourceVersion": version}, "spec": {"replicas": 3}})
     with pytest.raises(Conflict, match="has been modified"):
         await cluster.patch(DEPLOYMENT, {"metadata": {"resourceVersion": version}, "spec": {"replicas": 4}})
@@ -124,8 +124,8 @@ async def test_a_pod_can_be_bound_only_once(cluster: Cluster, served: Served) ->
 
 async def test_deletions_orphan_or_wait_for_dependents(cluster: Cluster, served: Served) -> None:
     for name in ("a", "b"):
-        made = await cluster.apply(deployment(name))
-        owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": name, "uid": made["metadata"]["uid"]}
+        created = await cluster.apply(deployment(name))
+        owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": name, "uid": created["metadata"]["uid"]}
         pod = run_pod(served.objects, name)
         served.objects.update("pods", pod | {"metadata": pod["metadata"] | {"ownerReferences": [owner]}})
     path = "/apis/apps/v1/namespaces/default/deployments"
@@ -158,9 +158,9 @@ async def test_custom_kinds_are_served_as_long_as_they_are_defined(cluster: Clus
     names = {"plural": "boats", "kind": "Boat"}
     version = {"name": "v1", "served": True, "storage": True, "subresources": {"status": {}}}
     spec = {"group": "x.io", "scope": "Namespaced", "names": names, "versions": [version]}
-    head = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition"}
-    made = await cluster.apply(head | {"metadata": {"name": "boats.x.io"}, "spec": spec})
-    assert {each["type"] for each in made["status"]["conditions"]} == {"Established", "NamesAccepted"}
+    type_meta = {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition"}
+    created = await cluster.apply(type_meta | {"metadata": {"name": "boats.x.io"}, "spec": spec})
+    assert {condition["type"] for condition in created["status"]["conditions"]} == {"Established", "NamesAccepted"}
     boat = {"apiVersion": "x.io/v1", "kind": "Boat", "metadata": {"name": "a"}, "spec": {"crew": 5}}
     assert (await cluster.apply(boat))["metadata"]["generation"] == 1
     changed = await cluster.patch("/apis/x.io/v1/namespaces/default/boats/a/status", {"status": {"afloat": True}})
@@ -183,10 +183,10 @@ async def test_nodes_can_change_only_themselves(served: Served) -> None:
 async def test_reviews_and_rules(served: Served, cluster: Cluster) -> None:
     path = "/apis/authorization.k8s.io/v1"
     attributes = {"verb": "list", "resource": "nodes"}
-    asked = {"spec": {"user": "system:kube-scheduler", "resourceAttributes": attributes}}
-    assert (await cluster.create(f"{path}/subjectaccessreviews", asked))["status"]["allowed"] is True
-    asked["spec"]["user"] = "bob"
-    assert (await cluster.create(f"{path}/subjectaccessreviews", asked))["status"]["allowed"] is False
+    review = {"spec": {"user": "system:kube-scheduler", "resourceAttributes": attributes}}
+    assert (await cluster.create(f"{path}/subjectaccessreviews", review))["status"]["allowed"] is True
+    review["spec"]["user"] = "bob"
+    assert (await cluster.create(f"{path}/subjectaccessreviews", review))["status"]["allowed"] is False
     rules = await cluster.create(f"{path}/selfsubjectrulesreviews", {"spec": {"namespace": "default"}})
     assert {"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]} in rules["status"]["resourceRules"]
     with pytest.raises(Refusal, match="parts of another type"):

@@ -58,10 +58,10 @@ def ready(row: PodRow) -> bool:
 
 
 async def until_ready(cluster: Cluster, count: int) -> list[PodRow]:
-    found = await wait_until(
+    ready_pods = await wait_until(
         cluster, _PODS, PodRow, lambda rows: len(rows) == count and all(map(pod_ready, rows.values()))
     )
-    return list(found.values())
+    return list(ready_pods.values())
 
 
 def web(**spec: object) -> Object:
@@ -80,8 +80,8 @@ async def test_the_units_form_a_cluster(node: Machine, pki: Pki, connections: Co
     async with client(node, pki) as cluster:
         while not (live := await cluster.get(_NODE)) or "conditions" not in live["status"]:
             await asyncio.sleep(0.02)
-        said = next(one for one in live["status"]["conditions"] if one["type"] == "Ready")
-        assert (said["status"], "cni plugin not initialized" in said["message"]) == ("False", True)
+        readiness = next(condition for condition in live["status"]["conditions"] if condition["type"] == "Ready")
+        assert (readiness["status"], "cni plugin not initialized" in readiness["message"]) == ("False", True)
         assert live["status"]["nodeInfo"]["kubeletVersion"] == "v1.35.7"
         assert "mine" in {taint["key"] for taint in live["spec"]["taints"]}
         assert await node.units.start("calico-node") == []
@@ -111,13 +111,13 @@ async def restarted(cluster: Cluster, connections: Connections, pod: PodRow) -> 
     """Stop a container over SSH with the product's code; the kubelet starts it again."""
     link = await connections.get("cp")
     listed = json.loads((await link.run(list_command(pod.metadata.uid))).stdout)
-    ids = [one["id"] for one in listed["containers"]]
+    ids = [container["id"] for container in listed["containers"]]
     assert len(ids) == 1
     await link.run(stop_command(ids))
     name = pod.metadata.name
 
     def back(rows: dict[str, PodRow]) -> bool:
-        found = next(row for row in rows.values() if row.metadata.name == name)
-        return found.status.container_statuses[0].restart_count == 1 and pod_ready(found)
+        current = next(row for row in rows.values() if row.metadata.name == name)
+        return current.status.container_statuses[0].restart_count == 1 and pod_ready(current)
 
     await wait_until(cluster, _PODS, PodRow, lambda rows: back(dict(rows)))

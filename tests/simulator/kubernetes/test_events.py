@@ -8,7 +8,7 @@ from core.simulator.kubernetes.controllers.event_expiry import HOUR, EventExpiry
 from core.simulator.kubernetes.objects import Objects
 from core.simulator.kubernetes.recorder import Recorder
 from core.simulator.kubernetes.unstructured import Object
-from tests.simulator.kubernetes.made import NOW
+from tests.simulator.kubernetes.builders import NOW
 
 
 class Clock:

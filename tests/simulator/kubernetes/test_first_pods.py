@@ -73,7 +73,7 @@ async def test_the_first_pods_wait_for_nothing_that_they_do_not_need(tmp_path: P
             *(sys.executable, "-c", _SCRIPT), stdout=asyncio.subprocess.PIPE, env={**os.environ, **variables}
         )
         output, _ = await asyncio.wait_for(process.communicate(), 60)
-    found = json.loads(output)
-    assert found["rows"] == _PODS
-    assert not [name for name in found["loaded"] if name.startswith(_LATER)]
-    assert not {"aiohttp", "core.backend", "yaml"} & set(found["blocking"])
+    report = json.loads(output)
+    assert report["rows"] == _PODS
+    assert not [name for name in report["loaded"] if name.startswith(_LATER)]
+    assert not {"aiohttp", "core.backend", "yaml"} & set(report["blocking"])

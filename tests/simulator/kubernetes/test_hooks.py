@@ -12,13 +12,13 @@ from core.simulator.kubernetes.errors import ApiError
 from core.simulator.kubernetes.hooks import Hooks, LogOptions, Streams
 from core.simulator.kubernetes.kubelet.hooks import KubeletHooks
 from core.simulator.kubernetes.unstructured import Object
-from tests.simulator.kubernetes.made import template
+from tests.simulator.kubernetes.builders import template
 from tests.simulator.kubernetes.running import Running, cluster
 
 
 async def running_pod(running: Running, name: str = "web", **spec: object) -> tuple[Hooks, Object]:
-    made = template(**{"image": "nginx:1.29", **spec})  # type: ignore[arg-type]
-    running.objects.create("pods", {"metadata": {"name": name, "namespace": "default"}, "spec": made["spec"]})
+    pod_template = template(**{"image": "nginx:1.29", **spec})  # type: ignore[arg-type]
+    running.objects.create("pods", {"metadata": {"name": name, "namespace": "default"}, "spec": pod_template["spec"]})
     pods = await running.until("pods", lambda pods: pods[0]["status"]["phase"] == "Running")
     return KubeletHooks(running.fleet), pods[0]
 
@@ -56,8 +56,10 @@ async def test_following_ends_with_the_run_and_the_previous_log_is_readable() ->
 
 async def test_a_container_that_has_not_started_has_no_log() -> None:
     async with cluster(nodes=("kube-1",)) as running:
-        made = template("nginx:does-not-exist")
-        running.objects.create("pods", {"metadata": {"name": "bad", "namespace": "default"}, "spec": made["spec"]})
+        pod_template = template("nginx:does-not-exist")
+        running.objects.create(
+            "pods", {"metadata": {"name": "bad", "namespace": "default"}, "spec": pod_template["spec"]}
+        )
         pods = await running.until("pods", lambda pods: "ImagePullBackOff" in str(pods[0]["status"]))
         with pytest.raises(ApiError, match="is waiting to start: trying and failing to pull image") as refused:
             await read(KubeletHooks(running.fleet), pods[0])

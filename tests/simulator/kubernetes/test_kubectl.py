@@ -82,8 +82,8 @@ async def test_get_watches(kubectl: Kubectl, served: Served) -> None:
     assert (await process.stdout.readline()).split()[:2] == [b"NAME", b"READY"]
     assert (await process.stdout.readline()).split()[0] == b"a"
     run_pod(served.objects, "b")
-    seen = [(await process.stdout.readline()).split()[:3] for _ in range(2)]
-    assert seen == [[b"b", b"0/1", b"Pending"], [b"b", b"1/1", b"Running"]]
+    rows = [(await process.stdout.readline()).split()[:3] for _ in range(2)]
+    assert rows == [[b"b", b"0/1", b"Pending"], [b"b", b"1/1", b"Running"]]
     process.kill()
     await process.wait()
 
@@ -95,16 +95,16 @@ async def test_describe(kubectl: Kubectl, served: Served) -> None:
     event = {"metadata": {"name": "web-1.1", "namespace": "default"}, "involvedObject": about, "type": "Normal"}
     times = {"firstTimestamp": now(), "lastTimestamp": now(), "count": 1, "source": {"component": "kubelet"}}
     served.objects.create("events", event | times | {"reason": "Started", "message": "Started container main"})
-    said = await kubectl.run("describe", "pod", "web-1")
-    assert "Node:" in said and "n1/10.0.0.1" in said and "Started container main" in said
-    said = await kubectl.run("describe", "node", "n1")
-    assert "KubeletReady" in said and "web-1" in said and "Non-terminated Pods:" in said
+    output = await kubectl.run("describe", "pod", "web-1")
+    assert "Node:" in output and "n1/10.0.0.1" in output and "Started container main" in output
+    output = await kubectl.run("describe", "node", "n1")
+    assert "KubeletReady" in output and "web-1" in output and "Non-terminated Pods:" in output
     assert "Started container main" in await kubectl.run("get", "events")
 
 
 async def test_apply_creates_changes_and_removes(kubectl: Kubectl, served: Served) -> None:
-    said = await kubectl.run("apply", "-f", "-", stdin=MANIFEST)
-    assert "deployment.apps/web created" in said and "service/web created" in said
+    output = await kubectl.run("apply", "-f", "-", stdin=MANIFEST)
+    assert "deployment.apps/web created" in output and "service/web created" in output
     assert "web unchanged" in await kubectl.run("apply", "-f", "-", stdin=MANIFEST)
     changed = MANIFEST.replace("1.29", "1.30").replace(', env: [{name: A, value: "1"}]', "")
     changed = changed.replace('      - {name: side, image: "busybox:1.36"}\n', "")
@@ -114,10 +114,10 @@ async def test_apply_creates_changes_and_removes(kubectl: Kubectl, served: Serve
     [container] = live["spec"]["template"]["spec"]["containers"]
     assert container["image"] == "nginx:1.30" and "env" not in container
     assert container["imagePullPolicy"] == "IfNotPresent"
-    said = await kubectl.run(
+    output = await kubectl.run(
         "apply", "-f", "-", stdin=MANIFEST.replace("matchLabels: {app: web}", "matchLabels: {a: b}"), code=1
     )
-    assert "field is immutable" in said or "does not match" in said
+    assert "field is immutable" in output or "does not match" in output
     await kubectl.run("delete", "-f", "-", stdin=MANIFEST)
     assert served.objects.get("deployments.apps", "default", "web") is None
 
@@ -125,8 +125,8 @@ async def test_apply_creates_changes_and_removes(kubectl: Kubectl, served: Serve
 async def test_server_side_apply(kubectl: Kubectl, served: Served) -> None:
     await kubectl.run("apply", "--server-side", "-f", "-", stdin=MANIFEST)
     other = MANIFEST.replace("replicas: 2", "replicas: 3")
-    said = await kubectl.run("apply", "--server-side", "--field-manager=other", "-f", "-", stdin=other, code=1)
-    assert "conflict" in said and ".spec.replicas" in said
+    output = await kubectl.run("apply", "--server-side", "--field-manager=other", "-f", "-", stdin=other, code=1)
+    assert "conflict" in output and ".spec.replicas" in output
     force = ("--field-manager=other", "--force-conflicts")
     await kubectl.run("apply", "--server-side", *force, "-f", "-", stdin=other)
     live = served.objects.get("deployments.apps", "default", "web")
@@ -153,7 +153,10 @@ async def test_changing_a_deployment(kubectl: Kubectl, served: Served) -> None:
     assert (
         not spec.get("paused") and metadata["labels"] == {"tier": "front"} and metadata["annotations"]["note"] == "it"
     )
-    assert [each["image"] for each in spec["template"]["spec"]["containers"]] == ["nginx:1.31", "busybox:1.36"]
+    assert [container["image"] for container in spec["template"]["spec"]["containers"]] == [
+        "nginx:1.31",
+        "busybox:1.36",
+    ]
 
 
 async def test_rollout_status_and_history(kubectl: Kubectl, served: Served) -> None:
@@ -205,16 +208,16 @@ async def test_logs_can_be_read_and_followed(kubectl: Kubectl, served: Served) -
 
 async def test_port_forward_is_rejected_with_an_alternative(kubectl: Kubectl, served: Served) -> None:
     run_pod(served.objects, "web-1")
-    said = await kubectl.run("port-forward", "pod/web-1", ":80", code=1)
-    assert "does not support kubectl port-forward" in said and "use port forwarding in Gondolier's console" in said
+    output = await kubectl.run("port-forward", "pod/web-1", ":80", code=1)
+    assert "does not support kubectl port-forward" in output and "use port forwarding in Gondolier's console" in output
 
 
 async def test_drain_and_cordon(kubectl: Kubectl, served: Served) -> None:
     add_node(served.objects, "n1")
     run_pod(served.objects, "a")
     confirming = asyncio.create_task(confirm_deletions(served.objects))
-    said = await kubectl.run("drain", "n1", "--force", "--ignore-daemonsets", "--timeout=20s")
-    assert "pod/a evicted" in said
+    output = await kubectl.run("drain", "n1", "--force", "--ignore-daemonsets", "--timeout=20s")
+    assert "pod/a evicted" in output
     assert served.objects.list("pods") == []
     assert "SchedulingDisabled" in await kubectl.run("get", "node", "n1")
     await kubectl.run("uncordon", "n1")

@@ -19,12 +19,12 @@ def pod(name: str, **spec: object) -> Object:
 
 def test_a_created_object_has_an_identity_and_defaults() -> None:
     objects = Objects()
-    made = objects.create("pods", pod("web"))
-    assert made["apiVersion"] == "v1" and made["kind"] == "Pod"
-    assert made["metadata"]["uid"] and made["metadata"]["creationTimestamp"].endswith("Z")
-    assert made["metadata"]["resourceVersion"] == str(objects.version)
-    assert made["spec"]["restartPolicy"] == "Always" and made["status"]["phase"] == "Pending"
-    assert objects.get("pods", "default", "web") == made
+    created = objects.create("pods", pod("web"))
+    assert created["apiVersion"] == "v1" and created["kind"] == "Pod"
+    assert created["metadata"]["uid"] and created["metadata"]["creationTimestamp"].endswith("Z")
+    assert created["metadata"]["resourceVersion"] == str(objects.version)
+    assert created["spec"]["restartPolicy"] == "Always" and created["status"]["phase"] == "Pending"
+    assert objects.get("pods", "default", "web") == created
 
 
 def test_a_name_can_be_used_only_once() -> None:
@@ -37,9 +37,9 @@ def test_a_name_can_be_used_only_once() -> None:
 
 def test_a_name_is_generated() -> None:
     objects = Objects()
-    asked = pod("")
-    asked["metadata"] = {"generateName": "web-", "namespace": "default"}
-    names = {objects.create("pods", asked)["metadata"]["name"] for _ in range(3)}
+    manifest = pod("")
+    manifest["metadata"] = {"generateName": "web-", "namespace": "default"}
+    names = {objects.create("pods", manifest)["metadata"]["name"] for _ in range(3)}
     assert len(names) == 3 and all(name.startswith("web-") and len(name) == 9 for name in names)
 
 
@@ -55,20 +55,20 @@ def test_an_outdated_update_is_rejected() -> None:
 
 def test_an_update_keeps_the_status_and_counts_generations() -> None:
     objects = Objects()
-    made = objects.create("pods", pod("web"))
+    created = objects.create("pods", pod("web"))
     status = objects.update_status("pods", "default", "web", {"phase": "Running"})
     assert status["metadata"]["generation"] == 1
     changed = objects.update(
-        "pods", status | {"status": {"phase": "Failed"}, "spec": made["spec"] | {"nodeName": "n1"}}
+        "pods", status | {"status": {"phase": "Failed"}, "spec": created["spec"] | {"nodeName": "n1"}}
     )
     assert changed["status"]["phase"] == "Running" and changed["metadata"]["generation"] == 2
 
 
 def test_an_update_without_a_difference_creates_no_version() -> None:
     objects = Objects()
-    made = objects.create("pods", pod("web"))
+    created = objects.create("pods", pod("web"))
     before = objects.version
-    assert objects.update("pods", made) == made and objects.version == before
+    assert objects.update("pods", created) == created and objects.version == before
 
 
 def test_a_pod_on_a_node_has_a_grace_period() -> None:
@@ -114,9 +114,9 @@ async def test_subscribers_get_all_events_from_a_version_on() -> None:
     objects.create("configmaps", {"metadata": {"name": "c", "namespace": "default"}})
     listener = objects.subscribe("pods", since=since)
     objects.remove("pods", "default", "a")
-    heard = await listener.batch()
-    assert [(event.type, event.name) for event in heard] == [("ADDED", "b"), ("DELETED", "a")]
-    assert heard[1].object["metadata"]["resourceVersion"] == str(heard[1].version) == str(objects.version)
+    events = await listener.batch()
+    assert [(event.type, event.name) for event in events] == [("ADDED", "b"), ("DELETED", "a")]
+    assert events[1].object["metadata"]["resourceVersion"] == str(events[1].version) == str(objects.version)
     listener.close()
     assert [event async for event in listener] == []
 
@@ -131,20 +131,20 @@ async def test_a_compacted_version_is_rejected() -> None:
 
 
 def test_the_journal_restores_all_objects() -> None:
-    kept: dict[str, bytes] = {}
+    stored: dict[str, bytes] = {}
 
     def journal(key: str, raw: bytes | None) -> None:
-        kept.pop(key, None)
+        stored.pop(key, None)
         if raw is not None:
-            kept[key] = raw
+            stored[key] = raw
 
     objects = Objects(journal)
-    made = objects.create("pods", pod("a"))
+    created = objects.create("pods", pod("a"))
     objects.create("pods", pod("b"))
     objects.remove("pods", "default", "b")
     again = Objects()
-    again.load(kept.items())
-    assert again.list("pods") == [made] and again.version > objects.version
+    again.load(stored.items())
+    assert again.list("pods") == [created] and again.version > objects.version
 
 
 def test_custom_kinds_exist_as_long_as_their_definitions() -> None:
@@ -152,8 +152,8 @@ def test_custom_kinds_exist_as_long_as_their_definitions() -> None:
     names = {"plural": "boats", "kind": "Boat"}
     spec = {"group": "x.io", "scope": "Namespaced", "names": names, "versions": [{"name": "v1", "storage": True}]}
     objects.create("customresourcedefinitions.apiextensions.k8s.io", {"metadata": {"name": "boats.x.io"}, "spec": spec})
-    made = objects.create("boats.x.io", {"metadata": {"name": "a", "namespace": "default"}})
-    assert made["apiVersion"] == "x.io/v1" and made["kind"] == "Boat"
+    created = objects.create("boats.x.io", {"metadata": {"name": "a", "namespace": "default"}})
+    assert created["apiVersion"] == "x.io/v1" and created["kind"] == "Boat"
     objects.remove("customresourcedefinitions.apiextensions.k8s.io", "", "boats.x.io")
     with pytest.raises(ApiError) as caught:
         objects.get("boats.x.io", "default", "a")

@@ -127,16 +127,18 @@ async def tried_once(served: Served, http: aiohttp.ClientSession, target: str, m
     sent = msgspec.json.encode(body) if _fits(body) else b"[1e999]"
     headers = {"Content-Type": media}
     async with http.patch(f"{served.url}{target}", data=sent, headers=headers, params=query) as response:
-        answered, told = response.status, await response.json()
-    assert answered < 500, (target, media, body, told)
+        answered, answer = response.status, await response.json()
+    assert answered < 500, (target, media, body, answer)
     if answered >= 400:
-        assert told["kind"] == "Status" and told["message"], told
+        assert answer["kind"] == "Status" and answer["message"], answer
         assert snapshot(served) == before, (target, media, body)
     for resource, obj in stored(served):
         kind = served.objects.kind(resource)
         validate(kind, check_schema(kind, obj))
-    async with http.get(f"{served.url}{target.removesuffix('/status').removesuffix('/scale')}", headers=TABLE) as shown:
-        assert shown.status in (200, 404), (target, media, body)
+    async with http.get(
+        f"{served.url}{target.removesuffix('/status').removesuffix('/scale')}", headers=TABLE
+    ) as table_response:
+        assert table_response.status in (200, 404), (target, media, body)
 
 
 TABLE = {"Accept": "application/json;as=Table;v=v1;g=meta.k8s.io"}

@@ -41,8 +41,8 @@ def test_json_patch_is_all_or_nothing() -> None:
 
 def test_strategic_merge_finds_elements_by_their_key() -> None:
     patch = {"spec": {"containers": [{"name": "b", "image": "new"}, {"name": "c", "image": "c"}]}}
-    found = apply_strategic_patch(containers("a", "b", tty=True), patch)["spec"]["containers"]
-    assert [(each["name"], each["image"], each.get("tty")) for each in found] == [
+    merged = apply_strategic_patch(containers("a", "b", tty=True), patch)["spec"]["containers"]
+    assert [(container["name"], container["image"], container.get("tty")) for container in merged] == [
         ("a", "a", True),
         ("b", "new", True),
         ("c", "c", None),
@@ -51,10 +51,10 @@ def test_strategic_merge_finds_elements_by_their_key() -> None:
 
 def test_strategic_merge_removes_orders_and_replaces() -> None:
     gone = apply_strategic_patch(containers("a", "b"), {"spec": {"containers": [{"name": "a", "$patch": "delete"}]}})
-    assert [each["name"] for each in gone["spec"]["containers"]] == ["b"]
+    assert [container["name"] for container in gone["spec"]["containers"]] == ["b"]
     order = {"$setElementOrder/containers": [{"name": "b"}, {"name": "a"}]}
     turned = apply_strategic_patch(containers("a", "b"), {"spec": order})
-    assert [each["name"] for each in turned["spec"]["containers"]] == ["b", "a"]
+    assert [container["name"] for container in turned["spec"]["containers"]] == ["b", "a"]
     patch = {"spec": {"containers": [{"$patch": "replace"}, {"name": "x"}]}}
     assert apply_strategic_patch(containers("a"), patch)["spec"]["containers"] == [{"name": "x"}]
     replaced = apply_strategic_patch({"spec": {"a": 1}}, {"spec": {"$patch": "replace", "b": 2}})
@@ -67,8 +67,8 @@ def test_strategic_merge_removes_orders_and_replaces() -> None:
 
 def test_strategic_merge_of_ports_and_plain_lists() -> None:
     service = {"spec": {"ports": [{"port": 80, "name": "a"}, {"port": 81, "name": "b"}]}}
-    found = apply_strategic_patch(service, {"spec": {"ports": [{"port": 81, "name": "c"}]}})
-    assert found["spec"]["ports"] == [{"port": 80, "name": "a"}, {"port": 81, "name": "c"}]
+    patched = apply_strategic_patch(service, {"spec": {"ports": [{"port": 81, "name": "c"}]}})
+    assert patched["spec"]["ports"] == [{"port": 80, "name": "a"}, {"port": 81, "name": "c"}]
     held = {"metadata": {"finalizers": ["a/b", "c/d"]}}
     patch = {"metadata": {"$deleteFromPrimitiveList/finalizers": ["a/b"], "finalizers": ["e/f"]}}
     assert apply_strategic_patch(held, patch)["metadata"]["finalizers"] == ["c/d", "e/f"]
@@ -90,8 +90,8 @@ def test_custom_resources_reject_strategic_patches() -> None:
 
 def apply(live: Object | None, manifest: Object, manager: str = "me", *, force: bool = False) -> Object:
     """A server-side apply at a fixed time."""
-    head = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"}}
-    return apply_manifest(live, head | manifest, manager=manager, force=force, at="2026-01-01T00:00:00Z")
+    type_meta = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p"}}
+    return apply_manifest(live, type_meta | manifest, manager=manager, force=force, at="2026-01-01T00:00:00Z")
 
 
 def test_apply_removes_fields_that_are_no_longer_set() -> None:
@@ -104,9 +104,9 @@ def test_apply_keeps_the_fields_of_other_managers() -> None:
     live = apply(None, containers("x"))
     live["spec"]["containers"].append({"name": "sidecar", "image": "s"})
     live["spec"]["nodeName"] = "n1"
-    found = apply(live, containers("x", tty=True))["spec"]
-    assert found["nodeName"] == "n1"
-    assert [each["name"] for each in found["containers"]] == ["x", "sidecar"] and found["containers"][0]["tty"]
+    spec = apply(live, containers("x", tty=True))["spec"]
+    assert spec["nodeName"] == "n1"
+    assert [container["name"] for container in spec["containers"]] == ["x", "sidecar"] and spec["containers"][0]["tty"]
 
 
 def test_apply_reports_conflicts_and_can_be_forced() -> None:
@@ -117,7 +117,7 @@ def test_apply_reports_conflicts_and_can_be_forced() -> None:
     assert caught.value.status == 409
     taken = apply(live, {"spec": {"replicas": 2}}, "other", force=True)
     assert taken["spec"] == {"replicas": 2}
-    assert [each["manager"] for each in taken["metadata"]["managedFields"]] == ["other"]
+    assert [entry["manager"] for entry in taken["metadata"]["managedFields"]] == ["other"]
 
 
 def test_applying_the_same_manifest_again_changes_nothing() -> None:

@@ -26,8 +26,8 @@ def deployment(name: str, replicas: int = 2, image: str = "nginx:1.29") -> Objec
 
 
 async def test_apply_creates_then_changes_then_does_nothing(cluster: Cluster, served: Served) -> None:
-    made = await cluster.apply(deployment("web"))
-    assert made["spec"]["strategy"]["rollingUpdate"] == {"maxSurge": "25%", "maxUnavailable": "25%"}
+    created = await cluster.apply(deployment("web"))
+    assert created["spec"]["strategy"]["rollingUpdate"] == {"maxSurge": "25%", "maxUnavailable": "25%"}
     changed = await cluster.apply(deployment("web", replicas=3))
     assert changed["spec"]["replicas"] == 3 and changed["metadata"]["generation"] == 2
     same = await cluster.apply(deployment("web", replicas=3))
@@ -36,8 +36,8 @@ async def test_apply_creates_then_changes_then_does_nothing(cluster: Cluster, se
 
 
 async def test_a_dry_run_stores_nothing(cluster: Cluster, served: Served) -> None:
-    shown = await cluster.apply(deployment("web"), dry_run=True)
-    assert shown["spec"]["revisionHistoryLimit"] == 10
+    preview = await cluster.apply(deployment("web"), dry_run=True)
+    assert preview["spec"]["revisionHistoryLimit"] == 10
     assert served.objects.list("deployments.apps") == []
 
 
@@ -69,15 +69,15 @@ async def test_scale_by_merge_patch(cluster: Cluster) -> None:
 async def test_pages_contain_every_object_once(cluster: Cluster, served: Served) -> None:
     for number in range(7):
         run_pod(served.objects, f"p{number}")
-    found: list[str] = []
-    more: str | None = ""
-    while more is not None:
-        query = [("limit", "3"), *([("continue", more)] if more else [])]
+    names: list[str] = []
+    token: str | None = ""
+    while token is not None:
+        query = [("limit", "3"), *([("continue", token)] if token else [])]
         page = await cluster.get("/api/v1/pods", query)
         assert page is not None
-        found += [item["metadata"]["name"] for item in page["items"]]
-        more = page["metadata"].get("continue")
-    assert found == [f"p{number}" for number in range(7)]
+        names += [item["metadata"]["name"] for item in page["items"]]
+        token = page["metadata"].get("continue")
+    assert names == [f"p{number}" for number in range(7)]
 
 
 async def test_selectors(cluster: Cluster, served: Served) -> None:
@@ -92,30 +92,30 @@ async def test_selectors(cluster: Cluster, served: Served) -> None:
 
 async def test_a_watch_reports_all_changes_in_order(cluster: Cluster, served: Served) -> None:
     run_pod(served.objects, "a")
-    told: list[tuple[str, str]] = []
+    events: list[tuple[str, str]] = []
     async for delta in watch(cluster, "/api/v1/pods", PodRow):
         if isinstance(delta, Synced):
             run_pod(served.objects, "b")
             served.objects.remove("pods", "default", "a")
         elif isinstance(delta, Added | Modified | Deleted):
-            told.append((type(delta).__name__, delta.row.metadata.name))
-        if told and told[-1] == ("Deleted", "a"):
+            events.append((type(delta).__name__, delta.row.metadata.name))
+        if events and events[-1] == ("Deleted", "a"):
             break
-    assert told == [("Added", "a"), ("Added", "b"), ("Modified", "b"), ("Deleted", "a")]
+    assert events == [("Added", "a"), ("Added", "b"), ("Modified", "b"), ("Deleted", "a")]
 
 
 async def test_a_watch_misses_no_object_after_a_compaction(cluster: Cluster, served: Served) -> None:
     run_pod(served.objects, "a")
-    told: list[str] = []
+    events: list[str] = []
     async for delta in watch(cluster, "/api/v1/pods", PodRow):
-        if isinstance(delta, Synced) and told == ["a"]:
+        if isinstance(delta, Synced) and events == ["a"]:
             run_pod(served.objects, "b")
             served.objects.history.compact(served.objects.version)
         elif isinstance(delta, Added):
-            told.append(delta.row.metadata.name)
-        if told == ["a", "b"]:
+            events.append(delta.row.metadata.name)
+        if events == ["a", "b"]:
             break
-    assert told == ["a", "b"]
+    assert events == ["a", "b"]
 
 
 async def test_an_eviction_is_blocked_by_a_budget(cluster: Cluster, served: Served) -> None:
@@ -133,11 +133,11 @@ async def test_an_eviction_is_blocked_by_a_budget(cluster: Cluster, served: Serv
 
 
 async def test_a_delete_with_a_uid_applies_to_one_object(cluster: Cluster, served: Served) -> None:
-    made = await cluster.apply(deployment("web"))
+    created = await cluster.apply(deployment("web"))
     path = paths.item("apps/v1", "deployments", "default", "web")
     with pytest.raises(Conflict, match="the UID in the precondition"):
         await cluster.delete(path, uid="other")
-    assert await cluster.delete(path, uid=made["metadata"]["uid"])
+    assert await cluster.delete(path, uid=created["metadata"]["uid"])
     assert not await cluster.delete(path)
 
 
@@ -188,13 +188,13 @@ async def test_requests_without_credentials_are_rejected(served: Served) -> None
 
 async def test_services_get_addresses(cluster: Cluster, served: Served) -> None:
     service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": {"ports": [{"port": 80}]}}
-    made = await cluster.apply(service)
-    assert made["spec"]["clusterIP"].startswith("10.") and made["spec"]["ports"][0]["targetPort"] == 80
+    created = await cluster.apply(service)
+    assert created["spec"]["clusterIP"].startswith("10.") and created["spec"]["ports"][0]["targetPort"] == 80
     again = await cluster.apply(service | {"spec": {"ports": [{"port": 81}]}})
-    assert again["spec"]["clusterIP"] == made["spec"]["clusterIP"]
+    assert again["spec"]["clusterIP"] == created["spec"]["clusterIP"]
     assert [port["port"] for port in again["spec"]["ports"]] == [81]
-    own = served.objects.get("services", "default", "kubernetes")
-    assert own is not None and own["spec"]["clusterIP"] == "10.96.0.1"
+    api_service = served.objects.get("services", "default", "kubernetes")
+    assert api_service is not None and api_service["spec"]["clusterIP"] == "10.96.0.1"
     with pytest.raises(Refusal, match="already allocated"):
         await cluster.apply(
             service | {"metadata": {"name": "b"}, "spec": {"clusterIP": "10.96.0.1", "ports": [{"port": 1}]}}

@@ -33,8 +33,8 @@ async def test_the_unit_serves_with_the_machines_certificates(control_plane: Mac
 async def test_without_a_certificate_it_does_not_start(control_plane: Machine) -> None:
     control_plane.files.remove(f"{PKI}/apiserver.key")
     assert await control_plane.units.start(UNIT)
-    said = "\n".join(map(str, control_plane.journal.lines(UNIT)))
-    assert f"open {PKI}/apiserver.key: no such file or directory" in said
+    journal = "\n".join(map(str, control_plane.journal.lines(UNIT)))
+    assert f"open {PKI}/apiserver.key: no such file or directory" in journal
     await control_plane.units.stop(UNIT)
 
 
@@ -76,7 +76,7 @@ async def test_objects_survive_a_restart_of_the_server(world: World, control_pla
         await cluster.apply(body)
         await control_plane.units.restart(UNIT)
     async with client(control_plane, pki) as cluster:
-        found = await cluster.get("/api/v1/namespaces/default/configmaps/kept")
-        assert found is not None and found["data"] == {"a": "b"}
+        config_map = await cluster.get("/api/v1/namespaces/default/configmaps/kept")
+        assert config_map is not None and config_map["data"] == {"a": "b"}
     etcd_cluster = cluster_at(world, control_plane)
     assert etcd_cluster is not None and etcd_cluster.objects.get("configmaps", "default", "kept") is not None

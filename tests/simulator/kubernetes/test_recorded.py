@@ -36,41 +36,41 @@ async def test_responses_match_the_recorded_ones(served: Served) -> None:
     client = await open_client(served.kubeconfig(), "sim")
     recorded = json.loads(RECORDED.read_text())
     assert len(recorded) == len(REQUESTS)
-    found: list[str] = []
+    mismatches: list[str] = []
     for request, real in zip(REQUESTS, recorded, strict=True):
-        ours = await ask(client.pool, served.url, request)
-        found += [f"{_title(request)} {each}" for each in differences(real, ours)]
+        simulated = await ask(client.pool, served.url, request)
+        mismatches += [f"{_title(request)} {mismatch}" for mismatch in differences(real, simulated)]
     await client.close()
-    assert all(any(re.match(pattern, each) for each in found) for pattern, _ in KNOWN)
-    unexplained = [each for each in found if not any(re.match(pattern, each) for pattern, _ in KNOWN)]
+    assert all(any(re.match(pattern, mismatch) for mismatch in mismatches) for pattern, _ in KNOWN)
+    unexplained = [mismatch for mismatch in mismatches if not any(re.match(pattern, mismatch) for pattern, _ in KNOWN)]
     assert unexplained == []
 
 
 def test_the_recording_is_complete() -> None:
     recorded = json.loads(RECORDED.read_text())
-    assert {each["status"] for each in recorded[: len(CREATED)]} == {200, 201}
+    assert {response["status"] for response in recorded[: len(CREATED)]} == {200, 201}
 
 
 def _title(request: Request) -> str:
     return f"{request[0]} {request[1]} {request[3]}"
 
 
-def differences(real: dict[str, Any], ours: dict[str, Any]) -> Iterator[str]:
+def differences(real: dict[str, Any], simulated: dict[str, Any]) -> Iterator[str]:
     """The places where two responses differ, with both values if they are short."""
-    if real["status"] != ours["status"]:
+    if real["status"] != simulated["status"]:
         yield "status"
-    yield from _compare(real["answer"], ours["answer"], "")
+    yield from _compare(real["answer"], simulated["answer"], "")
 
 
-def _compare(real: Any, ours: Any, place: str) -> Iterator[str]:
-    if isinstance(real, dict) and isinstance(ours, dict):
-        for key in sorted(real.keys() | ours.keys()):
-            if key in real and key in ours:
-                yield from _compare(real[key], ours[key], f"{place}.{key}")
+def _compare(real: Any, simulated: Any, place: str) -> Iterator[str]:
+    if isinstance(real, dict) and isinstance(simulated, dict):
+        for key in sorted(real.keys() | simulated.keys()):
+            if key in real and key in simulated:
+                yield from _compare(real[key], simulated[key], f"{place}.{key}")
             else:
                 yield f"{place}.{key}"
-    elif isinstance(real, list) and isinstance(ours, list) and len(real) == len(ours):
-        for index, (one, other) in enumerate(zip(real, ours, strict=True)):
-            yield from _compare(one, other, f"{place}[{index}]")
-    elif real != ours:
+    elif isinstance(real, list) and isinstance(simulated, list) and len(real) == len(simulated):
+        for index, (real_element, simulated_element) in enumerate(zip(real, simulated, strict=True)):
+            yield from _compare(real_element, simulated_element, f"{place}[{index}]")
+    elif real != simulated:
         yield place

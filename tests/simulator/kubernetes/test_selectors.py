@@ -53,17 +53,17 @@ async def test_a_watch_reports_objects_that_start_or_stop_to_match() -> None:
     objects.update("pods", relabelled)
     objects.remove("pods", "default", "a")
     events = await listener.batch()
-    assert told(events, Selection("pods", labels="app=x")) == ["ADDED", "MODIFIED", "DELETED"]
-    assert told(events, Selection("pods", labels="app=y")) == ["ADDED", "DELETED"]
-    assert told(events, Selection("pods", fields="spec.nodeName=n1,status.phase=Running")) == [
+    assert event_types(events, Selection("pods", labels="app=x")) == ["ADDED", "MODIFIED", "DELETED"]
+    assert event_types(events, Selection("pods", labels="app=y")) == ["ADDED", "DELETED"]
+    assert event_types(events, Selection("pods", fields="spec.nodeName=n1,status.phase=Running")) == [
         "ADDED",
         "MODIFIED",
         "DELETED",
     ]
-    assert told(events, Selection("pods", namespace="other")) == []
-    assert told(events, Selection("pods")) == ["ADDED", "MODIFIED", "MODIFIED", "DELETED"]
+    assert event_types(events, Selection("pods", namespace="other")) == []
+    assert event_types(events, Selection("pods")) == ["ADDED", "MODIFIED", "MODIFIED", "DELETED"]
 
 
-def told(events: list[Event], selection: Selection) -> list[str]:
+def event_types(events: list[Event], selection: Selection) -> list[str]:
     """The event types that a selection reports."""
     return [shown for event in events if (shown := selection.event_type(event))]

@@ -71,11 +71,11 @@ async def test_ports_are_forwarded(cluster: Cluster, served: Served) -> None:
     query = [("ports", "80"), ("ports", "81")]
     async with asyncio.timeout(10), cluster.socket(f"{POD}/portforward", query, ["v4.channel.k8s.io"]) as socket:
         await socket.send_bytes(b"\x00world\n")
-        told: dict[int, bytes] = {}
-        while b"world" not in told.get(0, b"") or b"nobody listens" not in told.get(3, b""):
+        channels: dict[int, bytes] = {}
+        while b"world" not in channels.get(0, b"") or b"nobody listens" not in channels.get(3, b""):
             message = await socket.receive_bytes()
-            told[message[0]] = told.get(message[0], b"") + message[1:]
-    assert told[0] == b"\x50\x00hello world\n" and told[3].startswith(b"\x51\x00error forwarding port 81")
+            channels[message[0]] = channels.get(message[0], b"") + message[1:]
+    assert channels[0] == b"\x50\x00hello world\n" and channels[3].startswith(b"\x51\x00error forwarding port 81")
 
 
 async def test_a_disconnecting_watcher_causes_no_error(

@@ -18,9 +18,9 @@ Object = dict[str, Any]
 def row(resource: str, obj: Object) -> dict[str, object]:
     """An object's cells by column name."""
     kind = BY_RESOURCE[resource]
-    made = table(kind, [{"metadata": {"name": "x", "namespace": "default"}} | obj], {"resourceVersion": "1"})
-    names = [each["name"] for each in made["columnDefinitions"]]
-    return dict(zip(names, made["rows"][0]["cells"], strict=True))
+    rendered = table(kind, [{"metadata": {"name": "x", "namespace": "default"}} | obj], {"resourceVersion": "1"})
+    names = [column["name"] for column in rendered["columnDefinitions"]]
+    return dict(zip(names, rendered["rows"][0]["cells"], strict=True))
 
 
 @pytest.mark.parametrize(
@@ -41,8 +41,8 @@ def test_ages(seconds: int, text: str) -> None:
 
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.resource)
 def test_every_kind_has_a_row_for_an_empty_object(kind: Kind) -> None:
-    made = table(kind, [{"metadata": {"name": "x"}}], {})
-    assert len(made["rows"][0]["cells"]) == len(columns_of(kind)) == len(made["columnDefinitions"])
+    rendered = table(kind, [{"metadata": {"name": "x"}}], {})
+    assert len(rendered["rows"][0]["cells"]) == len(columns_of(kind)) == len(rendered["columnDefinitions"])
 
 
 def pod(**status: object) -> Object:
@@ -88,31 +88,31 @@ def test_a_deleted_pod_is_terminating() -> None:
 def test_a_pods_restarts_include_the_time_of_the_last_one() -> None:
     ended = (datetime.now(UTC) - timedelta(minutes=5)).strftime("%Y-%m-%dT%H:%M:%SZ")
     last = {"terminated": {"exitCode": 1, "finishedAt": ended}}
-    found = row("pods", pod(containerStatuses=[container({"running": {}}) | {"restartCount": 4, "lastState": last}]))
-    assert found["Restarts"] in ("4 (5m ago)", "4 (5m1s ago)") and found["Ready"] == "0/2"
+    cells = row("pods", pod(containerStatuses=[container({"running": {}}) | {"restartCount": 4, "lastState": last}]))
+    assert cells["Restarts"] in ("4 (5m ago)", "4 (5m1s ago)") and cells["Ready"] == "0/2"
 
 
 def test_workloads_services_and_nodes() -> None:
     spec = {"replicas": 3, "template": {"spec": {"containers": [{"name": "c", "image": "nginx"}]}}}
-    found = row("deployments.apps", {"spec": spec, "status": {"readyReplicas": 2, "updatedReplicas": 1}})
-    assert (found["Ready"], found["Up-to-date"], found["Available"], found["Images"]) == ("2/3", "1", "0", "nginx")
+    cells = row("deployments.apps", {"spec": spec, "status": {"readyReplicas": 2, "updatedReplicas": 1}})
+    assert (cells["Ready"], cells["Up-to-date"], cells["Available"], cells["Images"]) == ("2/3", "1", "0", "nginx")
     ports = [{"port": 80, "protocol": "TCP", "nodePort": 30080}, {"port": 53, "protocol": "UDP"}]
-    found = row(
+    cells = row(
         "services", {"spec": {"type": "NodePort", "clusterIP": "10.96.0.9", "ports": ports, "selector": {"a": "b"}}}
     )
-    assert (found["Port(s)"], found["External-IP"], found["Selector"]) == ("80:30080/TCP,53/UDP", "<none>", "a=b")
+    assert (cells["Port(s)"], cells["External-IP"], cells["Selector"]) == ("80:30080/TCP,53/UDP", "<none>", "a=b")
     conditions = [{"type": "Ready", "status": "False"}]
     labels = {"node-role.kubernetes.io/control-plane": "", "kubernetes.io/role": "old"}
     node = {"metadata": {"name": "n", "labels": labels}, "spec": {"unschedulable": True}}
-    found = row("nodes", node | {"status": {"conditions": conditions}})
-    assert (found["Status"], found["Roles"]) == ("NotReady,SchedulingDisabled", "control-plane,old")
+    cells = row("nodes", node | {"status": {"conditions": conditions}})
+    assert (cells["Status"], cells["Roles"]) == ("NotReady,SchedulingDisabled", "control-plane,old")
     assert selector({"matchExpressions": [{"key": "a", "operator": "NotIn", "values": ["y", "x"]}]}) == "a notin (x,y)"
 
 
 def test_custom_kinds_have_their_own_columns() -> None:
     kind = Kind("x.io", "v1", "boats", "Boat", custom=True, columns=(Column("Crew", "integer", ".spec.crew"),))
-    made = table(kind, [{"metadata": {"name": "a"}, "spec": {"crew": 5}}], {})
-    assert made["rows"][0]["cells"] == ["a", 5]
+    rendered = table(kind, [{"metadata": {"name": "a"}, "spec": {"crew": 5}}], {})
+    assert rendered["rows"][0]["cells"] == ["a", 5]
 
 
 def test_a_row_contains_the_requested_part_of_the_object() -> None:

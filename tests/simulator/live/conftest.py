@@ -12,5 +12,5 @@ from tests.simulator.live.world import World, world
 
 @pytest.fixture
 async def alpha(tmp_path: Path) -> AsyncIterator[World]:
-    async with world(tmp_path) as found:
-        yield found
+    async with world(tmp_path) as simulated:
+        yield simulated

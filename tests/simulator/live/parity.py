@@ -20,17 +20,17 @@ async def differences(cluster: Cluster, typed: TypedKind) -> tuple[int, list[str
     path = paths.collection(typed.kind.version, typed.kind.resource)
     form = TableRows()
     server = [row async for page in cluster.pages(path, form) for row in page[0]]
-    ours = {(row.metadata.uid): row for row in await cluster.list(path, typed.row)}
+    typed_rows = {(row.metadata.uid): row for row in await cluster.list(path, typed.row)}
     titles = [column.name.upper() for column in form.columns]
     compared, wrong = 0, []
     for row in server:
-        if row.metadata.uid not in ours:
+        if row.metadata.uid not in typed_rows:
             continue
-        live = LiveRow("", ClusterRef("", ""), typed.kind, ours[row.metadata.uid])
+        live = LiveRow("", ClusterRef("", ""), typed.kind, typed_rows[row.metadata.uid])
         for column in typed.shape.columns:
             if column.title in titles and column.title not in _TIMES:
-                theirs, mine = str(row.cells[titles.index(column.title)]), column.text(live, time.time())
+                server_cell, own_cell = str(row.cells[titles.index(column.title)]), column.text(live, time.time())
                 compared += 1
-                if theirs != mine and not (theirs in _NOTHING and mine in _NOTHING):
-                    wrong.append(f"{row.metadata.name} {column.title}: {mine!r}, but {theirs!r} on the server")
+                if server_cell != own_cell and not (server_cell in _NOTHING and own_cell in _NOTHING):
+                    wrong.append(f"{row.metadata.name} {column.title}: {own_cell!r}, but {server_cell!r} on the server")
     return compared, wrong

@@ -27,7 +27,7 @@ from core.operations.guards import binding
 from core.operations.guards.removals import REMOVALS
 from core.operations.service import Live
 from core.support.errors import Refusal
-from tests.simulator.live.shown import (
+from tests.simulator.live.sample_objects import (
     DEFINITION,
     GUARDED,
     KUSTOMIZATION,
@@ -79,34 +79,39 @@ def manifest(kind: Kind, name: str, **metadata: Any) -> Object:
 
 class TestBinding:
     async def test_every_action_refuses_another_server_and_another_uid(self, live: Live, cluster: Cluster) -> None:
-        shown = await show_all(cluster, "bound")
-        for wanted in GUARDED:
-            for target in offering(wanted, shown):
-                elsewhere = await attempt(live, wanted, replace(target, origin="https://former.example 00"))
-                assert "leads to another server or authority" in elsewhere, (wanted.id, target)
-                replaced = await attempt(live, wanted, replace(target, uid="former"))
-                assert "check it, then try again" in replaced, (wanted.id, target)
+        targets = await show_all(cluster, "bound")
+        for guarded_action in GUARDED:
+            for target in offering(guarded_action, targets):
+                elsewhere = await attempt(live, guarded_action, replace(target, origin="https://former.example 00"))
+                assert "leads to another server or authority" in elsewhere, (guarded_action.id, target)
+                replaced = await attempt(live, guarded_action, replace(target, uid="former"))
+                assert "check it, then try again" in replaced, (guarded_action.id, target)
 
     async def test_the_server_refuses_an_object_that_was_replaced_after_the_check(
         self, live: Live, cluster: Cluster, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        shown = await show_all(cluster, "raced")
-        web = shown[0]
+        targets = await show_all(cluster, "raced")
+        web = targets[0]
         await attempt(live, action("set-image"), web)
         while len(await live.rollout(web)) < 4:
             await asyncio.sleep(0.05)
         for module in (binding, editing):
             monkeypatch.setattr(module, "check_uid", lambda *_: None)
         # An edit names the uid and the version of its text, which `test_objects` covers.
-        for wanted in (one for one in GUARDED if one.id not in {*WITHOUT_PRECONDITION, "edit"}):
-            for target in offering(wanted, shown):
-                said = (await attempt(live, wanted, replace(target, uid="former"))).lower()
-                assert any(word in said for word in ("uid", "replaced", "no longer", "rejected")), (wanted.id, said)
+        for guarded_action in (
+            candidate for candidate in GUARDED if candidate.id not in {*WITHOUT_PRECONDITION, "edit"}
+        ):
+            for target in offering(guarded_action, targets):
+                error = (await attempt(live, guarded_action, replace(target, uid="former"))).lower()
+                assert any(word in error for word in ("uid", "replaced", "no longer", "rejected")), (
+                    guarded_action.id,
+                    error,
+                )
 
     async def test_the_right_uid_passes(self, live: Live, cluster: Cluster) -> None:
-        shown = await show_all(cluster, "same")
+        targets = await show_all(cluster, "same")
         for name in ("cordon", "uncordon", "restart", "set-image", "hold", "scale", "suspend", "sync", "delete"):
-            for target in offering(action(name), shown):
+            for target in offering(action(name), targets):
                 assert await attempt(live, action(name), target) == "", (name, target)
 
     async def test_a_namesake_of_a_node_is_not_the_node(self, live: Live, cluster: Cluster) -> None:
@@ -125,7 +130,7 @@ class TestBinding:
 
 class TestRemovals:
     def test_whatever_destroys_says_what_it_removes(self) -> None:
-        assert {one.id for one in LIVE_ACTIONS if one.danger == "destroys"} <= REMOVALS.keys()
+        assert {candidate.id for candidate in LIVE_ACTIONS if candidate.danger == "destroys"} <= REMOVALS.keys()
 
     async def test_a_drain_is_refused_for_a_guarded_pod(self, live: Live, cluster: Cluster, guard: Guard) -> None:
         node = await create(cluster, NODE, "guarded")
@@ -134,8 +139,8 @@ class TestRemovals:
             cluster, POD, "db", "leak", spec=POD_SPEC | {"nodeName": node.name, "tolerations": [{"operator": "Exists"}]}
         )
         guard('namespaces = ["leak"]; deny = true')
-        said = await attempt(live, action("drain"), node, {"force": True})
-        assert said == "guardrails[1] of the settings refuses this, because it would remove Pod leak/db"
+        error = await attempt(live, action("drain"), node, {"force": True})
+        assert error == "guardrails[1] of the settings refuses this, because it would remove Pod leak/db"
         assert not (await editing.read_object(cluster, node))["spec"].get("unschedulable")
         assert "deletionTimestamp" not in (await editing.read_object(cluster, pod))["metadata"]
         assert "Pod leak/db" in await refusal(live, "delete", node)
@@ -164,22 +169,22 @@ class TestRemovals:
         assert await refusal(live, "uninstall", release) == ""
 
     async def test_dependents_and_the_last_replica_count(self, live: Live, cluster: Cluster, guard: Guard) -> None:
-        one, two = await with_pods(cluster, "one"), await with_pods(cluster, "two", 2)
+        single, double = await with_pods(cluster, "one"), await with_pods(cluster, "two", 2)
         guard('kinds = ["Pod"]; actions = ["delete"]; deny = true')
-        assert "would remove Pod default/one-" in await refusal(live, "delete", replace(one, uid=""))
-        assert "and 1 more" in await refusal(live, "scale", two, replicas="0")
-        assert "would remove Pod" in await refusal(live, "scale-down", one)
-        assert "would remove Pod" in await attempt(live, user_command(dangerous=True), one)
-        base = await live.yaml(one)
+        assert "would remove Pod default/one-" in await refusal(live, "delete", replace(single, uid=""))
+        assert "and 1 more" in await refusal(live, "scale", double, replicas="0")
+        assert "would remove Pod" in await refusal(live, "scale-down", single)
+        assert "would remove Pod" in await attempt(live, user_command(dangerous=True), single)
+        base = await live.yaml(single)
         with pytest.raises(Refusal, match="would remove Pod"):
-            await live.replace(one, base, base.replace("\n  replicas: 1\n", "\n  replicas: 0\n"))
-        assert await attempt(live, user_command(), one) == ""
-        assert await refusal(live, "delete", one, propagation="Orphan") == ""
-        assert await refusal(live, "scale-down", two) == await refusal(live, "restart", two) == ""
+            await live.replace(single, base, base.replace("\n  replicas: 1\n", "\n  replicas: 0\n"))
+        assert await attempt(live, user_command(), single) == ""
+        assert await refusal(live, "delete", single, propagation="Orphan") == ""
+        assert await refusal(live, "scale-down", double) == await refusal(live, "restart", double) == ""
         guard('kinds = ["Pod"]; at_once = 1')
-        assert "allows 1 at a time, this would remove 2" in await refusal(live, "delete", two)
+        assert "allows 1 at a time, this would remove 2" in await refusal(live, "delete", double)
         guard('namespaces = ["default"]; at_once = 1')
-        assert await refusal(live, "delete", two) == ""
+        assert await refusal(live, "delete", double) == ""
 
     async def test_a_namespace_and_a_definition_take_their_objects(
         self, live: Live, cluster: Cluster, guard: Guard

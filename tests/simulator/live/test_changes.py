@@ -13,7 +13,7 @@ from core.operations.changes.table_recorder import TableWitness
 from core.operations.changes.timeline import Changes
 from core.operations.tables import LiveTables
 from core.support.user import current_user
-from tests.simulator.kubernetes.made import template
+from tests.simulator.kubernetes.builders import template
 from tests.simulator.live.world import ALPHA, World, metadata
 
 
@@ -26,12 +26,12 @@ async def test_the_timeline_has_crashes_and_rollouts_with_their_user(alpha: Worl
     changes = Changes(alpha.store, alpha.live._connections)
     async with aclosing(changes.timeline(ChangesQuery((ALPHA,), ("default",)))) as timelines:
         async for timeline in timelines:
-            told = {change.what: change for change in timeline.changes}
-            restarts = told["restart"].details if "restart" in told else ()
+            by_type = {change.what: change for change in timeline.changes}
+            restarts = by_type["restart"].details if "restart" in by_type else ()
             if timeline.complete and len({restart.partition(",")[0] for restart in restarts}) == 2:
                 break
-    assert (told["restart"].owner, told["restart"].text) == ("Deployment bad", "main: exit 3")
-    assert (told["rollout"].text, told["rollout"].who) == ("main image nginx:1.29 → 1.30", current_user())
+    assert (by_type["restart"].owner, by_type["restart"].text) == ("Deployment bad", "main: exit 3")
+    assert (by_type["rollout"].text, by_type["rollout"].who) == ("main image nginx:1.29 → 1.30", current_user())
     changes.close()
 
 
@@ -39,20 +39,20 @@ async def test_changes_that_a_table_observed_are_in_the_timeline(alpha: World) -
     web = await alpha.deploy(replicas=1)
     witness = TableWitness(alpha.store.home)
     tables = LiveTables(alpha.live._connections, witness.note)
-    async with tables.listing(TableQuery((ALPHA,), "deployments")) as listing, aclosing(listing.changes()) as seen:
-        async for _ in seen:
+    async with tables.listing(TableQuery((ALPHA,), "deployments")) as listing, aclosing(listing.changes()) as updates:
+        async for _ in updates:
             if listing.rows:
                 break
         await alpha.perform("scale", web, replicas=3)
         await alpha.perform("delete", web)
-        async for _ in seen:
+        async for _ in updates:
             if not listing.rows:
                 break
     await witness.close()
     changes = Changes(alpha.store, alpha.live._connections)
     timeline = await changes.read(ChangesQuery((ALPHA,), ("default",)))
-    told = {(change.what, change.text) for change in timeline.changes if change.subject == "Deployment web"}
-    assert {("scale", "1 → 3 replicas"), ("delete", "deleted")} <= told
+    by_type = {(change.what, change.text) for change in timeline.changes if change.subject == "Deployment web"}
+    assert {("scale", "1 → 3 replicas"), ("delete", "deleted")} <= by_type
     changes.close()
 
 

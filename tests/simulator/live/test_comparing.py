@@ -20,7 +20,7 @@ from core.operations.connections import ClusterClient
 from core.operations.search import Search
 from core.simulator.kubernetes.objects import Objects
 from core.support.errors import NotFound, Unreachable
-from tests.simulator.kubernetes.made import template
+from tests.simulator.kubernetes.builders import template
 from tests.simulator.kubernetes.serving import serving
 from tests.simulator.live.world import SingleConnection
 
@@ -51,47 +51,47 @@ class Clusters(SingleConnection):
 
 @pytest.fixture
 async def clusters(tmp_path: Path) -> AsyncIterator[Clusters]:
-    found = Clusters()
+    connections = Clusters()
     async with AsyncExitStack() as stack:
         for ref in (ONE, TWO):
             served = await stack.enter_async_context(serving(tmp_path / str(ref).replace("/", "-")))
             cluster = await stack.enter_async_context(served.cluster())
-            found.clients[ref] = ClusterClient(cluster, Kinds(cluster), AccessReviews(cluster))
-            found.objects[ref] = served.objects
+            connections.clients[ref] = ClusterClient(cluster, Kinds(cluster), AccessReviews(cluster))
+            connections.objects[ref] = served.objects
             served.objects.create("namespaces", {"metadata": {"name": "shop"}})
-        yield found
+        yield connections
 
 
 async def _search(clusters: Clusters, text: str, *namespaces: str) -> tuple[list[SearchHit], list[Unread]]:
-    progress = [one async for one in Search(clusters).find(SearchQuery(text, (ONE, TWO, AWAY), namespaces))]
+    progress = [entry async for entry in Search(clusters).find(SearchQuery(text, (ONE, TWO, AWAY), namespaces))]
     assert progress[-1].answered == progress[-1].asked > 20
-    found = sorted((found for one in progress for found in one.hits), key=lambda one: one.rank)
-    return found, [unread for one in progress for unread in one.unread]
+    hits = sorted((hit for entry in progress for hit in entry.hits), key=lambda hit: hit.rank)
+    return hits, [unread for entry in progress for unread in entry.unread]
 
 
 async def test_a_name_is_found_over_all_kinds_and_clusters_the_best_match_first(clusters: Clusters) -> None:
     clusters.make(ONE, "configmaps", "my-web", data={"a": "1"})
     clusters.deploy(TWO, "web", "nginx:1.29")
     clusters.make(TWO, "services", "website", spec={"ports": [{"port": 80}], "clusterIP": "10.96.0.77"})
-    found, unread = await _search(clusters, "WEB")
-    assert [(str(one.target), one.target.cluster) for one in found] == [
+    connections, unread = await _search(clusters, "WEB")
+    assert [(str(hit.target), hit.target.cluster) for hit in connections] == [
         ("Deployment shop/web", TWO),
         ("Service shop/website", TWO),
         ("ConfigMap shop/my-web", ONE),
     ]
     assert unread == [Unread(AWAY, "", "@away: the API server does not answer")]
-    found, _ = await _search(clusters, "10.96.0.77", "shop")
-    assert [(one.target.name, one.match) for one in found] == [("website", "IP 10.96.0.77")]
-    found, _ = await _search(clusters, "*", "shop")
-    assert {one.target.name for one in found} >= {"my-web", "web", "website"}
+    connections, _ = await _search(clusters, "10.96.0.77", "shop")
+    assert [(hit.target.name, hit.match) for hit in connections] == [("website", "IP 10.96.0.77")]
+    connections, _ = await _search(clusters, "*", "shop")
+    assert {hit.target.name for hit in connections} >= {"my-web", "web", "website"}
 
 
 async def _compared(clusters: Clusters) -> Mapping[str, ObjectPair]:
     left, right = NamespaceRef(ONE, "shop"), NamespaceRef(TWO, "shop")
-    progress: list[NamespaceProgress] = [one async for one in Comparison(clusters).namespaces(left, right)]
+    progress: list[NamespaceProgress] = [update async for update in Comparison(clusters).namespaces(left, right)]
     assert progress[-1].compared == progress[-1].kinds
-    assert not [unread for one in progress for unread in one.unread]
-    return {str(pair.target): pair for one in progress for pair in one.pairs}
+    assert not [unread for update in progress for unread in update.unread]
+    return {str(pair.target): pair for update in progress for pair in update.pairs}
 
 
 async def test_a_namespace_is_compared_between_two_clusters(clusters: Clusters) -> None:
@@ -103,19 +103,21 @@ async def test_a_namespace_is_compared_between_two_clusters(clusters: Clusters) 
         clusters.objects[ref].create("pods", template() | pod)
     clusters.make(ONE, "secrets", "only-one", data={"key": "aGlkZGVu"})
     clusters.make(TWO, "services", "only-two", spec={"ports": [{"port": 80}]})
-    found = await _compared(clusters)
-    assert {name: (pair.left is not None, pair.right is not None, pair.count) for name, pair in found.items()} == {
+    connections = await _compared(clusters)
+    assert {
+        name: (pair.left is not None, pair.right is not None, pair.count) for name, pair in connections.items()
+    } == {
         "Deployment shop/web": (True, True, 1),
         "ConfigMap shop/same": (True, True, 0),
         "Secret shop/only-one": (True, False, 0),
         "Service shop/only-two": (False, True, 0),
     }
-    (field,) = found["Deployment shop/web"].fields
+    (field,) = connections["Deployment shop/web"].fields
     assert (field.path.rpartition(".")[2], field.left, field.right) == ("image", "nginx:1.29", "nginx:1.30")
     with pytest.raises(NotFound, match="namespace nowhere does not exist"):
         _ = [
-            one
-            async for one in Comparison(clusters).namespaces(NamespaceRef(ONE, "shop"), NamespaceRef(TWO, "nowhere"))
+            hit
+            async for hit in Comparison(clusters).namespaces(NamespaceRef(ONE, "shop"), NamespaceRef(TWO, "nowhere"))
         ]
 
 
@@ -123,8 +125,8 @@ async def test_an_object_is_compared_with_its_counterpart(clusters: Clusters) ->
     clusters.deploy(ONE, "web", "nginx:1.29", 1)
     clusters.deploy(TWO, "web", "nginx:1.29", 3)
     left, right = (Target(ref, DEPLOYMENT, "web", "shop") for ref in (ONE, TWO))
-    shown = await Comparison(clusters).objects(left, right)
-    assert (shown.left_title, shown.right_title) == ("lab/one", "@two")
-    assert [(one.path, one.left, one.right) for one in shown.fields] == [("spec.replicas", "1", "3")]
-    assert "  replicas: 3\n" in shown.right
-    assert "uid" not in shown.left
+    comparison = await Comparison(clusters).objects(left, right)
+    assert (comparison.left_title, comparison.right_title) == ("lab/one", "@two")
+    assert [(update.path, update.left, update.right) for update in comparison.fields] == [("spec.replicas", "1", "3")]
+    assert "  replicas: 3\n" in comparison.right
+    assert "uid" not in comparison.left

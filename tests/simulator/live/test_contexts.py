@@ -1,4 +1,4 @@
-"""Contexts whose kubeconfig is overwritten, that lead to a home's own cluster, or that lack TLS."""
+"""Contexts whose kubeconfig is overwritten, that point to a home's own cluster, or that lack TLS."""
 
 from __future__ import annotations
 

@@ -34,13 +34,13 @@ def debugging(alpha: World, tmp_path: Path) -> Debugging:
 
 
 async def started(debugging: Debugging, target: Target, **options: str) -> tuple[list[str], DebugSession]:
-    said: list[str] = []
+    messages: list[str] = []
     async with asyncio.timeout(20):
         async for step in debugging.start(target, **options):  # type: ignore[arg-type]
             if isinstance(step, Progress):
-                said.append(step.text)
+                messages.append(step.text)
             else:
-                return said, step
+                return messages, step
     raise AssertionError("there is no session")
 
 
@@ -58,13 +58,13 @@ async def test_an_image_without_a_shell_gets_a_debug_container(alpha: World, deb
     assert (added["image"], added["targetContainerName"]) == ("busybox:1.37", "main")
     async with asyncio.timeout(10), alpha.live.attach(session.target) as terminal:
         await terminal.write(b"hostname\rexit\r")
-        said = b"".join([piece async for piece in terminal.output()])
-        assert pod.name.encode() in said
+        output = b"".join([piece async for piece in terminal.output()])
+        assert pod.name.encode() in output
     assert name in await debugging.end(session)
     await alpha.running.until("pods", lambda pods: "terminated" in str(pods[0]["status"]["ephemeralContainerStatuses"]))
     assert await alpha.ready(1), "the pod itself goes on"
     _, second = await started(debugging, pod)
-    assert [one["name"] for one in alpha.get("pods", pod.name)["spec"]["ephemeralContainers"]] == [
+    assert [container["name"] for container in alpha.get("pods", pod.name)["spec"]["ephemeralContainers"]] == [
         name,
         second.target.container,
     ]
@@ -80,9 +80,9 @@ async def test_a_debug_container_that_cannot_start_says_why(alpha: World, debugg
 async def test_a_debug_pod_on_a_node_is_removed_at_the_end(alpha: World, debugging: Debugging, tmp_path: Path) -> None:
     node = alpha.target(NODE, "kube-2")
     _, session = await started(debugging, node, profile="sysadmin")
-    made = alpha.get("pods", session.target.name)
-    assert (made["spec"]["nodeName"], made["spec"]["hostPID"]) == ("kube-2", True)
-    assert made["spec"]["activeDeadlineSeconds"] > 0
+    debug_pod = alpha.get("pods", session.target.name)
+    assert (debug_pod["spec"]["nodeName"], debug_pod["spec"]["hostPID"]) == ("kube-2", True)
+    assert debug_pod["spec"]["activeDeadlineSeconds"] > 0
     assert DebugPods(tmp_path / "home").left() == [], "its process still runs"
     assert "was removed" in await debugging.end(session)
     await alpha.running.until("pods", lambda pods: not pods)

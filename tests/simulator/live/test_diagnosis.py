@@ -13,7 +13,7 @@ from core.api.objects import Target
 from core.kube.tables.kinds import DEPLOYMENT, JOB, NAMESPACE, NODE, POD, SERVICE
 from core.operations.diagnosis.explaining import Diagnoses
 from core.support.errors import NotFound
-from tests.simulator.kubernetes.made import template
+from tests.simulator.kubernetes.builders import template
 from tests.simulator.live.world import World, metadata
 
 
@@ -24,8 +24,8 @@ def why(alpha: World) -> Diagnoses:
 
 def deploy(alpha: World, name: str, replicas: int = 1, **spec: Any) -> Target:
     """A Deployment that need not become ready."""
-    made = template(labels={"app": name}, **spec)
-    body = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": made}
+    pod_template = template(labels={"app": name}, **spec)
+    body = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": pod_template}
     alpha.running.objects.create("deployments.apps", {"metadata": metadata(name), "spec": body})
     return alpha.target(DEPLOYMENT, name)
 
@@ -33,7 +33,7 @@ def deploy(alpha: World, name: str, replicas: int = 1, **spec: Any) -> Target:
 async def waiting(alpha: World, reason: str, count: int = 1) -> str:
     """The name of a pod whose container waits for this reason, as soon as there are so many."""
 
-    def found(pods: list[dict[str, Any]]) -> list[str]:
+    def waiting_names(pods: list[dict[str, Any]]) -> list[str]:
         return [
             pod["metadata"]["name"]
             for pod in pods
@@ -41,24 +41,24 @@ async def waiting(alpha: World, reason: str, count: int = 1) -> str:
             if status["state"].get("waiting", {}).get("reason") == reason
         ]
 
-    return found(await alpha.running.until("pods", lambda pods: len(found(pods)) >= count))[0]
+    return waiting_names(await alpha.running.until("pods", lambda pods: len(waiting_names(pods)) >= count))[0]
 
 
-def remedies(found: Diagnosis) -> list[str]:
+def remedies(diagnosis: Diagnosis) -> list[str]:
     """The actions that the first finding offers, with their objects."""
-    return [f"{way.action} {way.target}" for way in found.findings[0].remedies]
+    return [f"{remedy.action} {remedy.target}" for remedy in diagnosis.findings[0].remedies]
 
 
 async def test_an_image_that_does_not_exist(alpha: World, why: Diagnoses) -> None:
     target = deploy(alpha, "shop", 2, image="team/no-such:1.99")
     name = await waiting(alpha, "ImagePullBackOff", 2)
-    found = await why.explain(alpha.target(POD, name))
-    assert found.reason == f"{name} cannot start: its image team/no-such:1.99 does not exist in docker.io"
-    assert remedies(found) == ["set-image Deployment default/shop"]
-    found = await why.explain(target)
-    assert found.reason.startswith("shop has no pod ready, because shop-")
-    assert found.reason.endswith("(and 1 other pod)")
-    assert [finding.cause for finding in found.findings] == ["image-missing"]
+    diagnosis = await why.explain(alpha.target(POD, name))
+    assert diagnosis.reason == f"{name} cannot start: its image team/no-such:1.99 does not exist in docker.io"
+    assert remedies(diagnosis) == ["set-image Deployment default/shop"]
+    diagnosis = await why.explain(target)
+    assert diagnosis.reason.startswith("shop has no pod ready, because shop-")
+    assert diagnosis.reason.endswith("(and 1 other pod)")
+    assert [finding.cause for finding in diagnosis.findings] == ["image-missing"]
 
 
 async def test_a_crash_is_diagnosed_with_the_last_log_lines(alpha: World, why: Diagnoses) -> None:
@@ -67,14 +67,14 @@ async def test_a_crash_is_diagnosed_with_the_last_log_lines(alpha: World, why: D
     deploy(alpha, "crash", container={"command": ["sh", "-c", "exit 3"]})
     name = await waiting(alpha, "CrashLoopBackOff")
     await alpha.served.kubelets.log(name).write("connecting", "\x1b[31mFATAL\x1b[0m no database")
-    found = await why.explain(alpha.target(POD, name))
-    assert "crashes with exit code 3" in found.reason
-    logged = [one.text for one in found.findings[0].evidence if one.source == "log"]
+    diagnosis = await why.explain(alpha.target(POD, name))
+    assert "crashes with exit code 3" in diagnosis.reason
+    logged = [evidence.text for evidence in diagnosis.findings[0].evidence if evidence.source == "log"]
     assert logged == ["connecting", "FATAL no database"]
     service = {"selector": {"app": "crash"}, "ports": [{"port": 80}]}
     alpha.running.objects.create("services", {"metadata": metadata("crash"), "spec": service})
-    found = await why.explain(alpha.target(SERVICE, "crash"))
-    assert found.reason.startswith(f"crash has no backend, because {name} crashes")
+    diagnosis = await why.explain(alpha.target(SERVICE, "crash"))
+    assert diagnosis.reason.startswith(f"crash has no backend, because {name} crashes")
 
 
 async def test_a_pod_without_a_node_names_the_cordoned_one_until_it_is_uncordoned(alpha: World, why: Diagnoses) -> None:
@@ -84,30 +84,30 @@ async def test_a_pod_without_a_node_names_the_cordoned_one_until_it_is_uncordone
 
     cordon(("kube-1", "kube-2", "kube-3"), True)
     target = deploy(alpha, "web", container={"resources": {"requests": {"memory": "200Mi"}}})
-    await alpha.running.until("events", lambda found: any(one["reason"] == "FailedScheduling" for one in found))
+    await alpha.running.until("events", lambda events: any(event["reason"] == "FailedScheduling" for event in events))
     async with aclosing(why.follow(target)) as changes:
-        found = await anext(changes)
-        assert "kube-1, kube-2 and kube-3 are cordoned" in found.reason
-        assert remedies(found)[0] == "uncordon Node kube-1"
+        diagnosis = await anext(changes)
+        assert "kube-1, kube-2 and kube-3 are cordoned" in diagnosis.reason
+        assert remedies(diagnosis)[0] == "uncordon Node kube-1"
         cordon(("kube-1",), False)
-        async for found in changes:
-            if found.health == "good":
+        async for diagnosis in changes:
+            if diagnosis.health == "good":
                 break
-    assert found.reason == "web is healthy: 1 of 1 pod ready"
+    assert diagnosis.reason == "web is healthy: 1 of 1 pod ready"
     assert (await why.explain(alpha.target(NODE, "kube-2"))).reason == "node kube-2 is cordoned: it accepts no new pods"
 
 
 async def test_a_missing_config_map_and_a_failed_job(alpha: World, why: Diagnoses) -> None:
     target = deploy(alpha, "conf", volumes=[{"name": "conf", "configMap": {"name": "gone"}}])
-    await alpha.running.until("events", lambda found: any(one["reason"] == "FailedMount" for one in found))
+    await alpha.running.until("events", lambda events: any(event["reason"] == "FailedMount" for event in events))
     assert (await why.explain(target)).reason.endswith("cannot start: its ConfigMap gone does not exist")
     spec = {"backoffLimit": 0, "template": template(container={"command": ["false"]}, restartPolicy="Never")}
     alpha.running.objects.create("jobs.batch", {"metadata": metadata("once"), "spec": spec})
-    await alpha.running.until("jobs.batch", lambda found: bool(found[0].get("status", {}).get("conditions")))
-    found = await why.explain(alpha.target(JOB, "once"))
-    assert found.reason.startswith("once gave up: too many of its pods failed, because once-")
-    found = await why.explain(alpha.target(NAMESPACE, "default"))
-    assert {finding.cause for finding in found.findings} == {"reference-missing", "crash"}
+    await alpha.running.until("jobs.batch", lambda jobs: bool(jobs[0].get("status", {}).get("conditions")))
+    diagnosis = await why.explain(alpha.target(JOB, "once"))
+    assert diagnosis.reason.startswith("once gave up: too many of its pods failed, because once-")
+    diagnosis = await why.explain(alpha.target(NAMESPACE, "default"))
+    assert {finding.cause for finding in diagnosis.findings} == {"reference-missing", "crash"}
 
 
 async def test_healthy_and_missing_objects(alpha: World, why: Diagnoses) -> None:

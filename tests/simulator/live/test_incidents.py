@@ -52,5 +52,5 @@ async def test_a_deleted_object_is_reported_while_its_events_last(alpha: World) 
 
 
 async def test_the_rules_of_a_namespace_are_listed(alpha: World) -> None:
-    found = await alpha.live.access_rules(ALPHA, "default")
-    assert "*" in next(rule for rule in found.rules if rule.resource == "*").verbs
+    review = await alpha.live.access_rules(ALPHA, "default")
+    assert "*" in next(rule for rule in review.rules if rule.resource == "*").verbs

@@ -17,12 +17,12 @@ from core.operations.commands import COMMANDS
 from core.operations.performing.handlers import HANDLERS
 from core.support.errors import Refusal
 from core.workloads.pods import missing_images
-from tests.simulator.kubernetes.made import template
+from tests.simulator.kubernetes.builders import template
 from tests.simulator.live.world import ALPHA, World, metadata
 
 
 def test_every_performed_action_has_a_handler_and_a_command() -> None:
-    performed = {one.id for one in LIVE_ACTIONS if not one.shows}
+    performed = {action.id for action in LIVE_ACTIONS if not action.shows}
     assert performed == set(HANDLERS)
     assert performed <= set(COMMANDS)
 
@@ -33,16 +33,16 @@ async def test_scaling_up_down_and_to_a_number(alpha: World) -> None:
     await alpha.perform("scale", web, replicas="3")
     assert alpha.get("deployments.apps", "web")["spec"]["replicas"] == 3
     await alpha.perform("scale", web, replicas=0)
-    told, finished = await alpha.perform("scale-down", web)
+    messages, finished = await alpha.perform("scale-down", web)
     assert finished.failed == 1
-    assert "already has 0 replicas" in told[0]
+    assert "already has 0 replicas" in messages[0]
 
 
 async def test_an_invalid_number_is_refused(alpha: World) -> None:
     web = await alpha.deploy(replicas=1)
-    told, finished = await alpha.perform("scale", web, replicas="many")
+    messages, finished = await alpha.perform("scale", web, replicas="many")
     assert (finished.done, finished.failed) == (0, 1)
-    assert "replicas must be a whole number, found 'many'" in told[0]
+    assert "replicas must be a whole number, found 'many'" in messages[0]
 
 
 async def test_a_restart_replaces_all_pods(alpha: World) -> None:
@@ -59,7 +59,8 @@ async def test_an_image_is_set_and_rolled_back(alpha: World) -> None:
     _, finished = await alpha.perform("set-image", web, container="main", image="nginx:1.30")
     assert finished.text == "Deployment default/web: main nginx:1.29 → nginx:1.30"
     await alpha.running.until(
-        "replicasets.apps", lambda sets: len(sets) == 2 and all("annotations" in one["metadata"] for one in sets)
+        "replicasets.apps",
+        lambda sets: len(sets) == 2 and all("annotations" in replica_set["metadata"] for replica_set in sets),
     )
     lines = await alpha.live.rollout(web)
     assert [line for line in lines if line.startswith("revision")] == [
@@ -71,14 +72,14 @@ async def test_an_image_is_set_and_rolled_back(alpha: World) -> None:
     spec = alpha.get("deployments.apps", "web")["spec"]["template"]
     assert spec["spec"]["containers"][0]["image"] == "nginx:1.29"
     assert "pod-template-hash" not in spec["metadata"]["labels"]
-    told, finished = await alpha.perform("undo", web, revision=9)
-    assert "has no revision 9" in told[0]
+    messages, finished = await alpha.perform("undo", web, revision=9)
+    assert "has no revision 9" in messages[0]
 
 
 async def test_an_unknown_container_is_refused(alpha: World) -> None:
     web = await alpha.deploy(replicas=1)
-    told, _ = await alpha.perform("set-image", web, container="side", image="x")
-    assert "has no container side; it has main" in told[0]
+    messages, _ = await alpha.perform("set-image", web, container="side", image="x")
+    assert "has no container side; it has main" in messages[0]
 
 
 async def test_a_rollout_is_paused_and_resumed(alpha: World) -> None:
@@ -91,8 +92,8 @@ async def test_a_rollout_is_paused_and_resumed(alpha: World) -> None:
 async def test_recreating_a_pod_waits_for_its_replacement(alpha: World) -> None:
     await alpha.deploy(replicas=2)
     old = (await alpha.pods())[0]
-    told, finished = await alpha.perform("recreate", old)
-    assert told[0] == f"pod {old.name} deleted"
+    messages, finished = await alpha.perform("recreate", old)
+    assert messages[0] == f"pod {old.name} deleted"
     assert "has 2 ready" in finished.text
     assert old.uid not in {pod.uid for pod in await alpha.pods()}
 
@@ -106,16 +107,16 @@ async def test_recreating_a_pod_fails_if_its_image_does_not_exist(
     await alpha.running.until("pods", lambda pods: len(pods) == 2)
     images = {pod: alpha.get("pods", pod.name)["spec"]["containers"][0]["image"] for pod in await alpha.pods()}
     broken = next(pod for pod, image in images.items() if image != "nginx:1.29")
-    told, finished = await alpha.perform("recreate", broken)
+    messages, finished = await alpha.perform("recreate", broken)
     assert finished.failed == 1
-    assert "example.org/no-such-image:1: not found" in told[-1]
+    assert "example.org/no-such-image:1: not found" in messages[-1]
 
 
 async def test_several_objects_are_deleted_and_each_is_reported(alpha: World) -> None:
     await alpha.deploy(replicas=3)
     old = await alpha.pods()
-    told, finished = await alpha.perform("delete", *old, grace=0)
-    assert len(told) == 3
+    messages, finished = await alpha.perform("delete", *old, grace=0)
+    assert len(messages) == 3
     assert finished.text == "Delete: 3 of 3 done"
     again = await alpha.perform("delete", old[0])
     assert again[1].text == f"Pod default/{old[0].name} was already deleted"
@@ -124,15 +125,15 @@ async def test_several_objects_are_deleted_and_each_is_reported(alpha: World) ->
 async def test_a_newer_object_with_the_same_name_is_not_deleted(alpha: World) -> None:
     web = alpha.target(DEPLOYMENT, "web", uid="another")
     await alpha.deploy(replicas=1)
-    _told, finished = await alpha.perform("delete", web)
+    _messages, finished = await alpha.perform("delete", web)
     assert finished.failed == 1
     assert alpha.get("deployments.apps", "web")
 
 
 async def test_a_cron_job_is_suspended_and_triggered(alpha: World) -> None:
     job = {"template": template(restartPolicy="Never")}
-    made = {"metadata": metadata("nightly"), "spec": {"schedule": "0 3 * * *", "jobTemplate": {"spec": job}}}
-    alpha.running.objects.create("cronjobs.batch", made)
+    manifest = {"metadata": metadata("nightly"), "spec": {"schedule": "0 3 * * *", "jobTemplate": {"spec": job}}}
+    alpha.running.objects.create("cronjobs.batch", manifest)
     nightly = alpha.target(CRON_JOB, "nightly")
     assert (await alpha.perform("suspend", nightly))[1].text == "CronJob default/nightly is suspended"
     _, finished = await alpha.perform("trigger", nightly)
@@ -145,9 +146,9 @@ async def test_a_node_is_cordoned_drained_and_uncordoned(alpha: World) -> None:
     await alpha.deploy(replicas=3)
     node = alpha.target(NODE, "kube-2")
     assert (await alpha.perform("cordon", node))[1].text == "node kube-2 is cordoned"
-    told, finished = await alpha.perform("drain", node, timeout=30)
+    messages, finished = await alpha.perform("drain", node, timeout=30)
     assert finished.text == "node kube-2 is drained"
-    assert any("evicted" in line for line in told)
+    assert any("evicted" in line for line in messages)
     assert {pod["spec"]["nodeName"] for pod in await alpha.ready(3)} == {"kube-1", "kube-3"}
     assert (await alpha.perform("uncordon", node))[1].text == "node kube-2 is uncordoned"
 
@@ -156,7 +157,7 @@ async def test_the_reason_of_a_refused_drain_is_in_the_journal(alpha: World) -> 
     alpha.running.objects.create("pods", {"metadata": metadata("lonely"), "spec": template(nodeName="kube-2")["spec"]})
     alpha.running.change("pods", "lonely", lambda pod: pod["spec"].update(nodeName="kube-2"))
     await alpha.running.ready(1)
-    _told, finished = await alpha.perform("drain", alpha.target(NODE, "kube-2"))
+    _messages, finished = await alpha.perform("drain", alpha.target(NODE, "kube-2"))
     assert finished.failed == 1
     entry = (await alpha.live.journal(JournalQuery(action="drain")))[0]
     assert entry.result == "failed"
@@ -173,10 +174,10 @@ async def test_files_are_copied_to_and_from_a_container(alpha: World, tmp_path: 
     assert (tmp_path / "container" / "there" / "a.txt").read_text() == "content"
     _, finished = await alpha.perform("copy-from", pod, remote="there", local=str(tmp_path / "back"))
     assert (tmp_path / "back" / "a.txt").read_text() == "content", finished.text
-    told, _ = await alpha.perform("copy-from", pod, remote="there", local=str(tmp_path / "back"))
-    assert "already exists" in told[0]
-    told, _ = await alpha.perform("copy-from", pod, remote="nowhere", local=str(tmp_path / "other"))
-    assert "tar in the container failed with exit code 2" in told[0]
+    messages, _ = await alpha.perform("copy-from", pod, remote="there", local=str(tmp_path / "back"))
+    assert "already exists" in messages[0]
+    messages, _ = await alpha.perform("copy-from", pod, remote="nowhere", local=str(tmp_path / "other"))
+    assert "tar in the container failed with exit code 2" in messages[0]
 
 
 async def test_guardrails_are_enforced(alpha: World, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -248,7 +249,7 @@ async def test_every_operation_is_in_the_journal_with_its_command(alpha: World) 
     assert done.ended >= done.started
     assert failed.result == "failed"
     assert "has no revision 7" in failed.error
-    assert [one.action for one in await alpha.live.journal(JournalQuery(text="REVISION 7"))] == ["undo"]
+    assert [entry.action for entry in await alpha.live.journal(JournalQuery(text="REVISION 7"))] == ["undo"]
 
 
 async def test_a_cancelled_operation_is_cancelled_in_the_journal(alpha: World) -> None:
@@ -257,9 +258,9 @@ async def test_a_cancelled_operation_is_cancelled_in_the_journal(alpha: World) -
     alpha.running.objects.create("poddisruptionbudgets.policy", held)
     pod = alpha.running.objects.list("pods", "default")[0]
     node = alpha.target(NODE, pod["spec"]["nodeName"])
-    async with aclosing(alpha.live.perform("drain", [node], {})) as told:
-        async for one in told:
-            if "cannot be evicted yet" in one.text:
+    async with aclosing(alpha.live.perform("drain", [node], {})) as updates:
+        async for update in updates:
+            if "cannot be evicted yet" in update.text:
                 break
     entry = (await alpha.live.journal(JournalQuery(action="drain")))[0]
     assert entry.result == "cancelled"

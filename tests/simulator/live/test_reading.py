@@ -28,14 +28,14 @@ async def _described(alpha: World, kind: Kind, name: str) -> str:
 async def test_a_pod_and_its_deployment_are_described_with_their_events(alpha: World) -> None:
     web = await alpha.deploy(replicas=1, container={"env": [{"name": "LEVEL", "value": "info"}]})
     text = await _described(alpha, POD, (await alpha.pods())[0].name)
-    for words in (
+    for expected in (
         "Status:          Running",
         "Ready:           1/1",
         "main:",
         "Image:           nginx:1.29",
         "LEVEL=info",
     ):
-        assert words in text
+        assert expected in text
     assert "Owned by:        ReplicaSet web-" in text
     assert "Scheduled" in text
     text = await alpha.live.describe(web)
@@ -49,12 +49,12 @@ async def test_a_node_and_a_namespace_are_described(alpha: World) -> None:
     assert "Status:          Ready" in text
     assert "10.0.0.1 (InternalIP)" in text
     assert "Capacity" in text
-    text = await _described(alpha, next(one.kind for one in TYPED if one.kind.kind == "Namespace"), "default")
+    text = await _described(alpha, next(typed.kind for typed in TYPED if typed.kind.kind == "Namespace"), "default")
     assert "Status:          Active" in text
 
 
 @pytest.mark.parametrize(
-    ("resource", "made", "words"),
+    ("resource", "fields", "expected"),
     [
         ("services", {"spec": {"ports": [{"port": 80, "targetPort": 8080}]}}, "80/TCP → 8080"),
         ("configmaps", {"data": {"key": "some\nlines"}}, "some"),
@@ -69,10 +69,12 @@ async def test_a_node_and_a_namespace_are_described(alpha: World) -> None:
         ("serviceaccounts", {}, "Kind:            ServiceAccount (v1)"),
     ],
 )  # fmt: skip
-async def test_common_kinds_are_described(alpha: World, resource: str, made: dict[str, object], words: str) -> None:
-    alpha.running.objects.create(resource, {"metadata": metadata("thing"), **made})
+async def test_common_kinds_are_described(
+    alpha: World, resource: str, fields: dict[str, object], expected: str
+) -> None:
+    alpha.running.objects.create(resource, {"metadata": metadata("thing"), **fields})
     kinds = {kind.id: kind for kind in await alpha.live.kinds(ALPHA)}
-    assert words in await _described(alpha, kinds[resource], "thing")
+    assert expected in await _described(alpha, kinds[resource], "thing")
 
 
 async def test_a_deleted_object_is_reported(alpha: World) -> None:
@@ -102,7 +104,7 @@ async def test_a_conflicting_edit_returns_both_sides(alpha: World) -> None:
     alpha.running.objects.create("configmaps", {"metadata": metadata("c"), "data": {"a": "1", "b": "1"}})
     target = alpha.target(CONFIG_MAP, "c")
     base = await alpha.live.yaml(target)
-    alpha.running.change("configmaps", "c", lambda thing: thing["data"].update(b="theirs"))
+    alpha.running.change("configmaps", "c", lambda config_map: config_map["data"].update(b="theirs"))
     answer = await alpha.live.replace(target, base, base.replace("a: '1'", "a: mine"))
     assert isinstance(answer, EditConflict)
     assert "b: theirs" in answer.theirs
@@ -113,7 +115,7 @@ async def test_a_conflicting_edit_returns_both_sides(alpha: World) -> None:
     again = await alpha.live.replace(target, answer.theirs, answer.merged)
     assert isinstance(again, Replaced)
     assert alpha.get("configmaps", "c")["data"] == {"a": "mine", "b": "theirs"}
-    alpha.running.change("configmaps", "c", lambda thing: thing["data"].update(a="other"))
+    alpha.running.change("configmaps", "c", lambda config_map: config_map["data"].update(a="other"))
     clash = await alpha.live.replace(target, again.text, again.text.replace("a: mine", "a: again"))
     assert isinstance(clash, EditConflict)
     assert clash.merged is None
@@ -131,8 +133,8 @@ async def test_a_conflict_hides_versions_and_status(alpha: World) -> None:
 
 
 def _added(before: str, after: str) -> list[str]:
-    told = difflib.unified_diff(before.splitlines(), after.splitlines(), n=0, lineterm="")
-    return [line for line in list(told)[2:] if line.startswith("+")]
+    diff = difflib.unified_diff(before.splitlines(), after.splitlines(), n=0, lineterm="")
+    return [line for line in list(diff)[2:] if line.startswith("+")]
 
 
 async def test_owners_and_users_are_found(alpha: World) -> None:
@@ -149,7 +151,7 @@ async def test_owners_and_users_are_found(alpha: World) -> None:
     for kind, name in ((CONFIG_MAP, "c"), (SECRET, "s"), (SERVICE, "front"), (NODE, node)):
         assert pod.name in _names(await alpha.live.used_by(alpha.target(kind, name)), "Pod"), name
     assert {"front", "c", "s", node} <= _names(await alpha.live.used_by(pod))
-    assert _names(await alpha.live.used_by(web)) == {one["metadata"]["name"] for one in _sets(alpha)}
+    assert _names(await alpha.live.used_by(web)) == {replica_set["metadata"]["name"] for replica_set in _sets(alpha)}
 
 
 def _sets(alpha: World) -> list[dict[str, dict[str, str]]]:
@@ -168,7 +170,7 @@ async def _until(listing: Listing, done: Callable[[], bool]) -> None:
                 return
 
 
-@pytest.mark.parametrize("kind", [one.kind.id for one in TYPED])
+@pytest.mark.parametrize("kind", [typed.kind.id for typed in TYPED])
 async def test_every_typed_table_accepts_the_data_of_a_server(alpha: World, kind: str) -> None:
     await alpha.deploy(replicas=1)
     alpha.running.objects.create(
@@ -192,7 +194,7 @@ async def test_other_kinds_use_the_table_of_the_server(alpha: World) -> None:
         row = next(row for row in listing.rows.values() if row.name == "c")
         cells = dict(zip(titles, (column.text(row, 2e9) for column in listing.shape.columns), strict=True))
         assert (cells["NAME"], cells["DATA"]) == ("c", "2")
-        alpha.running.change("configmaps", "c", lambda thing: thing["data"].pop("a"))
+        alpha.running.change("configmaps", "c", lambda config_map: config_map["data"].pop("a"))
         data = next(column for column in listing.shape.columns if column.title == "DATA")
         await _until(listing, lambda: data.text(listing.rows[row.key], 2e9) == "1")
 
@@ -207,9 +209,9 @@ async def test_an_unknown_kind_and_an_unknown_cluster_are_refused(alpha: World) 
 
 
 async def test_rights_are_reviewed_only_for_existing_clusters(alpha: World) -> None:
-    wanted = [(ALPHA, Right("delete", "pods", namespace="default")), (ALPHA, Right("list", "nodes"))]
-    rights = await alpha.live.rights(wanted)
-    assert dict(rights.answers) == dict.fromkeys(wanted)
+    requested = [(ALPHA, Right("delete", "pods", namespace="default")), (ALPHA, Right("list", "nodes"))]
+    rights = await alpha.live.rights(requested)
+    assert dict(rights.answers) == dict.fromkeys(requested)
     other = await alpha.live.rights([(ClusterRef("lab", "beta"), Right("list", "nodes"))])
     assert dict(other.answers) == {}
 
@@ -221,11 +223,11 @@ async def test_namespaces_and_clusters_are_listed(alpha: World) -> None:
 
 async def test_usage_is_available_or_has_a_reason(alpha: World) -> None:
     await alpha.deploy(replicas=1)
-    async with aclosing(alpha.live.usage(ALPHA)) as looks:
-        look = await anext(looks)
-    assert look.available or look.reason
-    if look.available:
-        assert {"kube-1", "kube-2", "kube-3"} <= look.nodes.keys()
+    async with aclosing(alpha.live.usage(ALPHA)) as samples:
+        usage = await anext(samples)
+    assert usage.available or usage.reason
+    if usage.available:
+        assert {"kube-1", "kube-2", "kube-3"} <= usage.nodes.keys()
 
 
 async def test_columns_match_the_table_of_the_server(alpha: World) -> None:

@@ -21,15 +21,15 @@ async def test_the_logs_of_a_deployment_include_all_its_pods(alpha: World) -> No
     first, second = await alpha.pods()
     await alpha.served.kubelets.log(first.name).write("one")
     await alpha.served.kubelets.log(second.name).write("two")
-    found: list[tuple[str, str]] = []
+    lines: list[tuple[str, str]] = []
     async with asyncio.timeout(10), aclosing(alpha.live.logs(LogQuery((web,), tail=10))) as batches:
         async for batch in batches:
-            found += [(record.source.pod, record.text) for record in batch]
-            if len(found) == 2:
+            lines += [(record.source.pod, record.text) for record in batch]
+            if len(lines) == 2:
                 await alpha.served.kubelets.log(first.name).write("three")
-            if len(found) == 3:
+            if len(lines) == 3:
                 break
-    assert found == [(first.name, "one"), (second.name, "two"), (first.name, "three")]
+    assert lines == [(first.name, "one"), (second.name, "two"), (first.name, "three")]
 
 
 async def test_existing_logs_are_selected_by_labels(alpha: World) -> None:
@@ -37,8 +37,8 @@ async def test_existing_logs_are_selected_by_labels(alpha: World) -> None:
     pod = (await alpha.pods())[0]
     await alpha.served.kubelets.log(pod.name).write("one", "two")
     query = LogQuery(clusters=(ALPHA,), namespaces=("default",), labels="app=web", tail=1, follow=False)
-    found = [record.text async for batch in alpha.live.logs(query) for record in batch]
-    assert found == ["two"]
+    lines = [record.text async for batch in alpha.live.logs(query) for record in batch]
+    assert lines == ["two"]
 
 
 async def test_an_object_without_pods_has_no_logs(alpha: World) -> None:
@@ -113,21 +113,21 @@ async def _greeted(port: int) -> bytes:
 async def test_a_port_forward_survives_its_pod(alpha: World) -> None:
     web = await alpha.deploy(replicas=1)
     old = (await alpha.pods())[0]
-    made = await alpha.live.forward(web, 80)
-    assert made.pod == old.name
-    assert await _greeted(made.local) == b"hello world\n"
+    forward = await alpha.live.forward(web, 80)
+    assert forward.pod == old.name
+    assert await _greeted(forward.local) == b"hello world\n"
     await alpha.perform("recreate", old)
-    assert await _greeted(made.local) == b"hello world\n"
+    assert await _greeted(forward.local) == b"hello world\n"
     now = next(iter(alpha.live.forwards()))
     assert now.pod == (await alpha.pods())[0].name != old.name
     with pytest.raises(Refusal, match="cannot be used: Address already in use –"):
-        await alpha.live.forward(web, 80, made.local)
-    await alpha.live.stop_forward(made.id)
+        await alpha.live.forward(web, 80, forward.local)
+    await alpha.live.stop_forward(forward.id)
     assert list(alpha.live.forwards()) == []
     with pytest.raises(OSError, match=r"refused|Connect call failed"):
-        await _greeted(made.local)
+        await _greeted(forward.local)
     with pytest.raises(Refusal, match=r"port-forward .* does not exist"):
-        await alpha.live.stop_forward(made.id)
+        await alpha.live.stop_forward(forward.id)
 
 
 async def test_pods_and_workloads_list_their_tcp_ports(alpha: World) -> None:
@@ -147,9 +147,9 @@ async def test_a_service_is_forwarded_to_its_target_port(alpha: World) -> None:
     alpha.running.objects.create("services", {"metadata": metadata("front"), "spec": spec})
     front = alpha.target(SERVICE, "front")
     assert await alpha.live.ports(front) == [8080, 81]
-    made = await alpha.live.forward(front, 8080)
-    assert await _greeted(made.local) == b"hello world\n"
+    forward = await alpha.live.forward(front, 8080)
+    assert await _greeted(forward.local) == b"hello world\n"
     dead = await alpha.live.forward(front, 81)
     assert await _greeted(dead.local) == b""
-    told = next(one for one in alpha.live.forwards() if one.id == dead.id)
-    assert "the pod refused the connection" in told.trouble
+    failed = next(candidate for candidate in alpha.live.forwards() if candidate.id == dead.id)
+    assert "the pod refused the connection" in failed.trouble

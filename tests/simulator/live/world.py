@@ -22,7 +22,7 @@ from core.operations.service import Live
 from core.simulator.kubernetes.hooks import Streams
 from core.store.store import Store
 from core.support.errors import Trouble
-from tests.simulator.kubernetes.made import template
+from tests.simulator.kubernetes.builders import template
 from tests.simulator.kubernetes.running import Running, cluster
 from tests.simulator.kubernetes.serving import Served, serving
 
@@ -71,48 +71,50 @@ class World:
 
     async def deploy(self, name: str = "web", replicas: int = 2, image: str = "nginx:1.29", **spec: Any) -> Target:
         """A Deployment with all its pods ready."""
-        made = template(image=image, labels={"app": name}, **spec)
-        body = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": made}
+        pod_template = template(image=image, labels={"app": name}, **spec)
+        body = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": pod_template}
         self.running.objects.create("deployments.apps", {"metadata": metadata(name), "spec": body})
         await self.ready(replicas, name)
-        await self.running.until("deployments.apps", lambda found: all(_settled(one) for one in found))
+        await self.running.until(
+            "deployments.apps", lambda deployments: all(_settled(deployment) for deployment in deployments)
+        )
         return self.target(DEPLOYMENT, name)
 
     async def ready(self, count: int, app: str = "web") -> list[Object]:
         """Wait until an application has exactly this number of pods and all are ready, and return them."""
 
         def done(pods: list[Object]) -> bool:
-            mine = [pod for pod in pods if pod["metadata"]["labels"].get("app") == app]
-            return len(mine) == count and all(_ready(pod) for pod in mine)
+            app_pods = [pod for pod in pods if pod["metadata"]["labels"].get("app") == app]
+            return len(app_pods) == count and all(_ready(pod) for pod in app_pods)
 
         pods = await self.running.until("pods", done)
         return [pod for pod in pods if pod["metadata"]["labels"].get("app") == app]
 
     async def pods(self, app: str = "web") -> list[Target]:
         """The pods of an application, by name."""
-        found = self.running.objects.list("pods", "default")
-        mine = [pod for pod in found if pod["metadata"]["labels"].get("app") == app]
+        all_pods = self.running.objects.list("pods", "default")
+        app_pods = [pod for pod in all_pods if pod["metadata"]["labels"].get("app") == app]
         return [
             self.target(POD, pod["metadata"]["name"], uid=pod["metadata"]["uid"])
-            for pod in sorted(mine, key=lambda pod: pod["metadata"]["name"])
+            for pod in sorted(app_pods, key=lambda pod: pod["metadata"]["name"])
         ]
 
     def target(self, kind: Kind, name: str, *, uid: str = "", row: object = None) -> Target:
         return Target(ALPHA, kind, name, "default" if kind.namespaced else "", uid, row=row)
 
     def get(self, resource: str, name: str) -> Object:
-        found = self.running.objects.get(resource, "default", name)
-        assert found is not None, f"{resource} {name} does not exist"
-        return found
+        manifest = self.running.objects.get(resource, "default", name)
+        assert manifest is not None, f"{resource} {name} does not exist"
+        return manifest
 
     async def perform(self, action: str, *targets: Target, **arguments: Any) -> tuple[list[str], Finished]:
         """Perform an operation; returns the progress messages and the result."""
-        told: list[str] = []
-        async for one in self.live.perform(action, targets, arguments):
-            if isinstance(one, Progress):
-                told.append(one.text)
+        messages: list[str] = []
+        async for update in self.live.perform(action, targets, arguments):
+            if isinstance(update, Progress):
+                messages.append(update.text)
             else:
-                return told, one
+                return messages, update
         raise AssertionError("the operation ended without a result")
 
 
@@ -145,10 +147,10 @@ def with_tar(served: Served, directory: Path) -> None:
         process = await asyncio.create_subprocess_exec(
             *command, cwd=folder, stdin=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.PIPE, stderr=-1
         )
-        given = b"".join([piece async for piece in streams.stdin]) if "-xmf" in command else b""
-        out, said = await process.communicate(given)
+        stdin = b"".join([piece async for piece in streams.stdin]) if "-xmf" in command else b""
+        out, errors = await process.communicate(stdin)
         await streams.stdout(out)
-        await streams.stderr(said)
+        await streams.stderr(errors)
         return process.returncode or 0
 
     served.kubelets.execute = execute  # type: ignore[method-assign]
@@ -160,10 +162,13 @@ def _deployed(store: Store) -> None:
 
 
 def _ready(pod: Object) -> bool:
-    return any(one["type"] == "Ready" and one["status"] == "True" for one in pod["status"].get("conditions", ()))
+    return any(
+        condition["type"] == "Ready" and condition["status"] == "True"
+        for condition in pod["status"].get("conditions", ())
+    )
 
 
 def _settled(deployment: Object) -> bool:
     """Whether its status is up to date."""
-    wanted, status = deployment["spec"]["replicas"], deployment.get("status", {})
-    return all(status.get(name, 0) == wanted for name in ("replicas", "updatedReplicas", "availableReplicas"))
+    desired, status = deployment["spec"]["replicas"], deployment.get("status", {})
+    return all(status.get(name, 0) == desired for name in ("replicas", "updatedReplicas", "availableReplicas"))

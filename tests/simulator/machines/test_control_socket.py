@@ -47,10 +47,10 @@ async def test_invalid_requests_are_refused(client: Client) -> None:
 
 
 async def test_a_machine_is_created_once_and_deleted_completely(cloud: SimulatedCloud, home: Path) -> None:
-    made = await cloud.create(spec(home), quiet)
-    assert made.status == "running"
-    assert await cloud.create(spec(home), quiet) == made
-    assert await cloud.machines() == {"kube-1": made}
+    created = await cloud.create(spec(home), quiet)
+    assert created.status == "running"
+    assert await cloud.create(spec(home), quiet) == created
+    assert await cloud.machines() == {"kube-1": created}
     assert await SimulatedCloud("other", home).machines() == {}
 
     await cloud.delete("kube-1", quiet)
@@ -62,8 +62,8 @@ async def test_a_machine_in_error_is_listed_and_recreated(client: Client, cloud:
     await client.request("inject", dict, kind="create-error", environment="lab", parameters={"fault": "no valid host"})
     with pytest.raises(Transient, match="no valid host"):
         await cloud.create(spec(home), quiet)
-    found = (await cloud.machines())["kube-1"]
-    assert (found.status, found.fault, found.address) == ("error", "no valid host", None)
+    failed = (await cloud.machines())["kube-1"]
+    assert (failed.status, failed.fault, failed.address) == ("error", "no valid host", None)
     assert (await cloud.create(spec(home), quiet)).status == "running"
 
 

@@ -21,8 +21,8 @@ __all__ = ["client", "cloud"]
 
 
 async def test_concurrent_starts_result_in_one_daemon(client: Client, tmp_path: Path) -> None:
-    found = await asyncio.gather(*(Client(tmp_path).start() for _ in range(3)))
-    assert len({status.process for status in found}) == 1
+    statuses = await asyncio.gather(*(Client(tmp_path).start() for _ in range(3)))
+    assert len({status.process for status in statuses}) == 1
 
 
 async def test_a_status_request_does_not_start_the_daemon(client: Client, tmp_path: Path) -> None:
@@ -72,9 +72,9 @@ async def test_creating_a_machine_with_a_full_disk_fails_with_the_kernels_messag
     client: Client, cloud: SimulatedCloud, tmp_path: Path
 ) -> None:
     await client.request("inject", dict, kind="disk-full", environment="lab")
-    with pytest.raises(Trouble, match="No space left on device") as found:
+    with pytest.raises(Trouble, match="No space left on device") as caught:
         await cloud.create(spec(tmp_path), quiet)
-    assert "mistake" not in str(found.value)
+    assert "internal error" not in str(caught.value)
 
 
 async def test_a_daemon_of_another_edition_is_replaced(

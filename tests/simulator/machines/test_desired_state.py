@@ -55,23 +55,23 @@ def nothing_runs() -> Iterator[None]:
 async def test_changes_are_applied_once_and_no_differences_remain(
     link: Connection, artifacts: Artifacts, machine: Machine, world: World
 ) -> None:
-    wanted = wish()
-    assert len(await apply_state(link, wanted, await gather(link, wanted), artifacts, quiet)) == 9
+    desired = wish()
+    assert len(await apply_state(link, desired, await gather(link, desired), artifacts, quiet)) == 9
     assert app.runs("app.service")
-    assert diff(wanted, await gather(link, wanted), artifacts) == []
-    assert await apply_state(link, wanted, await gather(link, wanted), artifacts, quiet) == []
+    assert diff(desired, await gather(link, desired), artifacts) == []
+    assert await apply_state(link, desired, await gather(link, desired), artifacts, quiet) == []
     await world.reboot(machine)
     while not app.runs("app.service"):
         await asyncio.sleep(0.01)
     await link.wait(20)
-    assert diff(wanted, await gather(link, wanted), artifacts) == []
+    assert diff(desired, await gather(link, desired), artifacts) == []
 
 
 async def test_only_what_changed_is_restarted(link: Connection, artifacts: Artifacts, machine: Machine) -> None:
     await apply_state(link, wish(), await gather(link, wish()), artifacts, quiet)
     changed = wish(conf=b"two")
-    found = await apply_state(link, changed, await gather(link, changed), artifacts, quiet)
-    assert [(change.action, change.subject) for change in found] == [
+    changes = await apply_state(link, changed, await gather(link, changed), artifacts, quiet)
+    assert [(change.action, change.subject) for change in changes] == [
         ("update", "file /etc/app/conf"),
         ("restart", "unit app.service"),
     ]
@@ -89,11 +89,11 @@ async def test_a_changed_unit_file_is_reloaded(link: Connection, artifacts: Arti
 async def test_a_unit_that_does_not_keep_running_is_reported_with_its_last_output(
     link: Connection, artifacts: Artifacts
 ) -> None:
-    wanted = wish("fails open /etc/app/ca.crt: no such file or directory", Restart="always", RestartSec="2")
+    desired = wish("fails open /etc/app/ca.crt: no such file or directory", Restart="always", RestartSec="2")
     with pytest.raises(
         Trouble, match=r"app.service does not keep running: its state is activating \(auto-restart\)"
     ) as caught:
-        await apply_state(link, wanted, await gather(link, wanted), artifacts, quiet)
+        await apply_state(link, desired, await gather(link, desired), artifacts, quiet)
     assert "open /etc/app/ca.crt: no such file or directory" in caught.value.what
 
 
@@ -101,11 +101,11 @@ async def test_an_unwanted_unit_is_stopped_and_disabled(
     link: Connection, artifacts: Artifacts, machine: Machine
 ) -> None:
     await apply_state(link, wish(), await gather(link, wish()), artifacts, quiet)
-    wanted = DesiredState(absent=("/etc/app/conf",), units=(Unit("app.service", enabled=False, running=False),))
-    await apply_state(link, wanted, await gather(link, wanted), artifacts, quiet)
+    desired = DesiredState(absent=("/etc/app/conf",), units=(Unit("app.service", enabled=False, running=False),))
+    await apply_state(link, desired, await gather(link, desired), artifacts, quiet)
     assert not app.runs("app.service")
     assert machine.units.enabled("app") == "disabled"
-    assert diff(wanted, await gather(link, wanted), artifacts) == []
+    assert diff(desired, await gather(link, desired), artifacts) == []
 
 
 async def test_an_unknown_package_is_reported_and_nothing_is_installed(link: Connection, machine: Machine) -> None:
@@ -145,12 +145,12 @@ async def test_apt_reports_a_full_disk(link: Connection, world: World) -> None:
 
 
 async def test_unknown_kernel_settings_and_modules_are_reported(link: Connection, artifacts: Artifacts) -> None:
-    wanted = DesiredState(sysctls={"kernel.no_such_setting": "1"})
+    desired = DesiredState(sysctls={"kernel.no_such_setting": "1"})
     with pytest.raises(Trouble, match=r"the kernel rejected a setting: .*no_such_setting"):
-        await apply_state(link, wanted, await gather(link, wanted), artifacts, quiet)
-    wanted = DesiredState(modules=("no_such_module",))
+        await apply_state(link, desired, await gather(link, desired), artifacts, quiet)
+    desired = DesiredState(modules=("no_such_module",))
     with pytest.raises(Trouble, match=r"FATAL: Module no_such_module not found in directory /lib/modules/"):
-        await apply_state(link, wanted, await gather(link, wanted), artifacts, quiet)
+        await apply_state(link, desired, await gather(link, desired), artifacts, quiet)
 
 
 async def test_a_step_has_no_differences_after_it_was_applied(
@@ -160,9 +160,9 @@ async def test_a_step_has_no_differences_after_it_was_applied(
         id="kube/m1/app", component="kube", machine="m1", phase="app", title="set up app", requires=frozenset(),
         desired=wish, machines=connections, artifacts=artifacts, exists=lambda: machine.powered,
     )  # fmt: skip
-    found = await step.probe()
-    assert len(found) == 9
-    await step.apply(found, quiet)
+    changes = await step.probe()
+    assert len(changes) == 9
+    await step.apply(changes, quiet)
     assert await step.probe() == []
 
 
@@ -170,9 +170,9 @@ async def test_a_unit_started_by_its_package_is_restarted_for_new_configuration(
     link: Connection, artifacts: Artifacts, machine: Machine
 ) -> None:
     drop_in = File("/etc/systemd/system/haproxy.service.d/ours.conf", b"[Service]\nRestartSec=1\n")
-    wanted = DesiredState(
+    desired = DesiredState(
         packages=("haproxy",), files=(drop_in,), units=(Unit("haproxy.service", reads=(drop_in.path,)),)
     )
-    await apply_state(link, wanted, await gather(link, wanted), artifacts, quiet)
-    assert diff(wanted, await gather(link, wanted), artifacts) == []
+    await apply_state(link, desired, await gather(link, desired), artifacts, quiet)
+    assert diff(desired, await gather(link, desired), artifacts) == []
     assert machine.units.service("haproxy").definition.restart_seconds == 1

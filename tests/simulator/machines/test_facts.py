@@ -22,17 +22,17 @@ async def test_paths_are_reported_with_all_metadata(link: Connection, machine: M
     machine.files.mkdir("/etc/app", 0o700, "app:staff")
     machine.files.write("/etc/app/a b.conf", b"one\n", 0o640)
     machine.files.link("/etc/app/link", "/etc/app/a b.conf")
-    wish = DesiredState(
+    desired = DesiredState(
         directories=(Directory("/etc/app", 0o700, "app:staff"),),
         files=(File("/etc/app/a b.conf", b"one\n", 0o640), File("/etc/app/absent", b"")),
         absent=("/etc/app/link",),
     )
-    facts = await gather(link, wish)
+    facts = await gather(link, desired)
     assert set(facts.paths) == {"/etc/app", "/etc/app/a b.conf", "/etc/app/link"}
-    found = facts.paths["/etc/app/a b.conf"]
-    assert (found.kind, found.mode, found.owner, found.size) == ("file", 0o640, "root", 4)
-    assert found.sha256 == hashlib.sha256(b"one\n").hexdigest()
-    assert before - 0.01 <= found.changed <= facts.clock <= time.time()
+    fact = facts.paths["/etc/app/a b.conf"]
+    assert (fact.kind, fact.mode, fact.owner, fact.size) == ("file", 0o640, "root", 4)
+    assert fact.sha256 == hashlib.sha256(b"one\n").hexdigest()
+    assert before - 0.01 <= fact.changed <= facts.clock <= time.time()
     assert facts.paths["/etc/app/link"].kind == "link"
     assert facts.paths["/etc/app"].belongs_to("app:staff")
 
@@ -42,10 +42,10 @@ async def test_different_contents_are_reported_unless_large_or_secret(link: Conn
     machine.files.write("/etc/same", b"same")
     machine.files.write("/etc/secret", b"old secret")
     machine.files.write("/etc/large", b"x" * 70_000)
-    wishes = (File("/etc/differs", b"new"), File("/etc/same", b"same"), File("/etc/large", b"y"))
-    facts = await gather(link, DesiredState(files=(*wishes, File("/etc/secret", b"new", secret=True))))
-    shown = {path: fact.content for path, fact in facts.paths.items() if fact.content is not None}
-    assert shown == {"/etc/differs": b"old"}
+    files = (File("/etc/differs", b"new"), File("/etc/same", b"same"), File("/etc/large", b"y"))
+    facts = await gather(link, DesiredState(files=(*files, File("/etc/secret", b"new", secret=True))))
+    contents = {path: fact.content for path, fact in facts.paths.items() if fact.content is not None}
+    assert contents == {"/etc/differs": b"old"}
 
 
 async def test_large_programs_and_trees_have_checksums(link: Connection, machine: Machine) -> None:
@@ -57,7 +57,7 @@ async def test_large_programs_and_trees_have_checksums(link: Connection, machine
 
 
 async def test_settings_modules_and_packages_are_reported(link: Connection, machine: Machine) -> None:
-    wish = DesiredState(
+    desired = DesiredState(
         packages=("kmod", "socat", "no-such-package"),
         modules=("br-netfilter", "overlay", "ext4"),
         sysctls={"net.ipv4.ip_forward": "1", "net.ipv4.ip_local_port_range": "1 2", "kernel.no_such": "1"},
@@ -65,7 +65,7 @@ async def test_settings_modules_and_packages_are_reported(link: Connection, mach
     machine.kernel.load_module("overlay")
     machine.files.write("/etc/sysctl.d/90-gondolier.conf", "# ours\nnet.ipv4.ip_forward = 1\n")
     machine.files.write("/etc/modules-load.d/90-gondolier.conf", "# ours\noverlay\n")
-    facts = await gather(link, wish)
+    facts = await gather(link, desired)
     assert facts.packages == {"kmod": "34.2-2"}
     assert facts.modules == {"overlay", "ext4"}
     assert {key: fact.value for key, fact in facts.sysctls.items()} == {
@@ -111,7 +111,7 @@ async def test_a_machine_reports_its_host_facts(make: Maker, link: Connection, m
 
 
 async def test_a_new_machine_differs_in_every_desired_property(link: Connection, artifacts: Artifacts) -> None:
-    wish = DesiredState(
+    desired = DesiredState(
         packages=("socat",),
         modules=("overlay",),
         sysctls={"net.ipv4.ip_forward": "1"},
@@ -119,8 +119,8 @@ async def test_a_new_machine_differs_in_every_desired_property(link: Connection,
         files=(File("/etc/app/conf", b"x"),),
         units=(Unit("app.service"),),
     )
-    found = diff(wish, await gather(link, wish), artifacts)
-    assert [change.subject for change in found] == [
+    changes = diff(desired, await gather(link, desired), artifacts)
+    assert [change.subject for change in changes] == [
         "package socat", "module overlay", "sysctl net.ipv4.ip_forward", "directory /etc/app", "file /etc/app/conf",
         "unit app.service",
     ]  # fmt: skip
@@ -129,9 +129,9 @@ async def test_a_new_machine_differs_in_every_desired_property(link: Connection,
 async def test_a_large_file_that_changes_between_two_probes_has_its_new_checksum(
     link: Connection, machine: Machine
 ) -> None:
-    wish = DesiredState(absent=("/large",))
+    desired = DesiredState(absent=("/large",))
     for content in (b"a" * 2**21, b"b" * 2**21):
         machine.files.write("/large", content)
         await asyncio.sleep(0.05)
         for _ in range(2):
-            assert (await gather(link, wish)).paths["/large"].sha256 == hashlib.sha256(content).hexdigest()
+            assert (await gather(link, desired)).paths["/large"].sha256 == hashlib.sha256(content).hexdigest()

@@ -32,10 +32,10 @@ def test_a_fault_affects_only_its_machine() -> None:
 def test_a_fault_of_an_environment_affects_all_its_machines() -> None:
     faults = Faults()
     faults.inject("slow-machine", "lab", parameters={"factor": 3})
-    found = faults.active("slow-machine", KUBE_2)
-    assert found is not None
-    assert found.number("factor") == 3
-    assert found.number("latency_ms") == 0
+    fault = faults.active("slow-machine", KUBE_2)
+    assert fault is not None
+    assert fault.number("factor") == 3
+    assert fault.number("latency_ms") == 0
     assert faults.active("slow-machine", OTHER) is None
 
 
@@ -77,11 +77,11 @@ def test_faults_are_cleared_by_id_by_environment_or_all() -> None:
 
 def test_listeners_are_notified_of_injected_and_cleared_faults() -> None:
     faults = Faults()
-    heard: list[int] = []
-    faults.listen(lambda: heard.append(len(list(faults.all()))))
+    counts: list[int] = []
+    faults.listen(lambda: counts.append(len(list(faults.all()))))
     faults.inject("api-away", "lab", "kube-1")
     faults.clear()
-    assert heard == [1, 0]
+    assert counts == [1, 0]
 
 
 def test_faults_survive_a_restart_of_the_world() -> None:
@@ -94,7 +94,7 @@ def test_faults_survive_a_restart_of_the_world() -> None:
 
 
 @pytest.mark.parametrize(
-    ("kind", "machine", "pod", "parameters", "said"),
+    ("kind", "machine", "pod", "parameters", "message"),
     [
         ("flood", "", "", {}, "unknown fault flood"),
         ("disk-full", "", "web", {}, "not to pod"),
@@ -106,9 +106,9 @@ def test_faults_survive_a_restart_of_the_world() -> None:
     ],
 )
 def test_invalid_faults_are_refused_with_a_reason(
-    kind: str, machine: str, pod: str, parameters: dict[str, float | str], said: str
+    kind: str, machine: str, pod: str, parameters: dict[str, float | str], message: str
 ) -> None:
-    with pytest.raises(UnknownFault, match=said):
+    with pytest.raises(UnknownFault, match=message):
         Faults().inject(kind, "lab", machine, pod, parameters)
 
 

@@ -21,10 +21,10 @@ async def test_files_arrive_with_content_mode_and_parents(link: Connection, mach
         File("/new/deep/a b.conf", odd, 0o640), File("/key", b"s3cret", 0o400, "app:app", True), File("/empty", b"")
     )
     assert machine.files.read("/new/deep/a b.conf") == odd
-    found = [machine.files.entry(path) for path in ("/new/deep", "/new/deep/a b.conf", "/key", "/empty")]
-    assert [entry and entry.mode for entry in found] == [0o755, 0o640, 0o400, 0o644]
-    assert found[2] is not None
-    assert (found[2].owner, found[2].group) == ("app", "app")
+    entries = [machine.files.entry(path) for path in ("/new/deep", "/new/deep/a b.conf", "/key", "/empty")]
+    assert [entry and entry.mode for entry in entries] == [0o755, 0o640, 0o400, 0o644]
+    assert entries[2] is not None
+    assert (entries[2].owner, entries[2].group) == ("app", "app")
     assert await link.read("/new/deep/a b.conf") == odd
     assert await link.read("/nothing") is None
 
@@ -61,9 +61,9 @@ async def test_a_large_upload_is_stored_as_a_checksum(link: Connection, machine:
 async def test_a_file_is_copied_only_if_its_checksum_matches(link: Connection, machine: Machine) -> None:
     machine.files.write("/var/cache/gondolier/cached", b"program")
     good = next(iter(encode_file(File("/x/y", b"program")))).split()[1].decode()
-    wishes = {"same": ("/var/cache/gondolier/cached", good), "other": ("/var/cache/gondolier/cached", "0" * 64)}
-    wishes["none"] = ("/no", good)
-    pieces = [piece for name, wish in wishes.items() for piece in encode_copy(f"/opt/{name}", *wish)]
+    sources = {"same": ("/var/cache/gondolier/cached", good), "other": ("/var/cache/gondolier/cached", "0" * 64)}
+    sources["none"] = ("/no", good)
+    pieces = [piece for name, source in sources.items() for piece in encode_copy(f"/opt/{name}", *source)]
     assert missing_copies(await link.run_file_operations(pieces)) == {"/opt/other", "/opt/none"}
     assert machine.files.read("/opt/same") == b"program"
     assert not machine.files.exists("/opt/other")

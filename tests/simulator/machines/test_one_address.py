@@ -18,7 +18,7 @@ def test_an_environment_lives_on_one_address(tmp_path: Path) -> None:
         home.run("deploy", "lab")
         assert home.run("plan", "lab").strip() == "no changes: everything matches the document"
         assert ("127.0.0.1", port, "public") in {
-            (each["address"], each["port"], each["scope"]) for each in home.json("endpoints", "lab")
+            (endpoint["address"], endpoint["port"], endpoint["scope"]) for endpoint in home.json("endpoints", "lab")
         }
         page = subprocess.run(["curl", "-s", f"http://127.0.0.1:{port}/"], capture_output=True, text=True, check=True)
         assert "simulated" in page.stdout

@@ -14,7 +14,7 @@ from tests.simulator.recordings.scenes import exchanges
 async def test_all_requests_are_answered_as_recorded(link: Connection, world: World) -> None:
     world.pace = 0.1
     recorded = json.loads(RECORDED.read_text())
-    assert [(each["scene"], each["exchange"]) for each in recorded] == [
+    assert [(record["scene"], record["exchange"]) for record in recorded] == [
         (scene, exchange.name) for scene, exchange in exchanges()
     ]
     for real, simulated in zip(recorded, await played(link, world.pace), strict=True):

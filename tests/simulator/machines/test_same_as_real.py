@@ -31,9 +31,9 @@ _GNU = "GNU findutils" in subprocess.run(["find", "--version"], capture_output=T
 pytestmark = pytest.mark.skipif(not _GNU, reason="needs GNU find, as Debian's machines have it")
 
 
-def real(command: str, given: bytes = b"") -> Completed:
+def real(command: str, stdin: bytes = b"") -> Completed:
     """Run a command in a local shell."""
-    done = subprocess.run(["sh", "-c", command], input=given, capture_output=True, check=False)
+    done = subprocess.run(["sh", "-c", command], input=stdin, capture_output=True, check=False)
     return Completed(done.returncode, done.stdout.decode(errors="replace"), done.stderr.decode(errors="replace"))
 
 
@@ -73,13 +73,13 @@ async def test_paths_and_trees_are_reported_in_the_same_format(
     mirrored(machine, folder)
     wrong, right = "0" * 64, hashlib.sha256(b"one\n").hexdigest()
     names = ("conf", "with space", "pki", "pki/key", "large", "link", "absent", "")
-    asked = [f"path {folder}/{name}".rstrip("/") for name in names]
-    asked += [f"entry {folder}/{name}" for name in ("large", "with space", "pki", "link", "absent")]
-    asked += [f"tree {folder}/pki", f"shown {wrong} {folder}/conf", f"shown {right} {folder}/conf"]
-    asked += [f"shown {wrong} {folder}/{name}" for name in ("large", "absent", "pki/key")]
-    given = "".join(f"{line}\n" for line in asked)
-    here, there = real(script("facts.sh"), given.encode()), await link.run(script("facts.sh"), stdin=given)
-    assert _comparable(there.stdout) == _comparable(here.stdout)
+    requests = [f"path {folder}/{name}".rstrip("/") for name in names]
+    requests += [f"entry {folder}/{name}" for name in ("large", "with space", "pki", "link", "absent")]
+    requests += [f"tree {folder}/pki", f"shown {wrong} {folder}/conf", f"shown {right} {folder}/conf"]
+    requests += [f"shown {wrong} {folder}/{name}" for name in ("large", "absent", "pki/key")]
+    stdin = "".join(f"{line}\n" for line in requests)
+    local, simulated = real(script("facts.sh"), stdin.encode()), await link.run(script("facts.sh"), stdin=stdin)
+    assert _comparable(simulated.stdout) == _comparable(local.stdout)
 
 
 def _comparable(answer: str) -> list[str]:
@@ -129,22 +129,25 @@ async def test_files_are_written_with_the_same_result_and_output(
     link: Connection, machine: Machine, folder: Path, name: str
 ) -> None:
     mirrored(machine, folder)
-    given = b"".join(operations(folder)[name])
-    given = given[:-5] if name == "header cut short" else given
-    there, here = await link.run(FILE_OPERATIONS_SCRIPT, stdin=given, check=False), real(FILE_OPERATIONS_SCRIPT, given)
-    assert (there.status, there.stdout) == (here.status, here.stdout)
-    assert _marked(there.stderr) == _marked(here.stderr)
-    found = {path: (entry.kind, entry.mode, entry.sha256) for path, entry in machine.files.tree(str(folder))}
-    assert found == {str(path): _looked(path) for path in (folder, *folder.rglob("*"))}
+    stdin = b"".join(operations(folder)[name])
+    stdin = stdin[:-5] if name == "header cut short" else stdin
+    simulated, local = (
+        await link.run(FILE_OPERATIONS_SCRIPT, stdin=stdin, check=False),
+        real(FILE_OPERATIONS_SCRIPT, stdin),
+    )
+    assert (simulated.status, simulated.stdout) == (local.status, local.stdout)
+    assert _marked(simulated.stderr) == _marked(local.stderr)
+    entries = {path: (entry.kind, entry.mode, entry.sha256) for path, entry in machine.files.tree(str(folder))}
+    assert entries == {str(path): _describe(path) for path in (folder, *folder.rglob("*"))}
     shutil.rmtree(folder)
 
 
-def _marked(said: str) -> list[str]:
+def _marked(output: str) -> list[str]:
     """The output of the script, without the usage of the file system."""
-    return [re.sub(r"^usage\t.*", "usage", line) for line in said.splitlines()]
+    return [re.sub(r"^usage\t.*", "usage", line) for line in output.splitlines()]
 
 
-def _looked(path: Path) -> tuple[str, int, str]:
+def _describe(path: Path) -> tuple[str, int, str]:
     mode = path.lstat().st_mode & 0o7777
     if path.is_symlink():
         return "l", mode, ""
@@ -174,6 +177,6 @@ def _looked(path: Path) -> tuple[str, int, str]:
     ],
 )
 async def test_simple_commands_work_as_in_a_shell(link: Connection, text: str) -> None:
-    here, there = real(text, b"a\nb\nab\n"), await link.run(text, stdin="a\nb\nab\n", check=False)
-    assert (there.status, there.stdout) == (here.status, here.stdout)
-    assert there.stderr == here.stderr
+    local, simulated = real(text, b"a\nb\nab\n"), await link.run(text, stdin="a\nb\nab\n", check=False)
+    assert (simulated.status, simulated.stdout) == (local.status, local.stdout)
+    assert simulated.stderr == local.stderr

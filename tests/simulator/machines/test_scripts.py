@@ -70,8 +70,8 @@ async def test_the_simulator_supports_all_scripts_for_machines(link: Connection,
 
 @pytest.mark.parametrize("name", COMMANDS)
 async def test_the_simulator_supports_all_commands_of_the_product(link: Connection, name: str) -> None:
-    command, given = COMMANDS[name]
-    done = await link.run(command, stdin=given, check=False)
+    command, stdin = COMMANDS[name]
+    done = await link.run(command, stdin=stdin, check=False)
     assert done.status != UNKNOWN
     assert "gondolier simulator" not in done.stderr
 
@@ -157,8 +157,8 @@ async def test_retiring_a_docker_host_removes_only_its_containers(link: Connecti
     await machine.packages.install("docker.io")
     engine = engine_of(machine)
     engine.images.add("nginx:1.29")
-    ours = engine.create("web", {"Image": "nginx:1.29", "Labels": {"gondolier.io/host": "box"}})
+    managed = engine.create("web", {"Image": "nginx:1.29", "Labels": {"gondolier.io/host": "box"}})
     other = engine.create("other", {"Image": "nginx:1.29"})
-    await engine.start(ours)
+    await engine.start(managed)
     await link.run("sh -s lab", stdin=RETIRE)
     assert list(engine.containers) == [other.id]

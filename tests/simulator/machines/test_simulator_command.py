@@ -31,13 +31,13 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Run]:
 
 
 def test_a_fault_without_a_current_target_is_reported(run: Run) -> None:
-    code, said = run("inject slow-machine demo/kube-1 factor=2")
+    code, output = run("inject slow-machine demo/kube-1 factor=2")
     assert code == 0
-    assert "demo/kube-1 does not exist yet: the fault takes effect when it does" in said
+    assert "demo/kube-1 does not exist yet: the fault takes effect when it does" in output
 
 
 @pytest.mark.parametrize(
-    ("words", "said"),
+    ("words", "message"),
     [
         ("inject disk-full ", "expected ENVIRONMENT or ENVIRONMENT/MACHINE"),
         ("inject disk-full demo/", "expected ENVIRONMENT or ENVIRONMENT/MACHINE"),
@@ -49,10 +49,10 @@ def test_a_fault_without_a_current_target_is_reported(run: Run) -> None:
         ("clear 999", "fault 999 does not exist"),
     ],
 )
-def test_faults_without_effect_are_refused(run: Run, words: str, said: str) -> None:
+def test_faults_without_effect_are_refused(run: Run, words: str, message: str) -> None:
     code, output = run(words)
     assert code != 0
-    assert said in output
+    assert message in output
     assert "ssh-drop" not in output
 
 
@@ -70,8 +70,8 @@ def test_the_simulator_does_not_stop_during_a_run(run: Run, tmp_path: Path) -> N
             store.environments.create(name)
             store.drafts.save(name, f"environment: {name}\nprovider: {{kind: {kind}}}\ncomponents: []\n", "me")
         locks = {name: acquire(store, name) for name in ("demo", "real")}
-        code, said = run("stop")
-        assert (code, said.split(" (")[0]) == (4, "refused: a run on demo is in progress")
+        code, output = run("stop")
+        assert (code, output.split(" (")[0]) == (4, "refused: a run on demo is in progress")
         assert run("stop --force") == (0, "simulator stopped\n")
         run("start")
         locks["demo"].release()

@@ -25,7 +25,7 @@ async def test_a_command_returns_its_status_and_both_outputs(link: Connection) -
 
 
 @pytest.mark.parametrize(
-    ("text", "status", "said"),
+    ("text", "status", "output"),
     [
         ("true && echo yes || echo no", 0, "yes\n"),
         ("false && echo yes || echo no", 0, "no\n"),
@@ -41,10 +41,10 @@ async def test_a_command_returns_its_status_and_both_outputs(link: Connection) -
     ],
 )
 async def test_lists_pipes_quotes_and_redirections_work_as_in_a_shell(
-    link: Connection, text: str, status: int, said: str
+    link: Connection, text: str, status: int, output: str
 ) -> None:
     done = await link.run(text, check=False)
-    assert (done.status, done.stdout, done.stderr) == (status, said, "")
+    assert (done.status, done.stdout, done.stderr) == (status, output, "")
 
 
 async def test_an_unknown_command_fails_with_its_text(link: Connection) -> None:

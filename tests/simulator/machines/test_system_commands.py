@@ -36,16 +36,16 @@ async def test_journal_lines_are_selected_limited_and_formatted(link: Connection
         machine.journal.append("app.service", f"line {number}", time=NOW + number, pid=7)
     machine.journal.append("other.service", "other", time=NOW + 10)
 
-    async def told(arguments: str) -> list[str]:
+    async def journalctl(arguments: str) -> list[str]:
         return (await link.run(f"journalctl {arguments}")).stdout.splitlines()
 
-    assert await told("-u app -n 2 -o cat") == ["line 3", "line 4"]
-    assert await told("-u app.service --lines=1 --output=cat --no-pager") == ["line 4"]
-    assert await told(f"-u app -o cat --since @{NOW + 3} --until @{NOW + 3}") == ["line 3"]
-    assert await told("-u app -r -n1") == ["Nov 26 08:00:04 m1 app[7]: line 4"]
-    assert await told("-u app -n1 -o short-iso") == ["2026-11-26T08:00:04+00:00 m1 app[7]: line 4"]
-    assert json.loads((await told("-u app -n 1 -o json"))[0])["MESSAGE"] == "line 4"
-    assert "other" in await told("-o cat")
+    assert await journalctl("-u app -n 2 -o cat") == ["line 3", "line 4"]
+    assert await journalctl("-u app.service --lines=1 --output=cat --no-pager") == ["line 4"]
+    assert await journalctl(f"-u app -o cat --since @{NOW + 3} --until @{NOW + 3}") == ["line 3"]
+    assert await journalctl("-u app -r -n1") == ["Nov 26 08:00:04 m1 app[7]: line 4"]
+    assert await journalctl("-u app -n1 -o short-iso") == ["2026-11-26T08:00:04+00:00 m1 app[7]: line 4"]
+    assert json.loads((await journalctl("-u app -n 1 -o json"))[0])["MESSAGE"] == "line 4"
+    assert "other" in await journalctl("-o cat")
     with pytest.raises(Trouble, match="unknown command: journalctl --vacuum-size=1M"):
         await link.run("journalctl --vacuum-size=1M")
 
@@ -118,7 +118,7 @@ async def test_containers_are_listed_by_pod_and_stopped(link: Connection, machin
     machine.files.write("/etc/systemd/system/containerd.service", "[Service]\nExecStart=/usr/sbin/sshd\n")
     await machine.units.start("containerd")
     listed = json.loads((await link.run(list_command("u1"))).stdout)["containers"]
-    assert [(each["id"], each["labels"]) for each in listed] == [("c1", {"io.kubernetes.pod.uid": "u1"})]
+    assert [(entry["id"], entry["labels"]) for entry in listed] == [("c1", {"io.kubernetes.pod.uid": "u1"})]
     assert (await link.run(stop_command(["c1"]))).stdout == "c1\n"
     assert list(runtime.running) == ["c2"]
     with pytest.raises(Trouble, match="NotFound"):

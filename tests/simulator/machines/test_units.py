@@ -25,8 +25,8 @@ def nothing_runs() -> Iterator[None]:
 async def test_a_unit_is_started_and_stopped(machine: Machine) -> None:
     app.install(machine)
     assert await machine.units.start("app") == []
-    shown = machine.units.status("app.service")
-    assert (shown.state.active, shown.state.sub, shown.enabled) == ("active", "running", "disabled")
+    status = machine.units.status("app.service")
+    assert (status.state.active, status.state.sub, status.enabled) == ("active", "running", "disabled")
     assert "app.service runs with --name app" in app.words(machine, "app.service")
     assert await machine.units.stop("app") == []
     assert machine.units.status("app").state.active == "inactive"
@@ -64,10 +64,10 @@ async def test_drop_ins_extend_a_unit_and_need_a_reload(machine: Machine) -> Non
 
 async def test_a_failed_notify_unit_logs_the_reason_and_is_restarted(machine: Machine) -> None:
     app.install(machine, does="fails no certificate", Type="notify", Restart="always", RestartSec="50ms")
-    said = await machine.units.start("app")
-    assert said[0].startswith("Job for app.service failed because the control process exited with error code.")
-    shown = machine.units.status("app")
-    assert (shown.state.active, shown.state.sub, shown.state.result) == ("activating", "auto-restart", "exit-code")
+    errors = await machine.units.start("app")
+    assert errors[0].startswith("Job for app.service failed because the control process exited with error code.")
+    status = machine.units.status("app")
+    assert (status.state.active, status.state.sub, status.state.result) == ("activating", "auto-restart", "exit-code")
     assert "no certificate" in app.words(machine, "app.service")
     machine.files.write("/opt/app/app", "runs", 0o755)
     await _until(lambda: machine.units.is_active("app"))
@@ -109,8 +109,8 @@ async def test_too_many_starts_are_refused_until_failures_are_reset(machine: Mac
 
 async def test_a_start_fails_after_its_timeout(machine: Machine) -> None:
     app.install(machine, does="hangs", Type="notify", TimeoutStartSec="50ms")
-    said = await machine.units.start("app")
-    assert said[0].startswith("Job for app.service failed because a timeout was exceeded.")
+    errors = await machine.units.start("app")
+    assert errors[0].startswith("Job for app.service failed because a timeout was exceeded.")
     assert machine.units.status("app").state.result == "timeout"
 
 
@@ -177,14 +177,14 @@ async def test_a_boot_starts_the_enabled_units_in_order(machine: Machine, world:
     assert machine.units.enable("early", "late") != []
     assert machine.units.enable("early") == []
     machine.kernel.set_sysctl("net/ipv4/ip_forward", "1")
-    boot_id, kept = machine.boot_id, machine.files.read("/etc/machine-id")
+    boot_id, machine_id = machine.boot_id, machine.files.read("/etc/machine-id")
     await world.reboot(machine)
     await _until(lambda: app.runs("late.service"))
     order = [line.unit for line in machine.journal.lines() if "runs with" in line.text]
     assert order == ["early.service", "late.service"]
     assert not machine.units.is_active("idle")
     assert machine.boot_id != boot_id
-    assert machine.files.read("/etc/machine-id") == kept
+    assert machine.files.read("/etc/machine-id") == machine_id
     assert not machine.files.exists("/run/leftover")
     assert machine.kernel.sysctl("net/ipv4/ip_forward") == "0"
     machine.units.disable("late")

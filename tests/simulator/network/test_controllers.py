@@ -47,10 +47,10 @@ class Bench:
 
 @pytest.fixture
 async def bench() -> AsyncIterator[Bench]:
-    found = Bench()
-    await found.controllers.start()
-    yield found
-    await found.controllers.stop()
+    setup = Bench()
+    await setup.controllers.start()
+    yield setup
+    await setup.controllers.stop()
 
 
 async def test_early_calico_nodes_are_deleted_when_the_controllers_start(bench: Bench) -> None:

@@ -71,11 +71,11 @@ async def test_calico_is_ready_once_registered_and_can_be_deleted(voter: Connect
 
 async def test_calicos_settings_are_applied_and_read(voter: Connection, make: Maker) -> None:
     command = f"{_ctl(await make('a'))}"
-    asked = await voter.run(f"{command} get kubecontrollersconfiguration default -o json", check=False)
-    assert asked.status == 1
+    response = await voter.run(f"{command} get kubecontrollersconfiguration default -o json", check=False)
+    assert response.status == 1
     await voter.run(f"{command} apply -f -", stdin=json.dumps(CONTROLLERS))
-    asked = await voter.run(f"{command} get kubecontrollersconfiguration default -o json")
-    assert json.loads(asked.stdout)["spec"] == CONTROLLERS["spec"]
+    response = await voter.run(f"{command} get kubecontrollersconfiguration default -o json")
+    assert json.loads(response.stdout)["spec"] == CONTROLLERS["spec"]
 
 
 async def test_flannel_works_on_a_prepared_machine(voter: Connection, make: Maker) -> None:
@@ -83,8 +83,8 @@ async def test_flannel_works_on_a_prepared_machine(voter: Connection, make: Make
     prepare_flannel(machine, endpoints(machine))
     await machine.units.start("flanneld.service")
     assert any("Failed to check br_netfilter" in line.text for line in machine.journal.lines("flanneld.service"))
-    wish = system_state(blueprint(network="flannel"), control_plane())
-    await apply_state(voter, wish, await gather(voter, wish), Artifacts(Path("/nowhere")), quiet)
+    desired = system_state(blueprint(network="flannel"), control_plane())
+    await apply_state(voter, desired, await gather(voter, desired), Artifacts(Path("/nowhere")), quiet)
     await etcdctl(voter, """put /coreos.com/network/config '{"Network": "10.244.0.0/16"}'""")
     await machine.units.restart("flanneld.service")
     await settled(voter)

@@ -43,7 +43,7 @@ def endpoints(name: str, port: int, *addresses: str) -> dict[str, Any]:
             "labels": {"kubernetes.io/service-name": name},
         },
         "addressType": "IPv4",
-        "endpoints": [{"addresses": [each], "conditions": {"ready": True}} for each in addresses],
+        "endpoints": [{"addresses": [address], "conditions": {"ready": True}} for address in addresses],
         "ports": [{"port": port, "name": "", "protocol": "TCP"}],
     }
 
@@ -53,8 +53,8 @@ def objects(machine: Machine) -> Objects:
     """The objects of a cluster that has the machine as a node."""
     etcd_cluster = EtcdCluster("t", [Member(1, ("https://x:2380",))])
     machine.world.etcd_clusters["1"] = etcd_cluster
-    found = etcd_cluster.objects
-    found.create(
+    store = etcd_cluster.objects
+    store.create(
         "nodes",
         {
             "metadata": {"name": machine.name},
@@ -62,22 +62,22 @@ def objects(machine: Machine) -> Objects:
         },
     )
     for namespace in ("default", "kube-system"):
-        found.create("namespaces", {"metadata": {"name": namespace}})
+        store.create("namespaces", {"metadata": {"name": namespace}})
     open_pod_network(machine)
     machine.ports.add_route(ServiceRoute(machine))
-    return found
+    return store
 
 
 def run(objects: Objects, manifest: dict[str, Any]) -> None:
     """Create a running pod."""
-    made = objects.create("pods", manifest)
-    objects.update_status("pods", "default", made["metadata"]["name"], manifest["status"])
+    created = objects.create("pods", manifest)
+    objects.update_status("pods", "default", created["metadata"]["name"], manifest["status"])
 
 
-async def said(link: Connection, host: str, port: int, words: bytes) -> str:
+async def reply(link: Connection, host: str, port: int, request: bytes) -> str:
     async with link.tcp(host, port, timeout=5) as (reader, writer):
-        writer.write(words)
-        return (await reader.readuntil(b"\n")).decode() if not words.startswith(b"GET") else (await _all(reader))
+        writer.write(request)
+        return (await reader.readuntil(b"\n")).decode() if not request.startswith(b"GET") else (await _all(reader))
 
 
 async def _all(reader: Any) -> str:
@@ -92,7 +92,7 @@ async def test_a_service_distributes_connections_to_its_pods(objects: Objects, l
         run(objects, pod(f"web-{number}", f"10.244.0.{number}", "docker.io/library/nginx:1.27", 80, app="web"))
     objects.create("services", service("web", "10.96.0.5", 8080))
     objects.create("endpointslices.discovery.k8s.io", endpoints("web", 80, "10.244.0.1", "10.244.0.2"))
-    pages = [await said(link, "10.96.0.5", 8080, b"GET /x HTTP/1.1\r\nHost: a\r\n\r\n") for _ in range(2)]
+    pages = [await reply(link, "10.96.0.5", 8080, b"GET /x HTTP/1.1\r\nHost: a\r\n\r\n") for _ in range(2)]
     assert all("200 OK" in page and "simulated" in page and "nginx:1.27" in page for page in pages)
     assert sorted(name for page in pages for name in ("web-1", "web-2") if name in page) == ["web-1", "web-2"]
 
@@ -100,16 +100,16 @@ async def test_a_service_distributes_connections_to_its_pods(objects: Objects, l
 async def test_redis_speaks_its_protocol_and_others_echo(objects: Objects, link: Connection) -> None:
     run(objects, pod("db", "10.244.0.1", "redis:7", 6379))
     run(objects, pod("word", "10.244.0.2", "example/echo:1", 7, app="echo"))
-    assert await said(link, "10.244.0.1", 6379, b"*1\r\n$4\r\nPING\r\n") == "+PONG\r\n"
-    assert await said(link, "10.244.0.1", 6379, b"PING\r\n") == "+PONG\r\n"
-    assert await said(link, "10.244.0.2", 7, b"hello\n") == "echo word example/echo:1 (simulated)\r\n"
+    assert await reply(link, "10.244.0.1", 6379, b"*1\r\n$4\r\nPING\r\n") == "+PONG\r\n"
+    assert await reply(link, "10.244.0.1", 6379, b"PING\r\n") == "+PONG\r\n"
+    assert await reply(link, "10.244.0.2", 7, b"hello\n") == "echo word example/echo:1 (simulated)\r\n"
 
 
 async def test_without_a_pod_the_connection_is_refused(objects: Objects, link: Connection) -> None:
     run(objects, pod("db", "10.244.0.1", "redis:7", 6379))
     for host, port in (("10.244.0.1", 80), ("10.244.0.9", 6379), ("10.96.0.5", 80)):
         with pytest.raises(Unreachable):
-            await said(link, host, port, b"\n")
+            await reply(link, host, port, b"\n")
 
 
 async def test_a_service_can_have_a_machine_as_its_endpoint(
@@ -122,7 +122,7 @@ async def test_a_service_can_have_a_machine_as_its_endpoint(
     machine.ports.listen(6443, serve)
     objects.create("services", service("kubernetes", "10.96.0.1", 443))
     objects.create("endpointslices.discovery.k8s.io", endpoints("kubernetes", 6443, machine.address))
-    assert await said(link, "10.96.0.1", 443, b"\n") == "the API\n"
+    assert await reply(link, "10.96.0.1", 443, b"\n") == "the API\n"
 
 
 async def test_the_clusters_dns_resolves_services(objects: Objects, link: Connection) -> None:

@@ -42,8 +42,8 @@ async def played(link: Connection, pace: float = 1.0) -> list[dict[str, Any]]:
     for scene, exchange in exchanges():
         await asyncio.sleep(exchange.pause * pace)
         done = await link.feed(exchange.command, [exchange.given], timeout=120)
-        said = {"status": done.status, "stdout": lasting(done.stdout), "stderr": lasting(done.stderr)}
-        answers.append({"scene": scene, "exchange": exchange.name, **said})
+        output = {"status": done.status, "stdout": lasting(done.stdout), "stderr": lasting(done.stderr)}
+        answers.append({"scene": scene, "exchange": exchange.name, **output})
     await link.close()
     return answers
 

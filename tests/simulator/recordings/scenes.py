@@ -36,10 +36,10 @@ class Exchange:
 
 def unit(name: str, type: str = "notify", *, after: str = "", **settings: str) -> bytes:
     """A unit's file for the program at /opt/NAME/app."""
-    head = f"[Unit]\nDescription=The {name}\n{after}"
-    known = {"Type": type, "ExecStart": f"/opt/{name}/app", "NotifyAccess": "all", **settings}
-    body = "".join(f"{key}={value}\n" for key, value in known.items())
-    return f"{head}[Service]\n{body}\n[Install]\nWantedBy=multi-user.target\n".encode()
+    header = f"[Unit]\nDescription=The {name}\n{after}"
+    fields = {"Type": type, "ExecStart": f"/opt/{name}/app", "NotifyAccess": "all", **settings}
+    body = "".join(f"{key}={value}\n" for key, value in fields.items())
+    return f"{header}[Service]\n{body}\n[Install]\nWantedBy=multi-user.target\n".encode()
 
 
 def installed(name: str, does: str, type: str = "notify", *, after: str = "", **settings: str) -> bytes:
@@ -51,11 +51,11 @@ def installed(name: str, does: str, type: str = "notify", *, after: str = "", **
     return b"".join(piece for file in files for piece in encode_file(file))
 
 
-def place(name: str, given: bytes) -> Exchange:
-    return Exchange(name, FILE_OPERATIONS_SCRIPT, given)
+def place(name: str, stdin: bytes) -> Exchange:
+    return Exchange(name, FILE_OPERATIONS_SCRIPT, stdin)
 
 
-def orders(name: str, *lines: str, pause: float = 0.0) -> Exchange:
+def unit_actions(name: str, *lines: str, pause: float = 0.0) -> Exchange:
     """Orders to systemd."""
     return Exchange(name, UNITS, "".join(f"{line}\n" for line in lines).encode(), pause)
 
@@ -65,7 +65,7 @@ def facts(name: str, *lines: str, pause: float = 0.0) -> Exchange:
     return Exchange(name, FACTS, "".join(f"{line}\n" for line in lines).encode(), pause)
 
 
-def told(name: str, command: str, pause: float = 0.0) -> Exchange:
+def shell(name: str, command: str, pause: float = 0.0) -> Exchange:
     return Exchange(name, command, b"", pause)
 
 
@@ -89,44 +89,44 @@ def _life() -> list[Exchange]:
         facts("before", "unit life.service", "unit life"),
         place("installed", installed("life", RUNS)),
         facts("not enabled", "unit life.service"),
-        orders("started", "daemon-reload", "enable life.service", "start life.service", "show life.service"),
+        unit_actions("started", "daemon-reload", "enable life.service", "start life.service", "show life.service"),
         facts("runs", "unit life.service"),
         place("unit changed", again),
         facts("reload needed", "unit life.service"),
-        orders("reloaded", "daemon-reload", "restart life.service", "show life.service"),
+        unit_actions("reloaded", "daemon-reload", "restart life.service", "show life.service"),
         facts("as on disk", "unit life.service"),
-        told("its words", "journalctl -u life.service -n 4 --no-pager -o cat"),
-        orders("no reload", "reload-or-restart life.service", "show life.service"),
-        told("is it", "systemctl is-active life.service none.service; systemctl is-enabled life.service"),
-        orders("off", "stop life.service", "disable life.service", "show life.service"),
-        told("is it now", "systemctl is-active life.service; echo $?"),
+        shell("its words", "journalctl -u life.service -n 4 --no-pager -o cat"),
+        unit_actions("no reload", "reload-or-restart life.service", "show life.service"),
+        shell("is it", "systemctl is-active life.service none.service; systemctl is-enabled life.service"),
+        unit_actions("off", "stop life.service", "disable life.service", "show life.service"),
+        shell("is it now", "systemctl is-active life.service; echo $?"),
         place("gone", b"".join(encode_removal("/etc/systemd/system/life.service"))),
-        orders("forgotten", "daemon-reload", "show life.service"),
+        unit_actions("forgotten", "daemon-reload", "show life.service"),
     ]
 
 
 def _failures() -> list[Exchange]:
     return [
         place("installed", installed("bad", FAILS, Restart="always", RestartSec="30")),
-        orders("fails", "daemon-reload", "start bad.service", "show bad.service"),
+        unit_actions("fails", "daemon-reload", "start bad.service", "show bad.service"),
         facts("waits", "unit bad.service"),
-        told("its words", "journalctl -u bad.service -n 10 --no-pager -o cat"),
-        orders("stopped", "stop bad.service", "show bad.service"),
+        shell("its words", "journalctl -u bad.service -n 10 --no-pager -o cat"),
+        unit_actions("stopped", "stop bad.service", "show bad.service"),
         place("simple", installed("bad", FAILS, "simple")),
-        orders("simple fails", "daemon-reload", "start bad.service", "show bad.service"),
-        told("simple words", "journalctl -u bad.service -n 5 --no-pager -o cat"),
+        unit_actions("simple fails", "daemon-reload", "start bad.service", "show bad.service"),
+        shell("simple words", "journalctl -u bad.service -n 5 --no-pager -o cat"),
         place("no environment", installed("bad", RUNS, EnvironmentFile="/etc/none.env")),
-        orders("no environment fails", "daemon-reload", "start bad.service", "show bad.service"),
+        unit_actions("no environment fails", "daemon-reload", "start bad.service", "show bad.service"),
         place("no program", installed("bad", RUNS, ExecStart="/opt/none/app")),
-        orders("no program fails", "daemon-reload", "start bad.service", "show bad.service"),
+        unit_actions("no program fails", "daemon-reload", "start bad.service", "show bad.service"),
         place("hangs", installed("bad", HANGS, TimeoutStartSec="1")),
-        orders("too slow", "daemon-reload", "start bad.service", "show bad.service"),
+        unit_actions("too slow", "daemon-reload", "start bad.service", "show bad.service"),
         place("limit", installed("bad", FAILS, Restart="always", RestartSec="1ms")),
-        orders("limited", "daemon-reload", "start bad.service"),
-        orders("limit reached", "show bad.service", pause=2),
+        unit_actions("limited", "daemon-reload", "start bad.service"),
+        unit_actions("limit reached", "show bad.service", pause=2),
         place("well", installed("bad", RUNS)),
-        orders("again", "daemon-reload", "start bad.service", "show bad.service"),
-        orders("off", "stop bad.service"),
+        unit_actions("again", "daemon-reload", "start bad.service", "show bad.service"),
+        unit_actions("off", "stop bad.service"),
     ]
 
 
@@ -135,11 +135,11 @@ def _dependencies() -> list[Exchange]:
     return [
         place("base", installed("base", RUNS)),
         place("user", installed("user", RUNS, after=after)),
-        orders("both", "daemon-reload", "start user.service", "show base.service user.service"),
-        orders("stopped together", "stop base.service", "show base.service user.service"),
+        unit_actions("both", "daemon-reload", "start user.service", "show base.service user.service"),
+        unit_actions("stopped together", "stop base.service", "show base.service user.service"),
         place("base fails", installed("base", FAILS)),
-        orders("failed together", "start user.service", "show base.service user.service"),
-        orders("off", "stop base.service user.service"),
+        unit_actions("failed together", "start user.service", "show base.service user.service"),
+        unit_actions("off", "stop base.service user.service"),
     ]
 
 
@@ -148,37 +148,37 @@ def _oneshots() -> list[Exchange]:
         place("stays", installed("stays", DONE, "oneshot", RemainAfterExit="yes")),
         place("done", installed("done", DONE, "oneshot")),
         place("fails", installed("fails", FAILS, "oneshot")),
-        orders("all", "daemon-reload", "start stays.service done.service", "show stays.service done.service"),
-        orders("one fails", "start fails.service", "show fails.service"),
-        orders("off", "stop stays.service", "show stays.service"),
+        unit_actions("all", "daemon-reload", "start stays.service done.service", "show stays.service done.service"),
+        unit_actions("one fails", "start fails.service", "show fails.service"),
+        unit_actions("off", "stop stays.service", "show stays.service"),
     ]
 
 
 def _words() -> list[Exchange]:
     packages = f"setsid --wait sh -c {shlex.quote(PACKAGES)} packages 5"
     return [
-        orders("unknown", "start none.service", "show none.service"),
-        orders("unknown stop", "stop none.service", "show none.service"),
-        orders("unknown enable", "enable none.service", "show none.service"),
-        orders("unknown disable", "disable none.service", "show none.service"),
-        told("masked", "ln -s /dev/null /etc/systemd/system/masked.service; systemctl daemon-reload"),
-        orders("masked start", "start masked.service", "enable masked.service", "show masked.service"),
+        unit_actions("unknown", "start none.service", "show none.service"),
+        unit_actions("unknown stop", "stop none.service", "show none.service"),
+        unit_actions("unknown enable", "enable none.service", "show none.service"),
+        unit_actions("unknown disable", "disable none.service", "show none.service"),
+        shell("masked", "ln -s /dev/null /etc/systemd/system/masked.service; systemctl daemon-reload"),
+        unit_actions("masked start", "start masked.service", "enable masked.service", "show masked.service"),
         facts("masked facts", "unit masked.service"),
-        told("no file", "mv /no/such /no/other; cat /no/such; test -s /no/such; echo $?"),
-        told("etcd's data", f"test -d {DATA}/member"),
-        told("no lines", "journalctl -u none.service -n 5 --no-pager -o cat"),
+        shell("no file", "mv /no/such /no/other; cat /no/such; test -s /no/such; echo $?"),
+        shell("etcd's data", f"test -d {DATA}/member"),
+        shell("no lines", "journalctl -u none.service -n 5 --no-pager -o cat"),
         Exchange("no package", packages, b"no-such-package"),
     ]
 
 
 def _files() -> list[Exchange]:
     right = hashlib.sha256(b"one\n").hexdigest()
-    asked = [
+    requests = [
         "path /etc/rec", "path /etc/rec/conf", "path /etc/rec/link", "path /etc/none", "tree /etc/rec",
         f"shown {right} /etc/rec/conf", f"shown {'0' * 64} /etc/rec/conf",
         "sysctl net/ipv4/ip_forward", "sysctl no/such", "module no_such", "package kmod", "package none",
     ]  # fmt: skip
-    given = b"".join(
+    stdin = b"".join(
         (
             *encode_directory(Directory("/etc/rec", 0o700)),
             *encode_file(File("/etc/rec/conf", b"one\n", 0o640)),
@@ -186,9 +186,9 @@ def _files() -> list[Exchange]:
         )
     )
     return [
-        place("made", given),
-        told("linked", "ln -s conf /etc/rec/link"),
-        facts("looked", *asked),
+        place("made", stdin),
+        shell("linked", "ln -s conf /etc/rec/link"),
+        facts("looked", *requests),
         place("removed", b"".join(encode_removal("/etc/rec"))),
         facts("nothing", "path /etc/rec", "tree /etc/rec"),
     ]
@@ -207,15 +207,15 @@ _VARYING = (
     (re.compile(r"^(host\t\S+\t)[-+/:.() \w]+$", re.MULTILINE), r"\1VALUE"),
     (re.compile(r"/(usr/)?lib/systemd/system"), "LIB"),
 )
-"""What is another at each time and place: pattern, and what stands for it."""
+"""The patterns of values that vary between runs, with their placeholders."""
 
 
 def lasting(text: str) -> str:
     """A text without what varies, the lines about files in order."""
     for pattern, instead in _VARYING:
         text = pattern.sub(instead, text)
-    head, units, rest = text.partition("\nunits\n")
-    return "\n".join(sorted(head.split("\n"))) + units + rest if text.startswith("clock\t") else text
+    header, units, rest = text.partition("\nunits\n")
+    return "\n".join(sorted(header.split("\n"))) + units + rest if text.startswith("clock\t") else text
 
 
 def exchanges() -> Iterator[tuple[str, Exchange]]:

@@ -1,4 +1,4 @@
-"""Backups with the data of a claim and of a Docker volume. The tests are one story."""
+"""Backups with the data of a claim and of a Docker volume. The tests build on each other."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from core.support.errors import Trouble
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, host, pod
 from tests.simulator.lab import PATIENCE, Lab
-from tests.simulator.volumes.inside import in_container, in_pod, observed
+from tests.simulator.volumes.container_shell import in_container, in_pod, observed
 
 DATA = {"/data": {"kind": "claim", "claim": "ledger", "size": "1Gi"}}
 DOCUMENT = document(CLUSTER, pod("db", application("main", volumes=DATA)), host(application("store", volumes=DATA)))
@@ -99,32 +99,32 @@ def test_maintain_keeps_backups_that_open(home: Path, shelf: Path) -> None:
 
 
 async def test_writers_are_found_and_a_cinder_claim_is_named(lab: Applications) -> None:
-    told: list[str] = []
-    room = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
+    messages: list[str] = []
+    common = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
     disk = {"capacity": {"storage": "1Gi"}, "csi": {"driver": "cinder.csi.openstack.org", "volumeHandle": "1"}}
-    wish = {"resources": {"requests": {"storage": "1Gi"}}, "volumeName": "disk"}
+    request = {"resources": {"requests": {"storage": "1Gi"}}, "volumeName": "disk"}
     async with observed(lab) as context, asyncio.timeout(PATIENCE):
         api = await context.api("alpha")()
-        await api.create("/api/v1/persistentvolumes", {"metadata": {"name": "disk"}, "spec": room | disk})
+        await api.create("/api/v1/persistentvolumes", {"metadata": {"name": "disk"}, "spec": common | disk})
         claims = paths.collection("v1", "persistentvolumeclaims", "default")
-        await api.create(claims, {"metadata": {"name": "photos"}, "spec": room | wish})
+        await api.create(claims, {"metadata": {"name": "photos"}, "spec": common | request})
         while (await api.get("/api/v1/persistentvolumes/disk") or {})["status"]["phase"] != "Bound":
             await asyncio.sleep(0.05)
         users = await consumers_of(
-            context, await find_volumes(context, "", lambda text, level="info": told.append(text))
+            context, await find_volumes(context, "", lambda text, level="info": messages.append(text))
         )
     assert {volume.path: ids for volume, ids in users.items()} == {
         "alpha/default/ledger": await lab.uids("db"),
         "box/ledger": {(await lab.container("store"))["Id"]},
     }
-    assert told == ["not in the backup: claim alpha/default/photos: its data is with cinder.csi.openstack.org"]
+    assert messages == ["not in the backup: claim alpha/default/photos: its data is with cinder.csi.openstack.org"]
 
 
 def test_a_missing_directory_fails_the_backup_alone(home: Path, shelf: Path) -> None:
-    told = run(home, "maintain", "lab", "--to", shelf / "unmounted", code=1)
-    assert "no backup: there is no directory" in told
-    assert "snapshot of etcd: " in told
-    assert "conditions: all " in told
+    output = run(home, "maintain", "lab", "--to", shelf / "unmounted", code=1)
+    assert "no backup: there is no directory" in output
+    assert "snapshot of etcd: " in output
+    assert "conditions: all " in output
     assert not (shelf / "unmounted").exists()
 
 

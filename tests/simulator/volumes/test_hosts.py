@@ -17,10 +17,10 @@ from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import application, document, host
 from tests.simulator.crash.lab import CrashLab
 from tests.simulator.crash.points import Point
+from tests.simulator.inventory_lab import InventoryLab, use_fake_artifacts
 from tests.simulator.keys import Keys
 from tests.simulator.lab import Lab
-from tests.simulator.owned import Owned, with_stand_ins
-from tests.simulator.volumes.inside import in_container, observed
+from tests.simulator.volumes.container_shell import in_container, observed
 
 CLAIMS = {f"/{name}": {"kind": "claim", "claim": name, "size": "1Gi"} for name in ("ledger", "log")}
 BOX = host(application("db", volumes=CLAIMS))
@@ -94,27 +94,27 @@ async def test_the_volumes_of_a_vanished_machine_are_named(lab: Applications) ->
 
 
 @pytest.fixture
-async def owned(keys: Keys, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Owned]:
+async def inventory_lab(keys: Keys, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[InventoryLab]:
     world = await World.open(tmp_path / "world")
-    with_stand_ins(monkeypatch, tmp_path)
-    bare = Owned(world, keys, tmp_path)
+    use_fake_artifacts(monkeypatch, tmp_path)
+    bare = InventoryLab(world, keys, tmp_path)
     yield bare
     bare.close()
     await world.close()
 
 
 async def test_another_machine_of_the_inventory_gets_the_volumes_and_dies(
-    owned: Owned, keys: Keys, tmp_path: Path
+    inventory_lab: InventoryLab, keys: Keys, tmp_path: Path
 ) -> None:
     (tmp_path / "other").mkdir()
     other = Keys.make(tmp_path / "other")
-    (first,) = await owned.machines("box")
-    second = await owned.world.create(replace(keys, host=other.host).spec("box", environment="other"))
-    declared = json.loads(owned.document([first])) | {"components": [BOX]}
-    lab = owned.home("ada")
+    (first,) = await inventory_lab.machines("box")
+    second = await inventory_lab.world.create(replace(keys, host=other.host).spec("box", environment="other"))
+    declared = json.loads(inventory_lab.document([first])) | {"components": [BOX]}
+    lab = inventory_lab.home("ada")
     assert (await lab.deploy(json.dumps(declared))).good
     await in_container(lab, "db", WRITE)
-    declared["provider"]["machines"] = [owned.entry(second, "new") | {"host_key": other.host_public}]
+    declared["provider"]["machines"] = [inventory_lab.entry(second, "new") | {"host_key": other.host_public}]
     assert await losses(lab, json.dumps(declared)) == []
     assert (await lab.deploy()).good, "\n".join(lab.report.texts)
     assert await in_container(lab, "db", READ) == WRITTEN
@@ -122,8 +122,8 @@ async def test_another_machine_of_the_inventory_gets_the_volumes_and_dies(
     assert await lab.plan() == []
 
     await in_container(lab, "db", "echo later > /ledger/f")
-    await owned.world.power_off(second, orderly=False)
-    declared["provider"]["machines"] = json.loads(owned.document([first]))["provider"]["machines"]
+    await inventory_lab.world.power_off(second, orderly=False)
+    declared["provider"]["machines"] = json.loads(inventory_lab.document([first]))["provider"]["machines"]
     assert await losses(lab, json.dumps(declared)) == ["box/ledger", "box/log"]
     assert (await lab.deploy()).good, "\n".join(lab.report.texts)
     assert "volume box/ledger falls back to the copy on box" in "\n".join(lab.report.texts)

@@ -13,7 +13,7 @@ from core.store.store import Store
 from tests.simulator.applications.documents import CLUSTER, application, document, pod
 from tests.simulator.crash.lab import CrashLab
 from tests.simulator.crash.points import Point
-from tests.simulator.volumes.inside import in_pod, observed
+from tests.simulator.volumes.container_shell import in_pod, observed
 
 CLAIMS = {f"/{name}": {"kind": "claim", "claim": name, "size": "1Gi"} for name in ("ledger", "log")}
 DOCUMENT = document(CLUSTER | {"workers": {"count": 2, "max": 2}}, pod("db", application("main", volumes=CLAIMS)))

@@ -1,4 +1,4 @@
-"""A claim's data follows its pod off every machine that leaves, and a loss is never untold."""
+"""A claim's data follows its pod off every machine that leaves, and every loss is reported."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from core.support.errors import Refusal
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, Part, application, document, pod
 from tests.simulator.lab import is_ready
-from tests.simulator.volumes.inside import in_pod
+from tests.simulator.volumes.container_shell import in_pod
 
 SIZE = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
 
@@ -87,7 +87,8 @@ async def test_the_only_machine_of_a_pool_is_replaced_with_its_data(lab: Applica
     )
     async with lab.cluster() as api:
         policies = {
-            each.claim: each.manifest["spec"]["persistentVolumeReclaimPolicy"] for each in await local_volumes(api)
+            volume.claim: volume.manifest["spec"]["persistentVolumeReclaimPolicy"]
+            for volume in await local_volumes(api)
         }
     assert policies == {"default/ledger": "Delete", "default/log": "Delete", "default/seed": "Retain"}
 

@@ -11,7 +11,7 @@ from core.kube.client import paths
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, pod
 from tests.simulator.lab import PATIENCE
-from tests.simulator.volumes.inside import in_pod, observed
+from tests.simulator.volumes.container_shell import in_pod, observed
 
 PODS = [
     pod(name, application("main", volumes={"/data": {"kind": "claim", "claim": name, "size": "1Gi"}}))
@@ -24,7 +24,7 @@ SNAPSHOTS: list[str] = []
 
 async def node_of(lab: Applications, claim: str) -> str:
     async with lab.cluster() as api:
-        return next((each.node for each in await local_volumes(api) if each.claim == f"default/{claim}"), "")
+        return next((volume.node for volume in await local_volumes(api) if volume.claim == f"default/{claim}"), "")
 
 
 async def restore(lab: Applications) -> str:
@@ -46,8 +46,10 @@ async def test_a_successor_of_the_same_name_does_not_pass_for_the_data(lab: Appl
     assert report.index("where its data is") < report.index("start the kubelets: finished")
     assert await node_of(lab, "db") != node
     async with lab.cluster() as api:
-        pods = [each for each in await api.list("/api/v1/pods", dict) if not each["spec"].get("hostNetwork")]
-    addresses = [address for each in pods if (address := each["status"].get("podIP"))]
+        pods = [
+            manifest for manifest in await api.list("/api/v1/pods", dict) if not manifest["spec"].get("hostNetwork")
+        ]
+    addresses = [address for manifest in pods if (address := manifest["status"].get("podIP"))]
     assert len(set(addresses)) == len(addresses)
     assert await in_pod(lab, "id=db", "cat /data/f") == "later\n"
     assert await lab.plan() == []

@@ -11,7 +11,7 @@ from core.support.errors import Trouble
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, application, document, host, pod
 from tests.simulator.lab import PATIENCE
-from tests.simulator.volumes.inside import in_container, in_pod, observed
+from tests.simulator.volumes.container_shell import in_container, in_pod, observed
 
 DATA = {"/data": {"kind": "claim", "claim": "ledger", "size": "1Gi"}}
 SEED = {"/seed": {"kind": "claim", "claim": "seed", "size": "1Gi", "read_only": True}}

@@ -10,24 +10,24 @@ import pytest
 from core.simulator.kubernetes.controllers.changes import Change, Create, Delete, SetStatus
 from core.simulator.kubernetes.controllers.workloads import cronjob, job
 from core.simulator.kubernetes.unstructured import Object, format_time
-from tests.simulator.kubernetes.made import NOW, meta, pod, row, template
+from tests.simulator.kubernetes.builders import NOW, meta, pod, row, template
 
 
 def a_job(**spec: Any) -> Object:
     return {"metadata": meta("work"), "spec": {"completions": 1, "parallelism": 1, "template": template(), **spec}}
 
 
-def changes(thing: Object, *pods: Object, now: float = NOW) -> list[Change]:
-    return list(job.reconcile(thing, [row(one) for one in pods], now))
+def changes(work: Object, *pods: Object, now: float = NOW) -> list[Change]:
+    return list(job.reconcile(work, [row(manifest) for manifest in pods], now))
 
 
-def created(found: list[Change]) -> int:
-    return sum(isinstance(one, Create) for one in found)
+def created(planned: list[Change]) -> int:
+    return sum(isinstance(change, Create) for change in planned)
 
 
-def conditions(found: list[Change]) -> dict[str, str]:
-    status = next(one.status for one in found if isinstance(one, SetStatus))
-    return {one["type"]: one["reason"] for one in status.get("conditions", ())}
+def conditions(planned: list[Change]) -> dict[str, str]:
+    status = next(entry.status for entry in planned if isinstance(entry, SetStatus))
+    return {entry["type"]: entry["reason"] for entry in status.get("conditions", ())}
 
 
 def test_job_runs_pods_up_to_its_parallelism() -> None:
@@ -38,15 +38,15 @@ def test_job_runs_pods_up_to_its_parallelism() -> None:
 
 
 def test_job_completes_after_enough_successes() -> None:
-    found = changes(a_job(), pod("a", phase="Succeeded"))
-    assert conditions(found) == {"SuccessCriteriaMet": "CompletionsReached", "Complete": "CompletionsReached"}
+    planned = changes(a_job(), pod("a", phase="Succeeded"))
+    assert conditions(planned) == {"SuccessCriteriaMet": "CompletionsReached", "Complete": "CompletionsReached"}
 
 
 def test_job_fails_at_the_backoff_limit_and_deletes_running_pods() -> None:
     failed = [pod(name, phase="Failed") for name in "ab"]
-    found = changes(a_job(backoffLimit=1, completions=3), *failed, pod("c"))
-    assert conditions(found)["Failed"] == "BackoffLimitExceeded"
-    assert [one.key[1] for one in found if isinstance(one, Delete)] == ["c"]
+    planned = changes(a_job(backoffLimit=1, completions=3), *failed, pod("c"))
+    assert conditions(planned)["Failed"] == "BackoffLimitExceeded"
+    assert [change.key[1] for change in planned if isinstance(change, Delete)] == ["c"]
 
 
 def test_job_retries_failures_below_the_backoff_limit() -> None:
@@ -69,8 +69,8 @@ def test_without_completions_one_success_is_enough_once_the_others_have_ended() 
 def test_finished_job_is_deleted_after_its_ttl() -> None:
     ended = a_job(ttlSecondsAfterFinished=60)
     ended["status"] = {"conditions": [{"type": "Complete", "status": "True", "lastTransitionTime": format_time(NOW)}]}
-    assert not any(isinstance(one, Delete) for one in changes(ended))
-    assert any(isinstance(one, Delete) for one in changes(ended, now=NOW + 61))
+    assert not any(isinstance(change, Delete) for change in changes(ended))
+    assert any(isinstance(change, Delete) for change in changes(ended, now=NOW + 61))
 
 
 MOMENT = datetime(2026, 3, 4, 5, 30, tzinfo=UTC).timestamp()  # a Wednesday
@@ -100,24 +100,24 @@ def cron(**more: Any) -> Object:
     return {"metadata": meta("tick"), "spec": spec, "status": {}}
 
 
-def ticks(thing: Object, *jobs: Object, now: float = MOMENT + 1) -> list[Change]:
-    return list(cronjob.reconcile(thing, jobs, now))
+def ticks(cron_job: Object, *jobs: Object, now: float = MOMENT + 1) -> list[Change]:
+    return list(cronjob.reconcile(cron_job, jobs, now))
 
 
 def test_cron_job_creates_one_job_per_minute() -> None:
-    thing = cron()
-    found = ticks(thing)
-    assert created(found) == 1
-    thing["status"] = next(one.status for one in found if isinstance(one, SetStatus))
-    assert created(ticks(thing)) == 0
-    assert created(ticks(thing, now=MOMENT + 61)) == 1
+    cron_job = cron()
+    planned = ticks(cron_job)
+    assert created(planned) == 1
+    cron_job["status"] = next(change.status for change in planned if isinstance(change, SetStatus))
+    assert created(ticks(cron_job)) == 0
+    assert created(ticks(cron_job, now=MOMENT + 61)) == 1
 
 
 def test_cron_job_respects_its_concurrency_policy() -> None:
     running = a_job() | {"status": {}}
     assert created(ticks(cron(concurrencyPolicy="Forbid"), running)) == 0
     replacing = ticks(cron(concurrencyPolicy="Replace"), running)
-    assert (created(replacing), sum(isinstance(one, Delete) for one in replacing)) == (1, 1)
+    assert (created(replacing), sum(isinstance(change, Delete) for change in replacing)) == (1, 1)
     assert created(ticks(cron(suspend=True))) == 0
 
 
@@ -126,5 +126,5 @@ def test_old_jobs_are_cleaned_up() -> None:
     for number in range(5):
         ended = {"type": "Complete", "status": "True"}
         done.append({"metadata": meta(f"tick-{number}"), "status": {"conditions": [ended]}})
-    found = ticks(cron(suspend=True), *done)
-    assert [one.key[1] for one in found if isinstance(one, Delete)] == ["tick-0", "tick-1"]
+    planned = ticks(cron(suspend=True), *done)
+    assert [change.key[1] for change in planned if isinstance(change, Delete)] == ["tick-0", "tick-1"]

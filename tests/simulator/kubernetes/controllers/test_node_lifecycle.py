@@ -10,7 +10,7 @@ from core.simulator.kubernetes.controllers import node_lifecycle
 from core.simulator.kubernetes.controllers.changes import Change, Delete, Emit, RequeueAfter, SetStatus, Update
 from core.simulator.kubernetes.controllers.node_lifecycle import Heartbeats
 from core.simulator.kubernetes.unstructured import Object, format_time
-from tests.simulator.kubernetes.made import NOW, pod, row
+from tests.simulator.kubernetes.builders import NOW, pod, row
 
 
 def node(status: str = "True", taints: list[Object] | None = None, **spec: Any) -> Object:
@@ -24,34 +24,34 @@ def node(status: str = "True", taints: list[Object] | None = None, **spec: Any) 
     return {"metadata": {"name": "kube-2"}, "spec": spec, "status": {"conditions": [ready]}}
 
 
-def changes(thing: Object, *pods: Object, silent: bool = False, now: float = NOW) -> list[Change]:
-    rows = [row(one) for one in pods]
-    found = node_lifecycle.reconcile(thing, rows, silent=silent, grace=5, time_scale=1, now=now)
-    return [one for one in found if not isinstance(one, RequeueAfter)]
+def changes(manifest: Object, *pods: Object, silent: bool = False, now: float = NOW) -> list[Change]:
+    rows = [row(entry) for entry in pods]
+    planned = node_lifecycle.reconcile(manifest, rows, silent=silent, grace=5, time_scale=1, now=now)
+    return [entry for entry in planned if not isinstance(entry, RequeueAfter)]
 
 
-def taints(found: list[Change]) -> set[tuple[str, str]]:
-    update = next(one.object for one in found if isinstance(one, Update))
+def taints(planned: list[Change]) -> set[tuple[str, str]]:
+    update = next(change.object for change in planned if isinstance(change, Update))
     return {(taint["key"], taint["effect"]) for taint in update["spec"].get("taints", ())}
 
 
 def test_silent_node_becomes_unknown_and_unreachable() -> None:
-    found = changes(node(), silent=True)
-    status = next(one.status for one in found if isinstance(one, SetStatus))
-    assert {one["status"] for one in status["conditions"]} == {"Unknown"}
-    assert taints(found) == {(node_lifecycle.UNREACHABLE, "NoSchedule"), (node_lifecycle.UNREACHABLE, "NoExecute")}
-    assert [one.reason for one in found if isinstance(one, Emit)] == ["NodeNotReady"]
+    planned = changes(node(), silent=True)
+    status = next(entry.status for entry in planned if isinstance(entry, SetStatus))
+    assert {entry["status"] for entry in status["conditions"]} == {"Unknown"}
+    assert taints(planned) == {(node_lifecycle.UNREACHABLE, "NoSchedule"), (node_lifecycle.UNREACHABLE, "NoExecute")}
+    assert [entry.reason for entry in planned if isinstance(entry, Emit)] == ["NodeNotReady"]
 
 
 def test_node_that_reports_not_ready_is_tainted() -> None:
-    found = changes(node("False"))
-    assert taints(found) == {(node_lifecycle.NOT_READY, "NoSchedule"), (node_lifecycle.NOT_READY, "NoExecute")}
+    planned = changes(node("False"))
+    assert taints(planned) == {(node_lifecycle.NOT_READY, "NoSchedule"), (node_lifecycle.NOT_READY, "NoExecute")}
 
 
 def test_recovered_node_loses_only_the_controllers_taints() -> None:
-    mine = {"key": "mine", "effect": "NoSchedule"}
-    ours = {"key": node_lifecycle.UNREACHABLE, "effect": "NoExecute", "timeAdded": format_time(NOW)}
-    assert taints(changes(node(taints=[mine, ours]))) == {("mine", "NoSchedule")}
+    manual = {"key": "mine", "effect": "NoSchedule"}
+    automatic = {"key": node_lifecycle.UNREACHABLE, "effect": "NoExecute", "timeAdded": format_time(NOW)}
+    assert taints(changes(node(taints=[manual, automatic]))) == {("mine", "NoSchedule")}
 
 
 def test_a_cordoned_node_is_tainted() -> None:
@@ -78,8 +78,8 @@ def unreachable(since: float) -> Object:
 )
 def test_pods_are_evicted_after_their_toleration_ends(toleration: Object | None, leaves: bool) -> None:
     spec = {"tolerations": [toleration]} if toleration else {}
-    found = changes(unreachable(NOW - 120), pod("a", spec=spec), silent=True)
-    assert any(isinstance(one, Delete) for one in found) is leaves
+    planned = changes(unreachable(NOW - 120), pod("a", spec=spec), silent=True)
+    assert any(isinstance(change, Delete) for change in planned) is leaves
 
 
 def test_silence_is_measured_by_the_controllers_clock() -> None:

@@ -28,8 +28,10 @@ def test_rollout_respects_its_limits_and_finishes(
         before = new["spec"]["replicas"], old["spec"]["replicas"]
         for name, size in roll_out(deployment, new, [old]).items():
             {"new": new, "old": old}[name]["spec"]["replicas"] = size
-        for one in (new, old):
-            one["status"]["availableReplicas"] = min(one["status"]["availableReplicas"], one["spec"]["replicas"])
+        for replica_set in (new, old):
+            replica_set["status"]["availableReplicas"] = min(
+                replica_set["status"]["availableReplicas"], replica_set["spec"]["replicas"]
+            )
         assert new["spec"]["replicas"] + old["spec"]["replicas"] <= replicas + above
         assert new["status"]["availableReplicas"] + old["status"]["availableReplicas"] >= least
         if before == (new["spec"]["replicas"], old["spec"]["replicas"]):

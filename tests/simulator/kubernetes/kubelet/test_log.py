@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from core.kube.logs.lines import parse_stamp
 from core.simulator.kubernetes.kubelet.log import MAX_LINES, RunLog, format_nano_time
 from core.simulator.kubernetes.kubelet.log_style import log_style_of
-from tests.simulator.kubernetes.made import NOW
+from tests.simulator.kubernetes.builders import NOW
 
 
 def log(image: str = "nginx:1", ended: float | None = None, words: str = "", **container: object) -> RunLog:
@@ -35,10 +35,10 @@ def test_lines_are_reproducible_and_in_order(image: str) -> None:
 
 @given(st.floats(min_value=0, max_value=5000), st.sampled_from(IMAGES))
 def test_count_includes_exactly_the_written_lines(age: float, image: str) -> None:
-    found = log(image)
-    count = found.count(NOW + age)
-    assert count == 0 or found.moment(count - 1) <= NOW + age + 1e-6
-    assert found.moment(count) >= NOW + age - 1e-6
+    run_log = log(image)
+    count = run_log.count(NOW + age)
+    assert count == 0 or run_log.moment(count - 1) <= NOW + age + 1e-6
+    assert run_log.moment(count) >= NOW + age - 1e-6
 
 
 def test_two_runs_have_different_logs() -> None:
@@ -52,18 +52,18 @@ def test_only_the_latest_lines_are_kept() -> None:
 
 
 def test_reading_starts_at_the_requested_time() -> None:
-    found, moment = log(), NOW + 600
-    first = found.after(NOW + 300, moment)
-    assert found.moment(first - 1) < NOW + 300 <= found.moment(first)
+    run_log, moment = log(), NOW + 600
+    first = run_log.after(NOW + 300, moment)
+    assert run_log.moment(first - 1) < NOW + 300 <= run_log.moment(first)
 
 
 def test_log_of_an_ended_run_stops_with_the_last_words() -> None:
-    found = log(ended=NOW + 60, words="FATAL: it ended")
-    count = found.count(NOW + 600)
-    assert found.count(NOW + 60) == count
-    assert found.text(count - 1) == "FATAL: it ended"
-    assert found.moment(count - 1) == NOW + 60
-    assert math.isinf(found.next(NOW + 600))
+    run_log = log(ended=NOW + 60, words="FATAL: it ended")
+    count = run_log.count(NOW + 600)
+    assert run_log.count(NOW + 60) == count
+    assert run_log.text(count - 1) == "FATAL: it ended"
+    assert run_log.moment(count - 1) == NOW + 60
+    assert math.isinf(run_log.next(NOW + 600))
 
 
 @pytest.mark.parametrize(
@@ -75,14 +75,14 @@ def test_log_of_an_ended_run_stops_with_the_last_words() -> None:
     ],
 )
 def test_log_contains_the_output_of_shell_commands(script: str, expected: list[str]) -> None:
-    found = log("busybox:1", command=["sh", "-c", script])
-    assert [found.text(number) for number in range(found.count(NOW + 4.1))] == expected
+    run_log = log("busybox:1", command=["sh", "-c", script])
+    assert [run_log.text(number) for number in range(run_log.count(NOW + 4.1))] == expected
 
 
 def test_a_quiet_program_writes_nothing() -> None:
-    found = log("busybox:1", command=["sleep", "3600"])
-    assert found.count(NOW + 60) == 0
-    assert math.isinf(found.next(NOW + 60))
+    run_log = log("busybox:1", command=["sleep", "3600"])
+    assert run_log.count(NOW + 60) == 0
+    assert math.isinf(run_log.next(NOW + 60))
 
 
 def test_times_have_nanoseconds() -> None:

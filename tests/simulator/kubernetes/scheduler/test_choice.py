@@ -12,25 +12,25 @@ from core.simulator.kubernetes.scheduler.filters import Candidate, tolerates
 from core.simulator.kubernetes.scheduler.nodes import NodeInfo, TaintRow, node_row
 from core.simulator.kubernetes.scheduler.scoring import choose_node
 from core.simulator.kubernetes.unstructured import Object
-from tests.simulator.kubernetes.made import node, pod, row
+from tests.simulator.kubernetes.builders import node, pod, row
 
 GATEWAY = {"key": "gondolier.io/gateway", "effect": "NoSchedule"}
 ASKS = {"container": {"resources": {"requests": {"cpu": "1500m"}}}}
 
 
 def node_infos(*nodes: Object, pods: tuple[Object, ...] = ()) -> dict[str, NodeInfo]:
-    found = {one["metadata"]["name"]: NodeInfo(node_row(msgspec.json.encode(one))) for one in nodes}
-    for one in pods:
-        found[one["spec"]["nodeName"]].add_pod(row(one))
-    return found
+    infos = {manifest["metadata"]["name"]: NodeInfo(node_row(msgspec.json.encode(manifest))) for manifest in nodes}
+    for manifest in pods:
+        infos[manifest["spec"]["nodeName"]].add_pod(row(manifest))
+    return infos
 
 
-def place(thing: Object, places: dict[str, NodeInfo]) -> tuple[str, str]:
-    return choose_node(Candidate(row(thing), thing["spec"]), places)
+def place(manifest: Object, places: dict[str, NodeInfo]) -> tuple[str, str]:
+    return choose_node(Candidate(row(manifest), manifest["spec"]), places)
 
 
 @pytest.mark.parametrize(
-    ("asked", "full", "reason"),
+    ("spec", "full", "reason"),
     [
         ({}, {"unschedulable": True}, "node(s) were unschedulable"),
         ({}, {"taints": [GATEWAY]}, "node(s) had untolerated taint(s) {gondolier.io/gateway: }"),
@@ -39,9 +39,9 @@ def place(thing: Object, places: dict[str, NodeInfo]) -> tuple[str, str]:
         ({}, {"allocatable": {"pods": "0"}}, "Too many pods"),
     ],
 )
-def test_reason_why_a_node_does_not_fit_is_reported(asked: Object, full: Object, reason: str) -> None:
-    found, why = place(pod("a", spec=dict(asked)), node_infos(node("n1", **full)))
-    assert found == ""
+def test_reason_why_a_node_does_not_fit_is_reported(spec: Object, full: Object, reason: str) -> None:
+    chosen, why = place(pod("a", spec=dict(spec)), node_infos(node("n1", **full)))
+    assert chosen == ""
     assert why.startswith(f"0/1 nodes are available: 1 {reason}.")
 
 
@@ -84,27 +84,27 @@ def test_resources_of_removed_pods_are_available() -> None:
 
 def test_replicas_of_one_owner_are_spread() -> None:
     owner = {"kind": "ReplicaSet", "name": "web", "uid": "1", "controller": True}
-    there = tuple(pod(f"p{number}", node=f"n{number}", owner=owner) for number in (1, 2))
-    assert place(pod("a", owner=owner), node_infos(node("n1"), node("n2"), node("n3"), pods=there))[0] == "n3"
+    existing = tuple(pod(f"p{number}", node=f"n{number}", owner=owner) for number in (1, 2))
+    assert place(pod("a", owner=owner), node_infos(node("n1"), node("n2"), node("n3"), pods=existing))[0] == "n3"
 
 
 def test_required_topology_spread_is_respected() -> None:
     rule = {"topologyKey": "zone", "maxSkew": 1, "labelSelector": {"matchLabels": {"app": "web"}}}
     hard: dict[str, Any] = {"topologySpreadConstraints": [rule | {"whenUnsatisfiable": "DoNotSchedule"}]}
-    there = (pod("p1", node="n1"),)
+    existing = (pod("p1", node="n1"),)
     full = node_infos(
-        node("n1", labels={"zone": "a"}), node("n2", labels={"zone": "b"}, unschedulable=True), pods=there
+        node("n1", labels={"zone": "a"}), node("n2", labels={"zone": "b"}, unschedulable=True), pods=existing
     )
     assert "topology spread constraints" in place(pod("a", spec=dict(hard)), full)[1]
-    free = node_infos(node("n1", labels={"zone": "a"}), node("n2", labels={"zone": "b"}), pods=there)
+    free = node_infos(node("n1", labels={"zone": "a"}), node("n2", labels={"zone": "b"}), pods=existing)
     assert place(pod("a", spec=dict(hard)), free)[0] == "n2"
 
 
 def test_pod_anti_affinity_is_respected() -> None:
     term = {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "web"}}}
     affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
-    there = (pod("p1", node="n1"),)
-    _, why = place(pod("a", spec={"affinity": affinity}), node_infos(node("n1"), pods=there))
+    existing = (pod("p1", node="n1"),)
+    _, why = place(pod("a", spec={"affinity": affinity}), node_infos(node("n1"), pods=existing))
     assert "anti-affinity" in why
 
 
@@ -117,8 +117,8 @@ def test_daemon_set_pod_is_bound_to_its_node() -> None:
 
 def test_host_port_is_used_only_once_per_node() -> None:
     spec = {"container": {"ports": [{"containerPort": 80, "hostPort": 80}]}}
-    there = (pod("p1", node="n1", spec=dict(spec)),)
-    assert "free ports" in place(pod("a", spec=dict(spec)), node_infos(node("n1"), pods=there))[1]
+    existing = (pod("p1", node="n1", spec=dict(spec)),)
+    assert "free ports" in place(pod("a", spec=dict(spec)), node_infos(node("n1"), pods=existing))[1]
 
 
 @pytest.mark.parametrize(
@@ -133,5 +133,5 @@ def test_host_port_is_used_only_once_per_node() -> None:
     ],
 )
 def test_tolerations(toleration: Object, borne: bool) -> None:
-    found: PodRow = row(pod("a", spec={"tolerations": [toleration]}))
-    assert tolerates(found.spec.tolerations, TaintRow("a", "NoSchedule", "b")) is borne
+    pod_row: PodRow = row(pod("a", spec={"tolerations": [toleration]}))
+    assert tolerates(pod_row.spec.tolerations, TaintRow("a", "NoSchedule", "b")) is borne

@@ -49,8 +49,8 @@ async def create(cluster: Cluster, kind: Kind, name: str, namespace: str = "defa
     namespace = namespace if kind.namespaced else ""
     metadata = {"name": name, **fields.pop("metadata", {})}
     manifest = {"apiVersion": kind.version, "kind": kind.kind, "metadata": metadata, **fields}
-    made = await cluster.create(paths.collection(kind.version, kind.resource, namespace or None), manifest)
-    return Target(ALPHA, kind, name, namespace, made["metadata"]["uid"])
+    created = await cluster.create(paths.collection(kind.version, kind.resource, namespace or None), manifest)
+    return Target(ALPHA, kind, name, namespace, created["metadata"]["uid"])
 
 
 async def define(cluster: Cluster, kind: Kind) -> None:

@@ -35,16 +35,16 @@ class Item:
 
 def items() -> list[Item]:
     """Twenty files in three directories."""
-    found = []
+    files = []
     for number in range(1, 21):
         where = "/etc/bench" if number <= 12 else "/etc/bench/private" if number <= 16 else "/var/lib/bench"
         mode, owner = "600" if number % 4 == 0 else "644", "daemon" if number > 16 else "root"
-        found.append(Item(f"file{number:02}", f"{where}/file{number:02}", mode, owner))
-    return found
+        files.append(Item(f"file{number:02}", f"{where}/file{number:02}", mode, owner))
+    return files
 
 
 def write(folder: Path) -> None:
-    """Write all contents, and the state as JSON for tools that are told by templates."""
+    """Write all contents, and the state as JSON for tools that use templates."""
     chance = random.Random(7)
     for number, item in enumerate(items()):
         text = "".join(chance.choice("abcdefghij \n") for _ in range(1000 * (number + 1)))
@@ -55,7 +55,7 @@ def write(folder: Path) -> None:
     (folder / "program").write_bytes(chance.randbytes(PROGRAM_SIZE))
     readers = {name: unit for unit, names in UNITS.items() for name in names}
     state = {
-        "directories": [dict(zip(("path", "mode", "owner"), each, strict=True)) for each in DIRECTORIES],
+        "directories": [dict(zip(("path", "mode", "owner"), directory, strict=True)) for directory in DIRECTORIES],
         "sysctls": SYSCTLS,
         "program": PROGRAM,
         "files": [asdict(item) | {"unit": readers.get(item.name, "")} for item in items()],

@@ -13,7 +13,7 @@ from core.simulator.kubernetes.kubelet.resume import resume
 from core.simulator.kubernetes.kubelet.runs import NEVER, PodRun
 from core.simulator.kubernetes.kubelet.status import pod_status
 from core.simulator.kubernetes.unstructured import Key, Object, has_condition
-from tests.simulator.kubernetes.made import NOW, meta, template
+from tests.simulator.kubernetes.builders import NOW, meta, template
 
 
 @dataclass
@@ -70,12 +70,12 @@ class Life:
     @property
     def states(self) -> list[str]:
         """The state of each container: its reason, or "running"."""
-        found = self.pod["status"].get("initContainerStatuses", []) + self.pod["status"]["containerStatuses"]
-        return [next((v.get("reason", "running") for v in one["state"].values()), "") for one in found]
+        statuses = self.pod["status"].get("initContainerStatuses", []) + self.pod["status"]["containerStatuses"]
+        return [next((v.get("reason", "running") for v in status["state"].values()), "") for status in statuses]
 
     @property
     def reasons(self) -> list[str]:
-        return [one.reason for one in self.events]
+        return [event.reason for event in self.events]
 
     @property
     def phase(self) -> str:
@@ -83,8 +83,8 @@ class Life:
 
     @property
     def main(self) -> Object:
-        found: Object = self.pod["status"]["containerStatuses"][0]
-        return found
+        status: Object = self.pod["status"]["containerStatuses"][0]
+        return status
 
     def settle(self, seconds: float = 1.0) -> None:
         """Advance through all events within this many seconds."""
@@ -191,7 +191,7 @@ def test_readiness_probe_fails_until_its_port_is_open() -> None:
     life.until("running")
     life.step(2)
     assert not has_condition(life.pod, "Ready")
-    assert any("connection refused" in one.message for one in life.events)
+    assert any("connection refused" in event.message for event in life.events)
     probe["httpGet"] = {"port": 80, "path": "/"}
     life.step()
     assert has_condition(life.pod, "Ready")
@@ -225,7 +225,7 @@ def test_pod_waits_for_missing_volumes() -> None:
 def test_pod_terminates() -> None:
     life = Life()
     life.settle()
-    assert [one.reason for one in stop(life.run, life.node)] == ["Killing"]
+    assert [event.reason for event in stop(life.run, life.node)] == ["Killing"]
     assert stop(life.run, life.node) == []
     life.step()
     assert life.run.stage == "done"

@@ -22,7 +22,7 @@ from core.support.errors import Transient, Trouble
 from tests.simulator.lab import Lab
 
 
-class OperatedLab(Lab):
+class AdminLab(Lab):
     """Environment lab. Must be closed after use."""
 
     def __init__(self, home: Path, store: Store, text: str) -> None:
@@ -77,9 +77,9 @@ class OperatedLab(Lab):
         """The API as a pod sees it: with a token, and the authority as it was when the pod started."""
         config = yaml.safe_load(await self.backend.clusters.kubeconfig("lab", "alpha"))
         async with await self.api() as operator:
-            wanted = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {}}
-            made = await operator.create("/api/v1/namespaces/default/serviceaccounts/default/token", wanted)
-        config["users"][0]["user"] = {"token": made["status"]["token"]}
+            request = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {}}
+            response = await operator.create("/api/v1/namespaces/default/serviceaccounts/default/token", request)
+        config["users"][0]["user"] = {"token": response["status"]["token"]}
         return Cluster(config, "alpha")
 
     async def ask_steadily(self, failures: list[str]) -> None:

@@ -22,7 +22,7 @@ NAMES = ("one", "two", "three", "four")
 """The names of the machines in the inventory."""
 
 
-class Owned:
+class InventoryLab:
     """Bare machines, and homes that deploy environment `site` with cluster alpha to the first ones."""
 
     def __init__(self, world: World, keys: Keys, folder: Path) -> None:
@@ -88,6 +88,6 @@ def seen(machines: Sequence[Machine]) -> list[dict[str, object]]:
     ]
 
 
-def with_stand_ins(monkeypatch: pytest.MonkeyPatch, folder: Path) -> None:
+def use_fake_artifacts(monkeypatch: pytest.MonkeyPatch, folder: Path) -> None:
     """Install simulated programs on machines of an inventory, so that nothing is downloaded."""
     monkeypatch.setattr(context, "open_artifacts", lambda *_: FakeArtifacts(folder / "stand-ins"))

@@ -1,4 +1,4 @@
-"""Commands in this process, and what a story about keys looks at after each of them."""
+"""Runs commands in this process, and inspects the keys and snapshots that they leave."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ from core.cli.main import main
 from core.cluster.etcd.snapshots import revision_of, taken_at
 from core.cluster.spec.keyring import Key, Keyring, read_keys
 from core.store.store import Store
+from tests.simulator.admin_lab import AdminLab
 from tests.simulator.lab import is_ready
-from tests.simulator.operated import OperatedLab
 
 SECRETS = "/api/v1/namespaces/default/secrets"
 ON_MACHINE = "/etc/kubernetes/pki/encryption.yaml"
 
 
 @dataclass(frozen=True)
-class Story:
+class Scenario:
     """Environment lab of a home, deployed from `text`."""
 
     home: Path
@@ -39,9 +39,9 @@ class Story:
     def refused(self, *words: object) -> str:
         """Run a command that is refused, and leaves keys, snapshots and the cluster's values as they are."""
         before = self._kept()
-        told = self.run(*words, status=4)
+        output = self.run(*words, status=4)
         assert self._kept() == before
-        return told
+        return output
 
     def _kept(self) -> tuple[dict[Path, bytes], Any]:
         paths = (path for name in ("keys", "snapshots") for path in (self.home / name).rglob("*"))
@@ -53,10 +53,10 @@ class Story:
         (self.home / "lab.yaml").write_text(text)
         self.run("apply", self.home / "lab.yaml")
 
-    def with_lab(self, work: Callable[[OperatedLab], Awaitable[Any]]) -> Any:
+    def with_lab(self, work: Callable[[AdminLab], Awaitable[Any]]) -> Any:
         async def inside() -> Any:
             with Store(self.home) as store:
-                lab = OperatedLab(self.home, store, self.text)
+                lab = AdminLab(self.home, store, self.text)
                 try:
                     return await work(lab)
                 finally:
@@ -67,7 +67,7 @@ class Story:
     def ask(self, method: str, *arguments: Any) -> Any:
         """Call a method of the API's client."""
 
-        async def work(lab: OperatedLab) -> Any:
+        async def work(lab: AdminLab) -> Any:
             async with await lab.api() as api:
                 return await getattr(api, method)(*arguments)
 
@@ -85,7 +85,7 @@ class Story:
         return Keyring(self.home / "keys/lab/clusters/alpha")
 
     def keys_on_machine(self) -> list[Key]:
-        async def read(lab: OperatedLab) -> bytes | None:
+        async def read(lab: AdminLab) -> bytes | None:
             return await (await lab.link("kube-1")).read(ON_MACHINE)
 
         return [key for group in read_keys(self.with_lab(read), "kube-1") for key in group]
@@ -95,9 +95,9 @@ class Story:
         return sorted((self.home / "snapshots/lab").iterdir(), key=lambda path: (taken_at(path), revision_of(path)))
 
     def assert_settled(self) -> None:
-        """Everything is well, a deployment has nothing to do, and the API server has one key."""
+        """The cluster is ready, the plan is empty, and the API server has one key."""
 
-        async def look(lab: OperatedLab) -> None:
+        async def look(lab: AdminLab) -> None:
             assert await lab.plan() == []
             assert is_ready(await lab.component("alpha"))
 

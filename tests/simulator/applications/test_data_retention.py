@@ -10,7 +10,7 @@ import pytest
 from tests.outliving import STORIES, Stage, database
 from tests.simulator.applications.conftest import Applications
 from tests.simulator.applications.documents import CLUSTER, Part, document, host
-from tests.simulator.volumes.inside import in_container
+from tests.simulator.volumes.container_shell import in_container
 
 DOCUMENT = document(CLUSTER)
 

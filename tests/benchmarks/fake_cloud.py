@@ -1,6 +1,6 @@
-"""A stand-in for an OpenStack cloud, as far as the provider asks one, that costs this box hardly any processor time.
+"""A fake OpenStack cloud with the calls that the provider needs, which takes hardly any processor time.
 
-    python -m tests.benchmarks.stand_in_cloud ANSWER BOOT
+    python -m tests.benchmarks.fake_cloud ANSWER BOOT
 
 answers each request after ANSWER seconds, has a server running BOOT seconds after it was made, and prints its port.
 """
@@ -42,7 +42,7 @@ _EXACT = ("description", "device_owner", "id", "name", "network_id")
 """The filters that are honoured, beside whether a network is external."""
 
 
-class StandIn:
+class FakeCloud:
     """The cloud's objects by kind, as the API spells both."""
 
     def __init__(self, boot: float) -> None:
@@ -93,42 +93,42 @@ class StandIn:
         service = request.match_info["service"]
         version, part = _VERSIONS[service]
         link = {"rel": "self", "href": f"http://{request.host}/{service}/{part}/"}
-        said = {"id": version, "status": "CURRENT", "links": [link], "version": "", "min_version": ""}
+        description = {"id": version, "status": "CURRENT", "links": [link], "version": "", "min_version": ""}
         if service == "compute":
-            said |= {"version": "2.96", "min_version": "2.1"}
-        one = part in request.match_info["rest"]
-        return web.json_response({"version": said} if one else {"versions": [said]})
+            description |= {"version": "2.96", "min_version": "2.1"}
+        is_specific = part in request.match_info["rest"]
+        return web.json_response({"version": description} if is_specific else {"versions": [description]})
 
     async def _list(self, request: web.Request) -> web.Response:
         kind = _kind(request)
-        found = [row for row in self._rows[kind].values() if _fits(row, request)]
-        return web.json_response({_spelled(kind): found})
+        rows = [row for row in self._rows[kind].values() if _fits(row, request)]
+        return web.json_response({_spelled(kind): rows})
 
     async def _servers(self, request: web.Request) -> web.Response:
         for row in self._rows["servers"].values():
             if row["status"] == "BUILD" and time.monotonic() - row["began"] >= self._boot:
                 row |= {"status": "ACTIVE", "OS-SRV-USG:launched_at": "2026-01-01T00:00:00.000000"}
         status = request.query.get("status")
-        found = [row for row in self._rows["servers"].values() if status in (None, row["status"])]
-        return web.json_response({"servers": found})
+        rows = [row for row in self._rows["servers"].values() if status in (None, row["status"])]
+        return web.json_response({"servers": rows})
 
     async def _boot_server(self, request: web.Request) -> web.Response:
-        asked = (await request.json())["server"]
-        row = {key: asked.get(key) for key in ("name", "metadata", "tags")}
+        body = (await request.json())["server"]
+        row = {key: body.get(key) for key in ("name", "metadata", "tags")}
         row |= {"id": _new_id(), "status": "BUILD", "created": "2026-01-01T00:00:00Z", "began": time.monotonic()}
         self._rows["servers"][row["id"]] = row
-        self._rows["ports"][asked["networks"][0]["port"]]["device_id"] = row["id"]
+        self._rows["ports"][body["networks"][0]["port"]]["device_id"] = row["id"]
         return web.json_response({"server": {"id": row["id"], "links": []}}, status=202)
 
     async def _create(self, request: web.Request) -> web.Response:
         """Make an object, or several that came in one request."""
         kind = _kind(request)
-        ((word, asked),) = (await request.json()).items()
-        made = [self._made(kind, one) for one in (asked if isinstance(asked, list) else [asked])]
-        return web.json_response({word: made if isinstance(asked, list) else made[0]}, status=201)
+        ((key, body),) = (await request.json()).items()
+        created = [self._made(kind, fields) for fields in (body if isinstance(body, list) else [body])]
+        return web.json_response({key: created if isinstance(body, list) else created[0]}, status=201)
 
-    def _made(self, kind: str, asked: Row) -> Row:
-        row = asked | {"id": _new_id(), "tags": []}
+    def _made(self, kind: str, body: Row) -> Row:
+        row = body | {"id": _new_id(), "tags": []}
         self._rows[kind][row["id"]] = row
         number = len(self._rows[kind]) + 10
         if kind == "ports":
@@ -143,8 +143,8 @@ class StandIn:
 
     async def _join(self, request: web.Request) -> web.Response:
         subnet = self._rows["subnets"][(await request.json())["subnet_id"]]
-        way = {"network_id": subnet["network_id"], "device_owner": "network:router_interface", "description": ""}
-        port = self._made("ports", way)
+        interface = {"network_id": subnet["network_id"], "device_owner": "network:router_interface", "description": ""}
+        port = self._made("ports", interface)
         port["device_id"] = request.match_info["id"]
         return web.json_response({"port_id": port["id"]})
 
@@ -187,9 +187,9 @@ def _spelled(kind: str) -> str:
 
 
 def _fits(row: Row, request: web.Request) -> bool:
-    asked = request.query
-    outside = "router:external" not in asked or bool(row.get("router:external"))
-    return outside and all(str(row.get(key)) in asked.getall(key) for key in _EXACT if key in asked)
+    query = request.query
+    outside = "router:external" not in query or bool(row.get("router:external"))
+    return outside and all(str(row.get(key)) in query.getall(key) for key in _EXACT if key in query)
 
 
 def _late(seconds: float) -> Callable[..., Awaitable[web.StreamResponse]]:
@@ -205,9 +205,9 @@ def _late(seconds: float) -> Callable[..., Awaitable[web.StreamResponse]]:
 
 
 @contextmanager
-def standing_in(answer: float, boot: float, clouds: Path) -> Iterator[None]:
-    """A stand-in in a process of its own until the block ends; `clouds` is written: its cloud is `testbed`."""
-    command = [sys.executable, "-m", "tests.benchmarks.stand_in_cloud", str(answer), str(boot)]
+def serving_fake_cloud(answer: float, boot: float, clouds: Path) -> Iterator[None]:
+    """A fake cloud in a process of its own until the block ends; `clouds` is written: its cloud is `testbed`."""
+    command = [sys.executable, "-m", "tests.benchmarks.fake_cloud", str(answer), str(boot)]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
         try:
             assert process.stdout is not None
@@ -223,7 +223,7 @@ def standing_in(answer: float, boot: float, clouds: Path) -> Iterator[None]:
 async def main(answer: float, boot: float) -> None:
     """Serve until the process is ended."""
     app = web.Application(middlewares=[_late(answer)])
-    app.add_routes(StandIn(boot).routes())
+    app.add_routes(FakeCloud(boot).routes())
     runner = web.AppRunner(app, access_log=None)
     await runner.setup()
     site = web.TCPSite(runner, "127.0.0.1", 0)

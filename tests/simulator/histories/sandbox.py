@@ -1,4 +1,4 @@
-"""The home and the simulated machines of a history, as an observer sees them who does not ask the product."""
+"""The home and the simulated machines of a history, read directly from their files."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ class Disk:
         return any(text.encode() in (entry.content or b"") for entry in self.files.values())
 
 
-class Premises:
+class Sandbox:
     """A directory with a home, and with the files that its operator keeps outside of it."""
 
     def __init__(self, directory: Path) -> None:

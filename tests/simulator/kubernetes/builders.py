@@ -26,21 +26,21 @@ def template(image: str = "nginx:1.29", labels: dict[str, str] | None = None, **
 
 def pod(name: str, *, phase: str = "Running", ready: bool = True, node: str = "", **more: Any) -> Object:
     """A pod; `ip`, `labels`, `owner` (a reference), `leaving`, `spec` and further metadata may be given."""
-    made = template(labels=more.pop("labels", None), **more.pop("spec", {}))
-    metadata = meta(name, labels=made["metadata"]["labels"])
+    pod_template = template(labels=more.pop("labels", None), **more.pop("spec", {}))
+    metadata = meta(name, labels=pod_template["metadata"]["labels"])
     if owner := more.pop("owner", None):
         metadata["ownerReferences"] = [owner]
     if more.pop("leaving", False):
         metadata["deletionTimestamp"] = LONG_AGO
     condition = {"type": "Ready", "status": str(ready), "lastTransitionTime": more.pop("since", LONG_AGO)}
     status = {"phase": phase, "conditions": [condition], "podIP": more.pop("ip", "")}
-    spec = made["spec"] | ({"nodeName": node} if node else {})
+    spec = pod_template["spec"] | ({"nodeName": node} if node else {})
     return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata | more, "spec": spec, "status": status}
 
 
-def row(thing: Object) -> PodRow:
+def row(manifest: Object) -> PodRow:
     """Convert a pod to its row."""
-    return pod_row(msgspec.json.encode(thing))
+    return pod_row(msgspec.json.encode(manifest))
 
 
 def node(name: str, **more: Any) -> Object:

@@ -17,7 +17,7 @@ Object = dict[str, Any]
 CONTAINER = {"name": "main", "image": "nginx:1.29"}
 
 
-def complaint(resource: str, obj: Object, before: Object | None = None) -> str:
+def validation_error(resource: str, obj: Object, before: Object | None = None) -> str:
     """The message for an invalid object, empty if it is valid."""
     kind = BY_RESOURCE[resource]
     metadata = {"name": "x", "namespace": "default"} | obj.get("metadata", {})
@@ -58,8 +58,8 @@ def pod(**spec: object) -> Object:
     ],
 )
 def test_pods(obj: Object, text: str) -> None:
-    said = complaint("pods", obj)
-    assert text in said and bool(text) is bool(said)
+    message = validation_error("pods", obj)
+    assert text in message and bool(text) is bool(message)
 
 
 @pytest.mark.parametrize(
@@ -77,8 +77,8 @@ def test_pods(obj: Object, text: str) -> None:
     ],
 )
 def test_services(spec: Object, text: str) -> None:
-    said = complaint("services", {"spec": spec})
-    assert text in said and bool(text) is bool(said)
+    message = validation_error("services", {"spec": spec})
+    assert text in message and bool(text) is bool(message)
 
 
 def workload(**spec: object) -> Object:
@@ -87,36 +87,38 @@ def workload(**spec: object) -> Object:
 
 
 def test_workloads() -> None:
-    assert complaint("deployments.apps", workload()) == ""
-    assert "`selector` does not match" in complaint("deployments.apps", workload(selector={"matchLabels": {"a": "c"}}))
-    assert "spec.selector: Required value" in complaint("deployments.apps", workload(selector=None))
-    assert "spec.replicas: Invalid value: -1" in complaint("deployments.apps", workload(replicas=-1))
+    assert validation_error("deployments.apps", workload()) == ""
+    assert "`selector` does not match" in validation_error(
+        "deployments.apps", workload(selector={"matchLabels": {"a": "c"}})
+    )
+    assert "spec.selector: Required value" in validation_error("deployments.apps", workload(selector=None))
+    assert "spec.replicas: Invalid value: -1" in validation_error("deployments.apps", workload(replicas=-1))
     strategy = {"type": "Recreate", "rollingUpdate": {"maxSurge": 1}}
-    assert "may not be specified" in complaint("deployments.apps", workload(strategy=strategy))
+    assert "may not be specified" in validation_error("deployments.apps", workload(strategy=strategy))
     once = workload()
     once["spec"]["template"]["spec"]["restartPolicy"] = "Never"
-    assert 'Unsupported value: "Never"' in complaint("daemonsets.apps", once)
-    assert 'Unsupported value: "Always"' in complaint("jobs.batch", workload(selector=None))
+    assert 'Unsupported value: "Never"' in validation_error("daemonsets.apps", once)
+    assert 'Unsupported value: "Always"' in validation_error("jobs.batch", workload(selector=None))
 
 
 def test_immutable_fields() -> None:
     other = workload(selector={"matchLabels": {"a": "b"}, "matchExpressions": [{"key": "a", "operator": "Exists"}]})
-    assert "field is immutable" in complaint("deployments.apps", other, workload())
-    assert "pod updates may not change fields" in complaint("pods", pod(nodeName="n2"), pod(nodeName="n1"))
-    assert complaint("pods", pod(containers=[CONTAINER | {"image": "nginx:1.30"}]), pod()) == ""
+    assert "field is immutable" in validation_error("deployments.apps", other, workload())
+    assert "pod updates may not change fields" in validation_error("pods", pod(nodeName="n2"), pod(nodeName="n1"))
+    assert validation_error("pods", pod(containers=[CONTAINER | {"image": "nginx:1.30"}]), pod()) == ""
     sealed = {"immutable": True, "data": {"a": "b"}}
-    assert "immutable" in complaint("configmaps", {"immutable": True, "data": {"a": "c"}}, sealed)
+    assert "immutable" in validation_error("configmaps", {"immutable": True, "data": {"a": "c"}}, sealed)
     role, subject = {"kind": "ClusterRole", "name": "view"}, [{"kind": "User", "name": "bob"}]
     resource = "clusterrolebindings.rbac.authorization.k8s.io"
     before = {"roleRef": role, "subjects": subject}
-    assert "cannot change roleRef" in complaint(resource, {"roleRef": role | {"name": "edit"}}, before)
+    assert "cannot change roleRef" in validation_error(resource, {"roleRef": role | {"name": "edit"}}, before)
 
 
 def test_definitions_of_custom_kinds() -> None:
     resource, names = "customresourcedefinitions.apiextensions.k8s.io", {"plural": "boats", "kind": "Boat"}
     spec = {"group": "x.io", "scope": "Namespaced", "names": names, "versions": [{"name": "v1", "storage": True}]}
-    assert "must be spec.names.plural" in complaint(resource, {"spec": spec})
-    assert complaint(resource, {"metadata": {"name": "boats.x.io"}, "spec": spec}) == ""
-    assert "exactly one version" in complaint(
+    assert "must be spec.names.plural" in validation_error(resource, {"spec": spec})
+    assert validation_error(resource, {"metadata": {"name": "boats.x.io"}, "spec": spec}) == ""
+    assert "exactly one version" in validation_error(
         resource, {"metadata": {"name": "boats.x.io"}, "spec": spec | {"versions": [{"name": "v1"}]}}
     )

@@ -1,4 +1,4 @@
-"""etcd's space is looked after: unused space is given back, and an alarm for lack of it ends."""
+"""Defragmentation reclaims unused space in etcd, and clears its NOSPACE alarm."""
 
 from __future__ import annotations
 

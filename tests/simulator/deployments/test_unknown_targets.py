@@ -1,4 +1,4 @@
-"""Every command that takes a place ends with 5 if it does not exist, and leaves no file."""
+"""Every command that takes a target exits with 5 if it does not exist, and leaves no file."""
 
 from __future__ import annotations
 

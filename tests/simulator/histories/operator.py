@@ -14,7 +14,7 @@ from tests.simulator.histories.canaries import CANARIES, SECRET, VOLUMES, Canary
 from tests.simulator.histories.commands import KILLED, Result
 from tests.simulator.histories.documents import CLUSTER, Object, component
 from tests.simulator.histories.model import EMPTY, Model, named_in
-from tests.simulator.histories.premises import Disk, Premises
+from tests.simulator.histories.sandbox import Disk, Sandbox
 from tests.simulator.histories.snapshots import missing_keys
 
 FAILED, REFUSED, NOT_FOUND = 1, 4, 5
@@ -28,24 +28,24 @@ _ACCEPTANCE = re.compile(r"--accept-loss ([\w/.-]*\w)")
 class Operator:
     """`settled` holds from a complete deployment until a command is killed or fails, or a machine is lost."""
 
-    def __init__(self, premises: Premises, model: Model) -> None:
-        self.premises = premises
+    def __init__(self, sandbox: Sandbox, model: Model) -> None:
+        self.sandbox = sandbox
         self.model = model
         self.settled = True
         self._rotation_was_stopped = False
 
     def perform(self, *words: str, kill_at: int | None = None) -> Result:
         """Run a command that needs the lock: first while another run has it, then in earnest."""
-        if self.premises.document(draft=True) is not None:
-            with self.premises.locked():
+        if self.sandbox.document(draft=True) is not None:
+            with self.sandbox.locked():
                 result = self.run(*words)
             assert result.code in (REFUSED, NOT_FOUND), f"it does not wait for the other run:\n{result.output}"
         return self.run(*words, kill_at=kill_at)
 
     def run(self, *words: str, kill_at: int | None = None, reads: bool = False) -> Result:
         """Run any command: one that `reads` or is refused changes nothing, and while all is settled none fails."""
-        before = self.premises.state()
-        result = commands.run(self.premises.home, words, kill_at)
+        before = self.sandbox.state()
+        result = commands.run(self.sandbox.home, words, kill_at)
         print(f"$ gondolier {' '.join(words)} -> {result.code}", _last_line(result), flush=True)
         if result.code in (REFUSED, NOT_FOUND) or reads:
             self._check_untouched(before, result)
@@ -55,29 +55,29 @@ class Operator:
         assert result.code in (0, KILLED, REFUSED, NOT_FOUND, *((FAILED,) if may_fail else ())), result.output
         assert "Traceback" not in result.output and "should not happen" not in result.output, result.output
         self.settled &= result.code not in (KILLED, FAILED)
-        for snapshot in self.premises.snapshots():
+        for snapshot in self.sandbox.snapshots():
             self.model.save(snapshot.name, [SECRET])
         return result
 
     def _check_untouched(self, before: dict[str, object], result: Result) -> None:
-        after = self.premises.state()
+        after = self.sandbox.state()
         changed = sorted(name for name in before.keys() | after.keys() if before.get(name) != after.get(name))
         assert not changed, f"it has changed {changed}:\n{result.output}"
 
     def apply(self, document: Object) -> Result:
         """Save a document as the draft."""
-        file = self.premises.directory / "lab.yaml"
+        file = self.sandbox.directory / "lab.yaml"
         file.write_text(yaml.safe_dump(document))
         return self.run("apply", str(file))
 
     def deploy(self, kill_at: int | None = None) -> Result:
         """Deploy the draft, or the deployed document again."""
-        return self._change(["plan", "lab"], ["deploy", "lab"], self.premises.document(draft=True), kill_at)
+        return self._change(["plan", "lab"], ["deploy", "lab"], self.sandbox.document(draft=True), kill_at)
 
     def act(self, target: str, action: str, kill_at: int | None = None) -> Result:
         """Run an action."""
         words = ["action", f"lab/{target}", action]
-        return self._change([*words, "--plan"], words, self.premises.document(draft=False), kill_at)
+        return self._change([*words, "--plan"], words, self.sandbox.document(draft=False), kill_at)
 
     def _change(
         self, plan: Sequence[str], words: Sequence[str], document: Object | None, kill_at: int | None
@@ -87,7 +87,7 @@ class Operator:
         A plan that says it cannot ask the cluster leaves that to the report.
         """
         steps: list[Object] = []
-        if not (self.premises.document(draft=False) or {}).get("protected"):
+        if not (self.sandbox.document(draft=False) or {}).get("protected"):
             planned = self.run(*plan, "--json", reads=True)
             steps = json.loads(planned.stdout) if planned.code == 0 else []
             self._accept([loss["name"] for step in steps for loss in step["losses"]], document)
@@ -105,18 +105,19 @@ class Operator:
 
     def _accept(self, names: Sequence[str], document: Object | None) -> None:
         """Data may only be lost with its disk, or because nobody declares it any more."""
-        lost, declared = named_in(names), (document or {}, self.premises.document(draft=False) or {})
+        lost, declared = named_in(names), (document or {}, self.sandbox.document(draft=False) or {})
         safe = {
             canary.name
             for canary in lost - self.model.struck
-            if EMPTY not in self.model.expected[canary] and all(component(each, canary.owner) for each in declared)
+            if EMPTY not in self.model.expected[canary]
+            and all(component(version, canary.owner) for version in declared)
         }
         assert not safe, f"the plan loses {safe}, which it could keep"
         self.model.announced(lost)
 
     def restore(self, file: Path, kill_at: int | None = None, *, roll_back: bool = False) -> Result:
         """Restore a snapshot or a backup. On a settled cluster, only a roll back since may keep that from working."""
-        deployed, saved = self.premises.document(draft=False), self.model.saved[file.name]
+        deployed, saved = self.sandbox.document(draft=False), self.model.saved[file.name]
         certain = deployed is None or (self.settled and bool(component(deployed, CLUSTER)))
         words = ["restore", str(file), "--yes", *(["--roll-back"] if roll_back else [])]
         result = self.go_back(*words, kill_at=kill_at, replaced=saved.keys())
@@ -145,7 +146,7 @@ class Operator:
         expected = self.model.expected
         self.model.struck |= {canary for canary in VOLUMES for value in expected[canary] if value and disk.holds(value)}
         self.settled = False
-        self.premises.lose(disk.machine)
+        self.sandbox.lose(disk.machine)
 
     def destroyed(self) -> None:
         """The volumes are gone. The Secret is in the trash, unless etcd gave no last snapshot."""
@@ -158,26 +159,26 @@ class Operator:
 
     def use_data(self) -> None:
         """After a complete deployment the applications find their data, and write new data."""
-        document = self.premises.document(draft=False) or {}
+        document = self.sandbox.document(draft=False) or {}
         values = self.model.new_values(canary for canary in CANARIES if component(document, canary.user))
-        for canary, value in exchange(self.premises, document, values).items():
+        for canary, value in exchange(self.sandbox, document, values).items():
             assert value in self.model.expected[canary], f"{canary.name} has {value!r}: {self.model.expected[canary]}"
         self.model.written(values)
         self.settled = True
 
     def check_data(self) -> None:
         """At any time a disk has each file, the API reads the Secret if it answers, and snapshots have their keys."""
-        disks = self.premises.disks()
+        disks = self.sandbox.disks()
         for canary in set(VOLUMES) - self.model.struck:
             values = self.model.expected[canary]
             assert any(disk.holds(value) for disk in disks for value in values) or EMPTY in values, (
                 f"{canary.name} is gone"
             )
-        kubeconfig = commands.run(self.premises.home, ["kubeconfig", "lab/alpha"])
+        kubeconfig = commands.run(self.sandbox.home, ["kubeconfig", "lab/alpha"])
         if kubeconfig.code == 0 and (value := read_secret(kubeconfig.stdout)) is not None:
             assert value in self.model.expected[SECRET], f"the Secret has {value!r}: {self.model.expected[SECRET]}"
-        for snapshot in self.premises.snapshots():
-            assert not missing_keys(self.premises.home, snapshot), f"the home has lost a key of {snapshot.name}"
+        for snapshot in self.sandbox.snapshots():
+            assert not missing_keys(self.sandbox.home, snapshot), f"the home has lost a key of {snapshot.name}"
 
 
 def _asked_for(result: Result) -> list[str]:

@@ -9,7 +9,7 @@ import pytest
 from core.simulator.kubernetes.controllers import claims, disruption, garbage_collector, namespace, pod_gc
 from core.simulator.kubernetes.controllers.changes import Create, Delete, SetStatus, Update
 from core.simulator.kubernetes.unstructured import Object
-from tests.simulator.kubernetes.made import LONG_AGO, NOW, meta, pod, row
+from tests.simulator.kubernetes.builders import LONG_AGO, NOW, meta, pod, row
 
 
 def owned(*owners: str, blocking: bool = True) -> Object:
@@ -29,9 +29,9 @@ def test_object_is_deleted_after_its_last_owner() -> None:
 
 
 def test_object_with_a_remaining_owner_is_kept() -> None:
-    found = list(garbage_collector.collect("pods", owned("a", "b"), [None, owner("b")]))
-    assert isinstance(found[0], Update)
-    assert [one["uid"] for one in found[0].object["metadata"]["ownerReferences"]] == ["uid-b"]
+    planned = list(garbage_collector.collect("pods", owned("a", "b"), [None, owner("b")]))
+    assert isinstance(planned[0], Update)
+    assert [reference["uid"] for reference in planned[0].object["metadata"]["ownerReferences"]] == ["uid-b"]
 
 
 def test_object_that_never_had_an_owner_is_kept() -> None:
@@ -51,14 +51,14 @@ def test_a_foreground_deletion_is_propagated() -> None:
 
 
 def test_dependents_are_orphaned_before_the_owner_is_deleted() -> None:
-    found = list(
+    planned = list(
         garbage_collector.finalize_owner(
             "replicasets.apps", owner("a", garbage_collector.ORPHAN), [("pods", owned("a"))]
         )
     )
-    assert [one.resource for one in found if isinstance(one, Update)] == ["pods", "replicasets.apps"]
-    assert all(isinstance(one, Update) for one in found)
-    child, parent = (one.object for one in found if isinstance(one, Update))
+    assert [change.resource for change in planned if isinstance(change, Update)] == ["pods", "replicasets.apps"]
+    assert all(isinstance(change, Update) for change in planned)
+    child, parent = (change.object for change in planned if isinstance(change, Update))
     assert "ownerReferences" not in child["metadata"]
     assert parent["metadata"]["finalizers"] == []
 
@@ -70,12 +70,12 @@ def test_foreground_deletion_waits_for_blocking_dependents() -> None:
 
 
 def test_namespace_gets_its_default_objects_once() -> None:
-    found = list(
+    planned = list(
         namespace.create_defaults({"metadata": {"name": "shop"}}, account=False, authority=False, certificate="PEM")
     )
-    made = {one.resource: one.object for one in found if isinstance(one, Create)}
-    assert made["serviceaccounts"]["metadata"]["name"] == "default"
-    assert made["configmaps"]["data"] == {"ca.crt": "PEM"}
+    created = {change.resource: change.object for change in planned if isinstance(change, Create)}
+    assert created["serviceaccounts"]["metadata"]["name"] == "default"
+    assert created["configmaps"]["data"] == {"ca.crt": "PEM"}
     again = namespace.create_defaults({"metadata": {"name": "shop"}}, account=True, authority=True, certificate="PEM")
     assert list(again) == []
 
@@ -103,14 +103,18 @@ def test_terminating_namespace_is_deleted_when_empty() -> None:
 def test_budgets(spec: Object, expected: int, allowed: int) -> None:
     budget: dict[str, Any] = {"metadata": meta("b", generation=2), "spec": spec}
     pods = [row(pod(name)) for name in "abc"]
-    status = next(one.status for one in disruption.reconcile(budget, pods, expected, NOW) if isinstance(one, SetStatus))
+    status = next(
+        change.status for change in disruption.reconcile(budget, pods, expected, NOW) if isinstance(change, SetStatus)
+    )
     assert (status["disruptionsAllowed"], status["observedGeneration"]) == (allowed, 2)
 
 
 def test_terminating_pods_are_not_healthy() -> None:
     budget: dict[str, Any] = {"metadata": meta("b"), "spec": {"minAvailable": 1}}
     pods = [row(pod("a", leaving=True)), row(pod("b"))]
-    status = next(one.status for one in disruption.reconcile(budget, pods, 2, NOW) if isinstance(one, SetStatus))
+    status = next(
+        change.status for change in disruption.reconcile(budget, pods, 2, NOW) if isinstance(change, SetStatus)
+    )
     assert (status["currentHealthy"], status["disruptionsAllowed"]) == (1, 0)
 
 

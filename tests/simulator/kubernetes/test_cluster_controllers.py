@@ -11,7 +11,7 @@ from core.simulator.kubernetes.controllers.rows import ObjectChange
 from core.simulator.kubernetes.controllers.view import View
 from core.simulator.kubernetes.objects import DEFINITIONS
 from core.simulator.kubernetes.unstructured import Key, Object
-from tests.simulator.kubernetes.made import template
+from tests.simulator.kubernetes.builders import template
 from tests.simulator.kubernetes.running import Running, cluster, is_ready
 
 LABELS = {"app": "web"}
@@ -26,13 +26,13 @@ def taints(node: Object) -> set[str]:
     return {taint["key"] for taint in node["spec"].get("taints", ())}
 
 
-def named(things: list[Object], name: str) -> Object:
-    return next(one for one in things if one["metadata"]["name"] == name)
+def named(manifests: list[Object], name: str) -> Object:
+    return next(manifest for manifest in manifests if manifest["metadata"]["name"] == name)
 
 
-def word(node: Object) -> str:
+def ready_status(node: Object) -> str:
     """The status of a node's condition Ready."""
-    conditions = {one["type"]: one["status"] for one in node["status"].get("conditions", ())}
+    conditions = {condition["type"]: condition["status"] for condition in node["status"].get("conditions", ())}
     return str(conditions.get("Ready", ""))
 
 
@@ -42,11 +42,11 @@ async def test_a_silent_node_is_evacuated_and_returns() -> None:
         before = await running.ready(3)
         lost = next(pod for pod in before if pod["spec"]["nodeName"] == "kube-2")
         await running.kubelets["kube-2"].stop()
-        await running.until("nodes", lambda nodes: word(named(nodes, "kube-2")) == "Unknown", "")
+        await running.until("nodes", lambda nodes: ready_status(named(nodes, "kube-2")) == "Unknown", "")
         await running.until("pods", lambda pods: sum(map(is_ready, pods)) == 3 and leaves(pods, lost))
         assert "NodeNotReady" in running.reasons("kube-2")
         await running.kubelets["kube-2"].start()
-        await running.until("nodes", lambda nodes: word(named(nodes, "kube-2")) == "True", "")
+        await running.until("nodes", lambda nodes: ready_status(named(nodes, "kube-2")) == "True", "")
         await running.until("nodes", lambda nodes: not taints(named(nodes, "kube-2")), "")
         await running.ready(3)
 
@@ -65,7 +65,7 @@ async def test_a_deleted_nodes_pods_and_lease_are_deleted() -> None:
         await running.until(
             "pods", lambda pods: len(pods) == 3 and all(map(is_ready, pods)) and nowhere(pods, "kube-2")
         )
-        await running.until("leases.coordination.k8s.io", lambda found: len(found) == 2, "kube-node-lease")
+        await running.until("leases.coordination.k8s.io", lambda leases: len(leases) == 2, "kube-node-lease")
 
 
 async def test_restarted_controllers_still_delete_a_deleted_nodes_lease() -> None:
@@ -74,7 +74,7 @@ async def test_restarted_controllers_still_delete_a_deleted_nodes_lease() -> Non
         await running.controllers.start()
         await running.kubelets["kube-2"].stop()
         running.objects.delete("nodes", "", "kube-2")
-        await running.until("leases.coordination.k8s.io", lambda found: len(found) == 2, "kube-node-lease")
+        await running.until("leases.coordination.k8s.io", lambda leases: len(leases) == 2, "kube-node-lease")
 
 
 async def test_controllers_keep_working_when_a_custom_kind_is_deleted() -> None:
@@ -86,7 +86,7 @@ async def test_controllers_keep_working_when_a_custom_kind_is_deleted() -> None:
         running.objects.create("deployments.apps", workload(replicas=1))
         await running.ready(1)
         running.objects.delete(DEFINITIONS, "", "boats.sea.io")
-        running.change("deployments.apps", "web", lambda found: found["spec"].update(replicas=2))
+        running.change("deployments.apps", "web", lambda web: web["spec"].update(replicas=2))
         await running.ready(2)
 
 
@@ -134,12 +134,14 @@ async def test_orphans_remain_and_are_adopted_again() -> None:
     async with cluster() as running:
         running.objects.create("deployments.apps", workload(replicas=2))
         uids = {pod["metadata"]["uid"] for pod in await running.ready(2)}
-        running.change("deployments.apps", "web", lambda found: found["metadata"].update(finalizers=["orphan"]))
+        running.change("deployments.apps", "web", lambda web: web["metadata"].update(finalizers=["orphan"]))
         running.objects.delete("deployments.apps", "default", "web")
-        await running.until("deployments.apps", lambda found: not found)
+        await running.until("deployments.apps", lambda deployments: not deployments)
         assert "ownerReferences" not in running.objects.list("replicasets.apps")[0]["metadata"]
         running.objects.create("deployments.apps", workload(replicas=2))
-        await running.until("replicasets.apps", lambda sets: all("ownerReferences" in one["metadata"] for one in sets))
+        await running.until(
+            "replicasets.apps", lambda sets: all("ownerReferences" in replica_set["metadata"] for replica_set in sets)
+        )
         assert {pod["metadata"]["uid"] for pod in await running.ready(2)} == uids
 
 
@@ -148,12 +150,12 @@ async def test_a_namespace_gets_its_defaults_and_is_deleted_with_its_content() -
         running.objects.create("namespaces", {"metadata": {"name": "shop"}})
         await running.until("configmaps", bool, "shop")
         await running.until("serviceaccounts", bool, "shop")
-        made = workload(replicas=2)
-        made["metadata"]["namespace"] = "shop"
-        running.objects.create("deployments.apps", made)
+        manifest = workload(replicas=2)
+        manifest["metadata"]["namespace"] = "shop"
+        running.objects.create("deployments.apps", manifest)
         await running.until("pods", lambda pods: len(pods) == 2 and all(map(is_ready, pods)), "shop")
         running.objects.delete("namespaces", "", "shop")
-        await running.until("namespaces", lambda found: not found, "")
+        await running.until("namespaces", lambda namespaces: not namespaces, "")
         assert running.objects.list("pods", "shop") == []
 
 
@@ -174,15 +176,15 @@ async def test_a_stateful_set_starts_in_order_with_its_claims() -> None:
         storage = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
         claim = {"metadata": {"name": "data"}, "spec": storage | {"storageClassName": "disks"}}
         running.objects.create("storageclasses.storage.k8s.io", {"metadata": {"name": "disks"}, "provisioner": "cloud"})
-        made = workload(replicas=3, serviceName="web", volumeClaimTemplates=[claim])
+        manifest = workload(replicas=3, serviceName="web", volumeClaimTemplates=[claim])
         subscription = running.objects.subscribe("pods")
-        running.objects.create("statefulsets.apps", made)
+        running.objects.create("statefulsets.apps", manifest)
         await running.ready(3)
-        came = [event.name for event in await subscription.batch() if event.type == "ADDED"]
-        assert came == ["web-0", "web-1", "web-2"]
+        added = [event.name for event in await subscription.batch() if event.type == "ADDED"]
+        assert added == ["web-0", "web-1", "web-2"]
         claims = {claim["metadata"]["name"] for claim in running.objects.list("persistentvolumeclaims")}
         assert claims == {"data-web-0", "data-web-1", "data-web-2"}
-        running.change("statefulsets.apps", "web", lambda found: found["spec"].update(replicas=1))
+        running.change("statefulsets.apps", "web", lambda web: web["spec"].update(replicas=1))
         pods = await running.ready(1)
         assert pods[0]["metadata"]["name"] == "web-0"
         subscription.close()
@@ -193,11 +195,11 @@ async def test_a_stateful_set_is_updated_from_the_last_pod_down() -> None:
         running.objects.create("statefulsets.apps", workload(replicas=2, serviceName="web"))
         await running.ready(2)
         subscription = running.objects.subscribe("pods")
-        running.change("statefulsets.apps", "web", lambda found: found["spec"].update(template=template("nginx:1.30")))
+        running.change("statefulsets.apps", "web", lambda web: web["spec"].update(template=template("nginx:1.30")))
         await running.until(
             "pods", lambda pods: len(pods) == 2 and all(map(is_ready, pods)) and images(pods) == {"nginx:1.30"}
         )
-        await running.until("statefulsets.apps", lambda found: found[0]["status"].get("updatedReplicas") == 2)
+        await running.until("statefulsets.apps", lambda sets: sets[0]["status"].get("updatedReplicas") == 2)
         replaced = [(event.type, event.name) for event in subscription.drain() if event.type != "MODIFIED"]
         assert replaced == [("DELETED", "web-1"), ("ADDED", "web-1"), ("DELETED", "web-0"), ("ADDED", "web-0")]
         subscription.close()
@@ -222,7 +224,10 @@ async def test_a_job_completes() -> None:
         body = {"completions": 3, "parallelism": 2, "template": spec}
         running.objects.create("jobs.batch", {"metadata": {"name": "work", "namespace": "default"}, "spec": body})
         done = await running.until("jobs.batch", lambda jobs: jobs[0]["status"].get("succeeded") == 3)
-        assert {one["type"] for one in done[0]["status"]["conditions"]} == {"SuccessCriteriaMet", "Complete"}
+        assert {condition["type"] for condition in done[0]["status"]["conditions"]} == {
+            "SuccessCriteriaMet",
+            "Complete",
+        }
         assert {pod["status"]["phase"] for pod in running.objects.list("pods")} == {"Succeeded"}
 
 
@@ -251,6 +256,6 @@ async def test_a_pod_waits_for_its_volumes() -> None:
     async with cluster() as running:
         spec = template(volumes=[{"name": "c", "configMap": {"name": "site"}}])["spec"]
         running.objects.create("pods", {"metadata": {"name": "web", "namespace": "default"}, "spec": spec})
-        await running.until("events", lambda events: any(one["reason"] == "FailedMount" for one in events))
+        await running.until("events", lambda events: any(event["reason"] == "FailedMount" for event in events))
         running.objects.create("configmaps", {"metadata": {"name": "site", "namespace": "default"}})
         await running.ready(1)
