@@ -46,10 +46,10 @@ def test_what_users_of_k9s_have_becomes_settings(tmp_path: Path) -> None:
     assert "# column is left out: it uses $COL-" in printed.output
     (tmp_path / "config.toml").write_text(printed.output)
     read_settings(tmp_path / "config.toml")
-    found = read_preferences(tmp_path / "config.toml")
-    assert (found.error, found.aliases) == ("", tomllib.loads(printed.output)["aliases"])
-    assert found.aliases["crb"] == "clusterrolebindings.rbac.authorization.k8s.io"
-    assert [(command.key, command.title, command.run or command.view) for command in found.commands] == [
+    preferences = read_preferences(tmp_path / "config.toml")
+    assert (preferences.error, preferences.aliases) == ("", tomllib.loads(printed.output)["aliases"])
+    assert preferences.aliases["crb"] == "clusterrolebindings.rbac.authorization.k8s.io"
+    assert [(command.key, command.title, command.run or command.view) for command in preferences.commands] == [
         ("!", "Deployments", "dp"),
         ("ctrl+l", "Pod logs", 'kubectl logs -f "$NAME" -n "$NAMESPACE" --context "$CONTEXT"'),
     ]

@@ -182,9 +182,9 @@ def _console(script: str, variables: dict[str, str], folder: Path, *signals: int
 
 def _read(screen: int, awaited: bytes | None = None, patience: float = 40.0) -> bytes:
     """What is painted until these bytes are, or until the terminal has nobody any more."""
-    found, end = b"", time.monotonic() + patience
+    painted, end = b"", time.monotonic() + patience
     with suppress(OSError):
-        while (awaited is None or awaited not in found) and time.monotonic() < end:
+        while (awaited is None or awaited not in painted) and time.monotonic() < end:
             if select.select([screen], [], [], 0.2)[0]:
-                found += os.read(screen, 1 << 16)
-    return found
+                painted += os.read(screen, 1 << 16)
+    return painted

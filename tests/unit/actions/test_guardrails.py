@@ -137,9 +137,9 @@ def test_rules_are_read_from_the_settings(tmp_path: Path) -> None:
         'read_only = []\n[[guardrails]]\nclusters = "*prod*"\nactions = ["delete"]\ndeny = true\n'
         'reason = "deletions go through Git"\n[[guardrails]]\nconfirm = "name"\nat_once = 3\n'
     )
-    found = read_settings(file)
-    assert found.guardrails == (DELETE, Guardrail(confirm=True, at_once=3))
-    assert found.read_only == ()
+    settings = read_settings(file)
+    assert settings.guardrails == (DELETE, Guardrail(confirm=True, at_once=3))
+    assert settings.read_only == ()
 
 
 @pytest.mark.parametrize("fields", [{"namespaces": ("pay",)}, {"kinds": ("Pod",)}, {"clusters": ("lab/alpha",)}])

@@ -35,10 +35,10 @@ def test_a_namesake_has_only_the_actions_of_any_object(name: str) -> None:
 
 
 def test_a_namesake_is_found_by_its_group_or_its_own_short_name() -> None:
-    found = [
+    matched_kinds = [
         match_kind(name, [DISKS, NODE]) for name in ("nodes", "sn", "node.storage.example", "nodes.storage.example")
     ]
-    assert found == [NODE, DISKS, DISKS, DISKS]
+    assert matched_kinds == [NODE, DISKS, DISKS, DISKS]
 
 
 @pytest.mark.parametrize(

@@ -32,16 +32,16 @@ def _selection(*targets: Target, **others: Any) -> Selection:
 
 
 def test_ids_are_unique_and_no_key_is_taken_by_terminals() -> None:
-    ids = [one.id for one in (*ACTIONS, *LIVE_ACTIONS)]
+    ids = [candidate.id for candidate in (*ACTIONS, *LIVE_ACTIONS)]
     assert len(ids) == len(set(ids))
-    assert not {one.key for one in LIVE_ACTIONS} & TAKEN
+    assert not {candidate.key for candidate in LIVE_ACTIONS} & TAKEN
 
 
 def test_only_actions_of_the_command_line_have_a_gondolier_command() -> None:
     cluster = ComponentStatus("alpha", "KubernetesCluster")
     selection = Selection(EnvironmentStatus("lab", "ready", "nspawn", False, (cluster,)), cluster)
-    offered = [one for one in (*ACTIONS, *LIVE_ACTIONS) if "KubernetesCluster" in one.kinds]
-    commands = {one.id: one.command(selection) for one in offered}
+    offered = [candidate for candidate in (*ACTIONS, *LIVE_ACTIONS) if "KubernetesCluster" in candidate.kinds]
+    commands = {candidate.id: candidate.command(selection) for candidate in offered}
     assert commands["inside"] == ""
     assert commands["scale-workers-up"] == "gondolier action lab/alpha scale-workers-up"
     assert {name for name, command in commands.items() if command} <= set(COMPONENT_ACTIONS)
@@ -49,16 +49,20 @@ def test_only_actions_of_the_command_line_have_a_gondolier_command() -> None:
 
 def test_all_actions_of_a_key_are_harmless_or_none_is() -> None:
     dangers: dict[str, set[bool]] = {}
-    for one in (*ACTIONS, *LIVE_ACTIONS):
-        if one.key:
-            dangers.setdefault(one.key, set()).add(one.danger == "none")
-    assert all(len(found) == 1 for found in dangers.values()), dangers
+    for candidate in (*ACTIONS, *LIVE_ACTIONS):
+        if candidate.key:
+            dangers.setdefault(candidate.key, set()).add(candidate.danger == "none")
+    assert all(len(verdicts) == 1 for verdicts in dangers.values()), dangers
 
 
 @pytest.mark.parametrize("kind", [*SUBJECTS, "ConfigMap"])
 def test_a_key_has_one_action_on_each_kind(kind: str) -> None:
-    offered = [one for one in LIVE_ACTIONS if one.key and one.subjects & set(subjects_of(Kind(kind, "", "")))]
-    keys = [one.key for one in offered]
+    offered = [
+        candidate
+        for candidate in LIVE_ACTIONS
+        if candidate.key and candidate.subjects & set(subjects_of(Kind(kind, "", "")))
+    ]
+    keys = [candidate.key for candidate in offered]
     assert len(keys) == len(set(keys))
 
 

@@ -74,8 +74,8 @@ class Agent:
 
     def status(self) -> dict[str, Any]:
         path = self.state / "status.json"
-        found: dict[str, Any] = json.loads(path.read_text()) if path.exists() else {}
-        return found
+        reported_status: dict[str, Any] = json.loads(path.read_text()) if path.exists() else {}
+        return reported_status
 
     def states(self) -> dict[str, str]:
         """Service and port → state."""
@@ -96,15 +96,15 @@ def authority(tmp_path: Path) -> Authority:
 
 @pytest.fixture
 def api(authority: Authority) -> Iterator[FakeApi]:
-    found = FakeApi(authority.file, *authority.issue("server"))
-    found.start()
-    yield found
-    found.stop()
+    fake_api = FakeApi(authority.file, *authority.issue("server"))
+    fake_api.start()
+    yield fake_api
+    fake_api.stop()
 
 
 @pytest.fixture
 def agent(tmp_path: Path, api: FakeApi, authority: Authority) -> Iterator[Agent]:
-    found = Agent(tmp_path, api, authority)
-    yield found
-    if found.process and found.process.poll() is None:
-        found.stop()
+    gateway_agent = Agent(tmp_path, api, authority)
+    yield gateway_agent
+    if gateway_agent.process and gateway_agent.process.poll() is None:
+        gateway_agent.stop()

@@ -112,7 +112,10 @@ def backends() -> Iterator[tuple[Backend, Backend]]:
 
 
 def publish(api: FakeApi, name: str, port: int, *backends: Backend, **options: Any) -> None:
-    slices = (endpoint_slice(name, [one.address], ("http", one.port, "TCP"), suffix=one.address) for one in backends)
+    slices = (
+        endpoint_slice(name, [backend.address], ("http", backend.port, "TCP"), suffix=backend.address)
+        for backend in backends
+    )
     api.put(*slices, service(name, ("http", port, "TCP"), **options))
 
 
@@ -154,8 +157,8 @@ def command(admin: str, line: str) -> str:
 
 def servers(agent: Agent) -> Servers:
     """HAProxy's servers by their addresses."""
-    found = servers_of(command(agent.settings["haproxy_socket"], "show servers state"))
-    return {name.partition("/")[2].partition("_")[0]: idle for name, idle in found.items()}
+    idle_times = servers_of(command(agent.settings["haproxy_socket"], "show servers state"))
+    return {name.partition("/")[2].partition("_")[0]: idle for name, idle in idle_times.items()}
 
 
 def worker(admin: str) -> str:

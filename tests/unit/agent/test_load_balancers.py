@@ -31,8 +31,8 @@ def settle(*items: JSON, addresses: Mapping[str, str] = TWO, busy: str = "") -> 
         told = []
         for node in TWO:
             services = [service_of(item) for item in items]
-            found = publications(services, [], ["22"], [80] if node == busy else [], bool(addresses))
-            for report in reports(services, found, node, addresses):
+            decided = publications(services, [], ["22"], [80] if node == busy else [], bool(addresses))
+            for report in reports(services, decided, node, addresses):
                 told.append(report)
                 for item in items:
                     if report.path.endswith(f"/{item['metadata']['name']}/status"):
@@ -117,8 +117,8 @@ def test_what_is_not_honoured_is_said(options: JSON, words: str, count: int) -> 
 
 
 def test_endpoints_that_haproxy_would_misread_are_left_out() -> None:
-    found = slice_of(endpoint_slice("web", ["192.0.2.010", "192.0.2.1"], ("a", 70000, "TCP"), HTTP))
-    assert (found.addresses, found.ports) == (("192.0.2.1",), (HTTP,))
+    parsed_slice = slice_of(endpoint_slice("web", ["192.0.2.010", "192.0.2.1"], ("a", 70000, "TCP"), HTTP))
+    assert (parsed_slice.addresses, parsed_slice.ports) == (("192.0.2.1",), (HTTP,))
 
 
 def test_the_agent_writes_the_status_and_each_event_once(api: FakeApi, agent: Agent) -> None:

@@ -17,13 +17,15 @@ def decide(*items: dict[str, Any], reserved: tuple[str, ...] = (), taken: tuple[
     return publications(services, slices, reserved, taken)
 
 
-def states(found: list[Publication]) -> dict[str, str]:
-    return {f"{one.name}:{one.port}/{one.protocol}": one.state for one in found}
+def states(decided: list[Publication]) -> dict[str, str]:
+    return {
+        f"{publication.name}:{publication.port}/{publication.protocol}": publication.state for publication in decided
+    }
 
 
 def test_a_plain_service_in_default_is_published_without_being_asked() -> None:
-    found = decide(service("web", HTTP), endpoint_slice("web", ["10.0.0.2", "10.0.0.10"], ("http", 8080, "TCP")))
-    assert found == [Publication("default", "web", 80, "TCP", (("10.0.0.2", 8080), ("10.0.0.10", 8080)))]
+    decided = decide(service("web", HTTP), endpoint_slice("web", ["10.0.0.2", "10.0.0.10"], ("http", 8080, "TCP")))
+    assert decided == [Publication("default", "web", 80, "TCP", (("10.0.0.2", 8080), ("10.0.0.10", 8080)))]
 
 
 @pytest.mark.parametrize(
@@ -53,14 +55,14 @@ def test_an_annotation_may_be_a_json_list() -> None:
 @pytest.mark.parametrize("text", ["eighty", "0/TCP", "70000", "80/SCTP", "[80"])
 def test_an_annotation_that_cannot_be_read_is_flagged_on_its_service_alone(text: str) -> None:
     good = service("good", HTTP), endpoint_slice("good", ["10.0.0.1"], HTTP)
-    found = decide(service("bad", HTTP, publish=text), *good)
-    assert states(found) == {"bad:0/": "invalid", "good:80/TCP": "served"}
-    assert "gondolier.io/publish" in found[0].message
+    decided = decide(service("bad", HTTP, publish=text), *good)
+    assert states(decided) == {"bad:0/": "invalid", "good:80/TCP": "served"}
+    assert "gondolier.io/publish" in decided[0].message
 
 
 def test_a_port_that_the_service_does_not_have_is_flagged() -> None:
-    (found,) = decide(service("web", HTTP, publish="81/TCP"))
-    assert (found.state, found.message) == ("invalid", "the Service has no port 81/TCP")
+    (publication,) = decide(service("web", HTTP, publish="81/TCP"))
+    assert (publication.state, publication.message) == ("invalid", "the Service has no port 81/TCP")
 
 
 def test_a_protocol_that_gateways_cannot_publish_is_flagged() -> None:
@@ -70,17 +72,22 @@ def test_a_protocol_that_gateways_cannot_publish_is_flagged() -> None:
 def test_the_oldest_service_has_the_port_and_the_loser_names_the_winner() -> None:
     old = service("zeta", HTTP, created="2025-01-01T00:00:00Z")
     young = service("alpha", HTTP, created="2025-01-02T00:00:00Z")
-    found = {one.name: one for one in decide(young, old, endpoint_slice("zeta", ["10.0.0.1"], HTTP))}
-    assert found["zeta"].state == "served"
-    assert (found["alpha"].state, found["alpha"].message) == ("clash", "80/TCP is already published for default/zeta")
+    by_name = {
+        publication.name: publication for publication in decide(young, old, endpoint_slice("zeta", ["10.0.0.1"], HTTP))
+    }
+    assert by_name["zeta"].state == "served"
+    assert (by_name["alpha"].state, by_name["alpha"].message) == (
+        "clash",
+        "80/TCP is already published for default/zeta",
+    )
 
 
 def test_a_port_that_kube_proxy_opens_for_another_service_is_not_published() -> None:
     high = ("http", 30080, "TCP")
     other = service("other", HTTP, namespace="apps", created="2026-01-01T00:00:00Z")
     other["spec"]["ports"][0]["nodePort"] = 30080
-    (found,) = decide(service("web", high), endpoint_slice("web", ["10.0.0.1"], high), other)
-    assert (found.state, found.message) == ("clash", "30080/TCP is the node port of apps/other")
+    (publication,) = decide(service("web", high), endpoint_slice("web", ["10.0.0.1"], high), other)
+    assert (publication.state, publication.message) == ("clash", "30080/TCP is the node port of apps/other")
     own = service("own", high)
     own["spec"]["ports"][0]["nodePort"] = 30080
     assert states(decide(own, endpoint_slice("own", ["10.0.0.1"], high))) == {"own:30080/TCP": "served"}
@@ -91,23 +98,23 @@ def test_services_of_the_same_age_are_ordered_by_name() -> None:
 
 
 def test_tcp_and_udp_of_one_number_do_not_clash() -> None:
-    found = decide(service("a", ("x", 53, "TCP")), service("b", ("x", 53, "UDP")))
-    assert set(states(found).values()) == {"no endpoints"}
+    decided = decide(service("a", ("x", 53, "TCP")), service("b", ("x", 53, "UDP")))
+    assert set(states(decided).values()) == {"no endpoints"}
 
 
 def test_reserved_ports_are_refused_for_their_protocol() -> None:
     item = service("a", ("s", 22, "TCP"), ("v", 8472, "UDP"), ("w", 8472, "TCP"))
-    found = states(decide(item, reserved=("22", "8472/UDP")))
-    assert found == {"a:22/TCP": "reserved", "a:8472/UDP": "reserved", "a:8472/TCP": "no endpoints"}
+    port_states = states(decide(item, reserved=("22", "8472/UDP")))
+    assert port_states == {"a:22/TCP": "reserved", "a:8472/UDP": "reserved", "a:8472/TCP": "no endpoints"}
 
 
 def test_a_port_on_which_another_program_listens_is_refused() -> None:
-    (found,) = decide(service("web", HTTP), endpoint_slice("web", ["10.0.0.1"], HTTP), taken=(80,))
-    assert (found.state, found.message) == ("reserved", "another program on this machine listens on 80/TCP")
+    (publication,) = decide(service("web", HTTP), endpoint_slice("web", ["10.0.0.1"], HTTP), taken=(80,))
+    assert (publication.state, publication.message) == ("reserved", "another program on this machine listens on 80/TCP")
 
 
 def test_endpoints_come_from_all_slices_once_and_only_ready_ipv4_ones() -> None:
-    found = decide(
+    decided = decide(
         service("web", HTTP),
         endpoint_slice("web", ["10.0.0.3", "10.0.0.1"], ("http", 8080, "TCP"), unready=["10.0.0.9"]),
         endpoint_slice("web", ["10.0.0.3", "10.0.0.4"], ("http", 9090, "TCP"), suffix="b"),
@@ -115,7 +122,7 @@ def test_endpoints_come_from_all_slices_once_and_only_ready_ipv4_ones() -> None:
         endpoint_slice("web", ["10.0.0.7"], ("other", 7070, "TCP"), suffix="d"),
         endpoint_slice("web", ["10.0.0.8"], ("http", 8080, "TCP"), namespace="other"),
     )
-    assert found[0].targets == (("10.0.0.1", 8080), ("10.0.0.3", 8080), ("10.0.0.3", 9090), ("10.0.0.4", 9090))
+    assert decided[0].targets == (("10.0.0.1", 8080), ("10.0.0.3", 8080), ("10.0.0.3", 9090), ("10.0.0.4", 9090))
 
 
 def test_pods_that_end_serve_on_while_none_is_ready() -> None:

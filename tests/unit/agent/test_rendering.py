@@ -51,10 +51,10 @@ def test_old_workers_leave_half_of_the_memory_and_small_machines_keep_twenty() -
 
 
 @pytest.mark.parametrize("found", [[], [WEB]])
-def test_haproxy_accepts_what_we_render(found: list[Publication], tmp_path: Path) -> None:
+def test_haproxy_accepts_what_we_render(published: list[Publication], tmp_path: Path) -> None:
     need("haproxy", root=True)
     path = tmp_path / "haproxy.cfg"
-    path.write_text(render_haproxy(found, SETTINGS))
+    path.write_text(render_haproxy(published, SETTINGS))
     subprocess.run(["haproxy", "-c", "-f", path], check=True, capture_output=True)
 
 
@@ -92,12 +92,12 @@ def test_only_sockets_that_listen_are_taken(tmp_path: Path) -> None:
 @pytest.mark.parametrize("bad", [set[int](), {3}, {0, 7}, {1, 2, 3}, set(range(8))])
 def test_sifting_leaves_out_exactly_the_bad_ones(bad: set[int]) -> None:
     def complaint(some: list[Publication]) -> str:
-        return "".join(f"no {one.port};" for one in some if one.port in bad)
+        return "".join(f"no {publication.port};" for publication in some if publication.port in bad)
 
     every = [Publication("default", "web", port, "TCP") for port in range(8)]
     good, refused = sift([], every, complaint)
-    assert [one.port for one in good] == [port for port in range(8) if port not in bad]
-    assert {one.port: one.message for one in refused} == {port: f"no {port};" for port in bad}
+    assert [publication.port for publication in good] == [port for port in range(8) if port not in bad]
+    assert {publication.port: publication.message for publication in refused} == {port: f"no {port};" for port in bad}
 
 
 def test_many_reasons_are_told_in_one_line() -> None:

@@ -75,10 +75,10 @@ def _echo(space: str, address: str) -> subprocess.Popen[str]:
 
 def test_clients_reach_every_endpoint_and_replies_find_their_way_back(spaces: tuple[str, str, str]) -> None:
     client, gateway, pods = spaces
-    found = Publication("default", "dns", 53, "UDP", (("10.99.2.2", 5353), ("10.99.2.3", 5353)))
+    publication = Publication("default", "dns", 53, "UDP", (("10.99.2.2", 5353), ("10.99.2.3", 5353)))
     for _ in range(2):
-        run("ip", "netns", "exec", gateway, "nft", "-f", "-", text=render_nftables([found]))
-    servers = [_echo(pods, address) for address, _ in found.targets]
+        run("ip", "netns", "exec", gateway, "nft", "-f", "-", text=render_nftables([publication]))
+    servers = [_echo(pods, address) for address, _ in publication.targets]
     try:
         answers = set(run("ip", "netns", "exec", client, sys.executable, "-c", ASK).splitlines())
     finally:
@@ -92,19 +92,28 @@ def test_rules_for_any_number_of_endpoints_and_for_none_are_accepted(spaces: tup
     _, gateway, _ = spaces
     for count in (0, 1, 3, 100):
         targets = tuple((f"10.99.2.{2 + number}", 53) for number in range(count))
-        found = [Publication("default", "dns", 53, "UDP", targets)] if count else []
-        run("ip", "netns", "exec", gateway, "nft", "-c", "-f", "-", text=render_nftables(found))
+        published = [Publication("default", "dns", 53, "UDP", targets)] if count else []
+        run("ip", "netns", "exec", gateway, "nft", "-c", "-f", "-", text=render_nftables(published))
 
 
 def test_source_ranges_and_affinity_hold_for_udp(spaces: tuple[str, str, str]) -> None:
     client, gateway, pods = spaces
-    found = Publication("default", "dns", 53, "UDP", (("10.99.2.2", 5353), ("10.99.2.3", 5353)))
+    publication = Publication("default", "dns", 53, "UDP", (("10.99.2.2", 5353), ("10.99.2.3", 5353)))
 
     def answers(options: Options) -> set[str]:
-        run("ip", "netns", "exec", gateway, "nft", "-f", "-", text=render_nftables([replace(found, options=options)]))
+        run(
+            "ip",
+            "netns",
+            "exec",
+            gateway,
+            "nft",
+            "-f",
+            "-",
+            text=render_nftables([replace(publication, options=options)]),
+        )
         return set(run("ip", "netns", "exec", client, sys.executable, "-c", ASK).splitlines())
 
-    servers = [_echo(pods, address) for address, _ in found.targets]
+    servers = [_echo(pods, address) for address, _ in publication.targets]
     try:
         assert len(answers(Options(("10.99.1.0/24", "10.99.7.0/24"), 60)) | answers(Options(affinity=60))) == 1
         for sources in (("10.99.7.0/24",), ()):

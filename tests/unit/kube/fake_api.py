@@ -81,8 +81,8 @@ class FakeApi:
         stored = copy.deepcopy(thing)
         metadata = stored.setdefault("metadata", {})
         metadata.setdefault("name", path.rsplit("/", 1)[1])
-        if found := _PATH.match(path):
-            metadata.setdefault("namespace", found["namespace"] or "")
+        if path_match := _PATH.match(path):
+            metadata.setdefault("namespace", path_match["namespace"] or "")
         metadata["uid"] = old["metadata"]["uid"] if old else f"uid-{next(self._uids)}"
         created = old["metadata"]["creationTimestamp"] if old else datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
         metadata["creationTimestamp"] = created
@@ -168,21 +168,21 @@ class FakeApi:
             return self._discovery(request.path.lstrip("/"))
         if request.path.endswith("/selfsubjectaccessreviews"):
             return await self._review(request)
-        found = _PATH.match(request.path)
-        if found is None:
+        path_match = _PATH.match(request.path)
+        if path_match is None:
             return status(404, "NotFound", f"the server has no {request.path}")
-        return await self._route(request, found)
+        return await self._route(request, path_match)
 
-    async def _route(self, request: web.Request, found: re.Match[str]) -> web.StreamResponse:
+    async def _route(self, request: web.Request, path_match: re.Match[str]) -> web.StreamResponse:
         parts: dict[str, Callable[[web.Request, re.Match[str]], Awaitable[web.StreamResponse]]] = {
             "log": self._log,
             "eviction": self._evict,
             "scale": self._scale,
             "exec": self._exec,
         }
-        if found["part"]:
-            return await parts[found["part"]](request, found)
-        if found["name"] is None and request.method == "GET":
+        if path_match["part"]:
+            return await parts[path_match["part"]](request, path_match)
+        if path_match["name"] is None and request.method == "GET":
             return await self._collection(request)
         handlers = {
             "GET": self._get,
@@ -330,11 +330,11 @@ class FakeApi:
         else:
             self.remove(path)
 
-    async def _evict(self, request: web.Request, found: re.Match[str]) -> web.Response:
+    async def _evict(self, request: web.Request, path_match: re.Match[str]) -> web.Response:
         path = request.path.removesuffix("/eviction")
         if path not in self.objects:
             return absent(path)
-        if budget := self.budgets.get(found["name"]):
+        if budget := self.budgets.get(path_match["name"]):
             details = {"causes": [{"reason": "DisruptionBudget", "message": budget}]}
             text = "Cannot evict pod as it would violate the pod's disruption budget."
             return status(429, "TooManyRequests", text, details)
@@ -354,8 +354,8 @@ class FakeApi:
         scale = {"metadata": thing["metadata"], "spec": {"replicas": thing["spec"]["replicas"]}}
         return web.json_response({"kind": "Scale"} | scale)
 
-    async def _log(self, request: web.Request, found: re.Match[str]) -> web.StreamResponse:
-        key = (found["name"], request.query["container"])
+    async def _log(self, request: web.Request, path_match: re.Match[str]) -> web.StreamResponse:
+        key = (path_match["name"], request.query["container"])
         kept = self.previous if request.query.get("previous") == "true" else self.logs
         file = kept.get(key)
         if file is None:
@@ -377,7 +377,7 @@ class FakeApi:
         self.streams.discard(request.transport)
         return response
 
-    async def _exec(self, request: web.Request, found: re.Match[str]) -> web.StreamResponse:
+    async def _exec(self, request: web.Request, path_match: re.Match[str]) -> web.StreamResponse:
         socket = web.WebSocketResponse(protocols=("v5.channel.k8s.io", "v4.channel.k8s.io"))
         await socket.prepare(request)
         stdin = await _read_input(socket) if request.query.get("stdin") == "true" and self.reads_input else b""
@@ -394,9 +394,9 @@ class FakeApi:
 
 
 async def _read_input(socket: web.WebSocketResponse) -> bytes:
-    found = b""
+    received = b""
     async for message in socket:
         if message.type is WSMsgType.BINARY and message.data == b"\xff\x00":
             break
-        found += message.data[1:]
-    return found
+        received += message.data[1:]
+    return received

@@ -63,10 +63,10 @@ def matches(query: Mapping[str, str], thing: Object) -> bool:
             return False
     for word in filter(None, query.get("fieldSelector", "").split(",")):
         path, _, value = word.partition("=")
-        found: Any = thing
+        field_value: Any = thing
         for part in path.split("."):
-            found = found.get(part, "")
-        if found != value:
+            field_value = field_value.get(part, "")
+        if field_value != value:
             return False
     return True
 

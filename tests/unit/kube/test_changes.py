@@ -85,8 +85,8 @@ def test_differences_name_variables_and_hide_those_that_are_secret() -> None:
         template("shop/web:1.4", LOG="info", DB_PASSWORD="old"),
         template("shop/web:1.5", LOG="debug", DB_PASSWORD="new", A="1"),
     )
-    found = differences(before, after, "spec.template")
-    text = describe_fields(found)
+    changed_fields = differences(before, after, "spec.template")
+    text = describe_fields(changed_fields)
     assert text == (
         "site image shop/web:1.4 → 1.5, site LOG info → debug, site DB_PASSWORD [hidden] → [hidden, changed], site A: 1"
     )
@@ -109,14 +109,14 @@ def test_two_versions_tell_what_their_last_editor_did(before: Any, after: Any, e
 
 
 def test_revisions_tell_rollouts_and_a_way_back() -> None:
-    one, two = template("web:1"), template("web:2")
+    first_template, two = template("web:1"), template("web:2")
     kept = [
-        TemplateRevision(1, NOON - 900, one),
+        TemplateRevision(1, NOON - 900, first_template),
         TemplateRevision(2, NOON - 300, two),
-        TemplateRevision(3, NOON - 900, one),
+        TemplateRevision(3, NOON - 900, first_template),
     ]
-    found = list(rollouts(WEB, kept, NOON - 600, edits=[NOON - 10]))
-    assert [(change.time - NOON, change.text) for change in found] == [
+    timeline = list(rollouts(WEB, kept, NOON - 600, edits=[NOON - 10]))
+    assert [(change.time - NOON, change.text) for change in timeline] == [
         (-300, "site image web:1 → 2"),
         (-10, "rolled back: site image web:2 → 1"),
     ]
@@ -144,9 +144,9 @@ def test_pods_tell_restarts_and_evictions() -> None:
     metadata = {"name": "web-6c9f7d4b5-x2kqp", "namespace": "shop", "ownerReferences": [owner], "labels": labels}
     row = pod_rows(0).event(msgspec.Raw(msgspec.json.encode({"metadata": metadata, "status": status})))
     this = subject_of(REF, POD, row.metadata)
-    found = list(pod_changes(this, row, NOON - 600))
+    timeline = list(pod_changes(this, row, NOON - 600))
     assert this.owner == "Deployment web"
-    assert [(change.what, change.text) for change in found] == [
+    assert [(change.what, change.text) for change in timeline] == [
         ("restart", "site: exit 137 OOMKilled"),
         ("eviction", "evicted, as by a drain"),
     ]
@@ -200,8 +200,10 @@ def test_events_of_gone_pods_still_name_their_deployment() -> None:
     row = event(
         "Preempted", "Preempted by pod u on node kube-1", -5, kind="Pod", name="web-6c9f7d4b5-x2kqp", type="Normal"
     )
-    found = list(event_changes(REF, row, NOON - 600))
-    assert [(change.what, change.owner, change.health) for change in found] == [("eviction", "Deployment web", "warn")]
+    timeline = list(event_changes(REF, row, NOON - 600))
+    assert [(change.what, change.owner, change.health) for change in timeline] == [
+        ("eviction", "Deployment web", "warn")
+    ]
     assert not list(event_changes(REF, event("Pulled", "Container image", -5, type="Normal"), NOON - 600))
 
 
@@ -214,7 +216,7 @@ def change(what: ChangeType, seconds: float, text: str = "", **more: Any) -> Cha
 
 def test_an_edit_its_rollout_and_our_journal_are_one_act() -> None:
     field = FieldDifference("spec.template.spec.containers[site].image", "web:1", "web:2")
-    found = merge(
+    timeline = merge(
         [
             change("operation", -10, "set-image: done", who="ada"),
             change("edit", -10, "site image", who="gondolier"),
@@ -223,7 +225,7 @@ def test_an_edit_its_rollout_and_our_journal_are_one_act() -> None:
             change("edit", -60, "labels", who="ci"),
         ]
     )
-    assert told(found) == [
+    assert told(timeline) == [
         ("rollout", "site image web:1 → 2", "ada"),
         ("scale", "2 → 5 replicas", "autoscaler"),
         ("edit", "labels", "ci"),
@@ -233,11 +235,11 @@ def test_an_edit_its_rollout_and_our_journal_are_one_act() -> None:
 def test_the_same_trouble_of_many_pods_is_one_line() -> None:
     kind = Kind("Pod", "pods", "v1")
     pods = [Subject(Target(REF, kind, f"web-{number}", "shop"), "Deployment web") for number in range(3)]
-    found = merge(
-        one.change("restart", NOON - number, "site: exit 3", details=(one.target.name,))
-        for number, one in enumerate(pods)
+    timeline = merge(
+        pod_subject.change("restart", NOON - number, "site: exit 3", details=(pod_subject.target.name,))
+        for number, pod_subject in enumerate(pods)
     )
-    assert [(one.count, one.time, one.details) for one in found] == [(3, NOON, ("web-0", "web-1", "web-2"))]
+    assert [(line.count, line.time, line.details) for line in timeline] == [(3, NOON, ("web-0", "web-1", "web-2"))]
 
 
 def test_names_of_managed_fields() -> None:

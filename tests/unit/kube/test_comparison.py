@@ -42,7 +42,7 @@ def test_the_servers_fields_do_not_count() -> None:
     left["spec"]["template"]["metadata"]["creationTimestamp"] = None
     right["status"]["replicas"] = 1
     assert Sides.of(left, right).differences == []
-    assert [one.path for one in Sides.of(left, right, status=True).differences] == ["status.replicas"]
+    assert [field.path for field in Sides.of(left, right, status=True).differences] == ["status.replicas"]
 
 
 def test_a_services_address_counts_only_if_it_was_declared() -> None:
@@ -59,15 +59,15 @@ def test_items_are_compared_by_name_and_images_come_first() -> None:
     left, right = deployment(replicas=2), deployment("nginx:1.30", 3)
     right["spec"]["template"]["spec"]["containers"].insert(0, {"name": "proxy", "image": "envoy:1"})
     right["metadata"]["labels"] = {"example.org/team": "a\nb"}
-    found = find_differences(left, right)
-    assert [one.path for one in most_important(found, 9)] == [
+    differing_fields = find_differences(left, right)
+    assert [field.path for field in most_important(differing_fields, 9)] == [
         "spec.template.spec.containers[site].image",
         "spec.replicas",
         "status.replicas",
         "metadata.labels",
         "spec.template.spec.containers[proxy]",
     ]
-    assert FieldDifference("metadata.labels", None, '{"example.org/team": "a\\nb"}') in found
+    assert FieldDifference("metadata.labels", None, '{"example.org/team": "a\\nb"}') in differing_fields
 
 
 def test_the_values_of_secrets_are_equal_or_different_and_never_shown() -> None:
@@ -75,7 +75,7 @@ def test_the_values_of_secrets_are_equal_or_different_and_never_shown() -> None:
     right = {"kind": "Secret", "metadata": {"name": "s"}, "data": {"same": "YQ=="}, "stringData": {"changed": "zz"}}
     right["metadata"] = {"name": "s", "annotations": {LAST_APPLIED: json.dumps({"data": {"gone": "cXE="}})}}
     shown = Sides.of(left, right).described("a", "b")
-    assert [one.path for one in shown.fields] == ["data.changed", "data.gone"]
+    assert [field.path for field in shown.fields] == ["data.changed", "data.gone"]
     assert yaml.safe_load(shown.left)["data"]["same"] == yaml.safe_load(shown.right)["data"]["same"]
     assert not [value for value in ("YQ==", "cXE=", "eno=", "zz") if value in f"{shown}"]
 
@@ -89,7 +89,7 @@ def test_an_object_is_compared_with_what_kubectl_applied() -> None:
     now["spec"]["template"]["metadata"]["labels"]["team"] = "a"
     before, after, manager = last_applied(now, WEB)
     assert manager == "kubectl apply"
-    assert {one.path: (one.left, one.right) for one in Sides.of(before, after).differences} == {
+    assert {field.path: (field.left, field.right) for field in Sides.of(before, after).differences} == {
         "spec.template.metadata.labels.team": (None, "a"),
         "spec.template.spec.containers[site].image": ("nginx:1.29", "nginx:1.30"),
     }

@@ -54,10 +54,10 @@ def event(reason: str, message: str, name: str = "web", kind: str = "Pod") -> Ev
 
 
 def with_events(*events: EventRow, facts: Facts = FACTS) -> Facts:
-    found: dict[str, Sequence[EventRow]] = {}
-    for one in events:
-        found[one.involved_object.uid] = [*found.get(one.involved_object.uid, ()), one]
-    return replace(facts, events=found)
+    by_uid: dict[str, Sequence[EventRow]] = {}
+    for event_row in events:
+        by_uid[event_row.involved_object.uid] = [*by_uid.get(event_row.involved_object.uid, ()), event_row]
+    return replace(facts, events=by_uid)
 
 
 def pod(
@@ -90,9 +90,11 @@ def ended(code: int, reason: str = "Error", message: str = "") -> Object:
 
 
 def node(name: str, ready: str = "True", *, closed: bool = False, **conditions: str) -> Node:
-    found = [{"type": "Ready", "status": ready, "lastTransitionTime": MINUTES_AGO, "message": "the runtime is down"}]
-    found += [{"type": kind, "status": status} for kind, status in conditions.items()]
-    return row(Node, name, spec={"unschedulable": closed}, status={"conditions": found})
+    node_conditions = [
+        {"type": "Ready", "status": ready, "lastTransitionTime": MINUTES_AGO, "message": "the runtime is down"}
+    ]
+    node_conditions += [{"type": kind, "status": status} for kind, status in conditions.items()]
+    return row(Node, name, spec={"unschedulable": closed}, status={"conditions": node_conditions})
 
 
 def texts(findings: Sequence[Finding]) -> list[str]:
@@ -210,8 +212,8 @@ PODS: Mapping[str, tuple[Pod, Facts, str]] = {
 
 @pytest.mark.parametrize("name", PODS)
 def test_a_pod_is_explained_in_one_sentence(name: str) -> None:
-    found, facts, sentence = PODS[name]
-    assert texts(diagnose_pod(found, facts)) == [sentence]
+    failing_pod, facts, sentence = PODS[name]
+    assert texts(diagnose_pod(failing_pod, facts)) == [sentence]
 
 
 def test_a_healthy_pod_has_no_findings() -> None:
@@ -246,8 +248,8 @@ def test_an_image_that_cannot_be_pulled(said: str, cause: str) -> None:
 
 def test_the_scheduler_may_say_anything() -> None:
     assert read_obstacles("no nodes available to schedule pods") == (0, [])
-    total, found = read_obstacles("0/2 nodes are available: 2 node(s) disliked it, for a new reason.")
-    assert (total, [(one.nodes, one.reason) for one in found]) == (
+    total, obstacles = read_obstacles("0/2 nodes are available: 2 node(s) disliked it, for a new reason.")
+    assert (total, [(obstacle.nodes, obstacle.reason) for obstacle in obstacles]) == (
         2,
         [(2, "node(s) disliked it, for a new reason")],
     )
@@ -268,9 +270,9 @@ def test_a_thousand_pods_with_one_trouble_are_one_finding() -> None:
         pod(CRASHING, ended(1), restarts=3, metadata={"name": f"web-{n}", "ownerReferences": owner})
         for n in range(1000)
     ]
-    found = pod_findings(examples(pods, FACTS), FACTS)
-    assert len(found) == 1
-    assert found[0].text.endswith("(and 999 other pods)")
+    findings = pod_findings(examples(pods, FACTS), FACTS)
+    assert len(findings) == 1
+    assert findings[0].text.endswith("(and 999 other pods)")
 
 
 def target(kind: Kind, name: str = "web") -> Target:
@@ -311,8 +313,8 @@ def test_services_and_ingresses() -> None:
         "port 80 of web has no backend: no port of its pods is called http (they have web)"
     ]
     ingress = row(IngressRow, status={"loadBalancer": {"ingress": [{"ip": "10.0.0.9"}]}})
-    found = list(diagnose_ingress(target(INGRESS), ingress, {"gone": None, "web": service}, (), FACTS))
-    assert texts(found) == [
+    findings = list(diagnose_ingress(target(INGRESS), ingress, {"gone": None, "web": service}, (), FACTS))
+    assert texts(findings) == [
         "web has no backend: its Service gone does not exist",
         "web has no backend: its Service web has no ready pod",
     ]
@@ -321,16 +323,16 @@ def test_services_and_ingresses() -> None:
 def test_claims_and_nodes() -> None:
     pending = row(Claim, "data", spec={"storageClassName": "fast"}, status={"phase": "Pending"})
     classes = [row(StorageClass, "slow", provisioner="example.org/disk")]
-    found = list(diagnose_claim(pending, replace(FACTS, classes=classes)))
-    assert texts(found) == ["claim data has no volume: its StorageClass fast does not exist (there is slow)"]
+    findings = list(diagnose_claim(pending, replace(FACTS, classes=classes)))
+    assert texts(findings) == ["claim data has no volume: its StorageClass fast does not exist (there is slow)"]
     ill = node("kube-1", "False", closed=True, DiskPressure="True")
-    found = list(diagnose_node(ill, FACTS))
-    assert texts(found) == [
+    findings = list(diagnose_node(ill, FACTS))
+    assert texts(findings) == [
         "node kube-1 is not ready for 2 min: the runtime is down",
         "node kube-1 has little disk space left, so it evicts pods and removes images",
         "node kube-1 is cordoned: it accepts no new pods",
     ]
-    assert found[-1].remedies[0].action == "uncordon"
+    assert findings[-1].remedies[0].action == "uncordon"
 
 
 def test_a_namespace_that_stays_and_an_autoscaler() -> None:

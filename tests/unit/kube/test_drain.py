@@ -178,8 +178,8 @@ def test_pods_are_sorted_by_how_draining_treats_them() -> None:
         _of("", "orphan"),
         _of("", "done") | {"status": {"phase": "Succeeded"}},
     ]
-    found = sort_pods([msgspec.convert(thing, PodRow) for thing in things])
-    assert [each.metadata.name for each in found.moved] == ["moves", "ended", "done"]
-    assert [each.metadata.name for each in found.kept] == ["stays"]
-    assert [each.metadata.name for each in found.orphans] == ["orphan"]
-    assert [each.metadata.name for each in found.losing] == ["moves"]
+    sorted_pods = sort_pods([msgspec.convert(thing, PodRow) for thing in things])
+    assert [each.metadata.name for each in sorted_pods.moved] == ["moves", "ended", "done"]
+    assert [each.metadata.name for each in sorted_pods.kept] == ["stays"]
+    assert [each.metadata.name for each in sorted_pods.orphans] == ["orphan"]
+    assert [each.metadata.name for each in sorted_pods.losing] == ["moves"]

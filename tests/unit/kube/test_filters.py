@@ -48,17 +48,17 @@ def test_fuzzy_filters_need_every_letter(word: str) -> None:
 
 
 @given(st.lists(_REQUIREMENTS, max_size=4), _LABELS)
-def test_a_selector_survives_formatting_and_parsing(found: list[Requirement], labels: dict[str, str]) -> None:
-    again = parse_selector(selector_text(found))
-    assert again == tuple(found)
-    assert selects(again, labels) == all(one.matches(labels) for one in found)
+def test_a_selector_survives_formatting_and_parsing(requirements: list[Requirement], labels: dict[str, str]) -> None:
+    again = parse_selector(selector_text(requirements))
+    assert again == tuple(requirements)
+    assert selects(again, labels) == all(requirement.matches(labels) for requirement in requirements)
 
 
 @given(_REQUIREMENTS, _LABELS, _WORDS)
-def test_a_selector_may_be_followed_by_a_filter(found: Requirement, labels: dict[str, str], word: str) -> None:
-    both = parse_filter(f"-l {found} {word}")
+def test_a_selector_may_be_followed_by_a_filter(requirement: Requirement, labels: dict[str, str], word: str) -> None:
+    both = parse_filter(f"-l {requirement} {word}")
     assert both.problem == ""
-    assert both.matches(word, labels) == found.matches(labels)
+    assert both.matches(word, labels) == requirement.matches(labels)
     assert not both.matches("#", labels)
 
 

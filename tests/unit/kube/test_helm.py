@@ -68,14 +68,14 @@ async def _until(listing: Listing, done: Callable[[], bool]) -> None:
 def test_releases_of_both_versions_and_stores_are_read(
     name: str, store: Kind, release: str, revision: int, status: str
 ) -> None:
-    found = decode_release(recorded(name), store)
-    assert (found.name, found.version, found.info.status) == (release, revision, status)
-    assert (found.chart.metadata.title, found.chart.metadata.app_version) == ("web-1.2.0", "1.29")
-    assert found.info.notes.endswith(f"revision {revision}.\n")
-    assert [hook.events for hook in found.hooks or ()] == [("pre-upgrade", "pre-rollback")]
+    decoded = decode_release(recorded(name), store)
+    assert (decoded.name, decoded.version, decoded.info.status) == (release, revision, status)
+    assert (decoded.chart.metadata.title, decoded.chart.metadata.app_version) == ("web-1.2.0", "1.29")
+    assert decoded.info.notes.endswith(f"revision {revision}.\n")
+    assert [hook.events for hook in decoded.hooks or ()] == [("pre-upgrade", "pre-rollback")]
     head = decode_head(recorded(name), store)
     assert head is not None
-    assert (head.info, head.chart) == (found.info, found.chart.metadata)
+    assert (head.info, head.chart) == (decoded.info, decoded.chart.metadata)
 
 
 def test_the_beginning_of_a_large_release_is_enough() -> None:
@@ -125,9 +125,12 @@ async def test_the_table_has_the_latest_revision_and_never_reads_the_others(api:
 async def test_the_history_and_a_missing_revision(api: FakeApi, cluster: Cluster) -> None:
     put(api, "helm3-v1")
     put(api, "helm3-v2")
-    found = await read_history(cluster, "shop", "web3")
-    assert [(one.number, one.description) for one in found] == [(2, "Upgrade complete"), (1, "Install complete")]
-    assert found[0].updated is not None
+    revisions = await read_history(cluster, "shop", "web3")
+    assert [(revision.number, revision.description) for revision in revisions] == [
+        (2, "Upgrade complete"),
+        (1, "Install complete"),
+    ]
+    assert revisions[0].updated is not None
     assert (await read_revision(cluster, "shop", "web3")).version == 2
     with pytest.raises(Trouble, match="has no revision 7; Helm has kept 2, 1"):
         await read_revision(cluster, "shop", "web3", 7)
@@ -228,9 +231,9 @@ def test_a_manifest_and_a_comparison_show_no_secret_but_that_it_changed() -> Non
 
 def test_manifests_are_read_as_kubernetes_does() -> None:
     text = "kind: ConfigMap\nmetadata: {name: a, labels: {on: 1}}\ndata: {8080: 22:22}\n---\n# nothing\n---\n"
-    (found,) = read_manifests(text, "shop")
-    assert found["metadata"] == {"name": "a", "labels": {"on": 1}, "namespace": "shop"}
-    assert found["data"] == {"8080": "22:22"}
+    (manifest,) = read_manifests(text, "shop")
+    assert manifest["metadata"] == {"name": "a", "labels": {"on": 1}, "namespace": "shop"}
+    assert manifest["data"] == {"8080": "22:22"}
 
 
 def test_only_fields_of_the_manifest_are_compared_with_the_cluster() -> None:
@@ -262,9 +265,9 @@ def test_an_object_is_named_above_its_text() -> None:
 def test_flux_and_argo_list_what_they_applied() -> None:
     ids = ("shop_web_apps_Deployment", "_system__reader_rbac.authorization.k8s.io_ClusterRole")
     resources = [{"version": "v1", "kind": "Service", "namespace": "shop", "name": "web"}]
-    inventory = {"entries": [{"id": one, "v": "v1"} for one in ids]}
-    found = applied_objects({"status": {"inventory": inventory, "resources": resources}})
-    assert [identity(one) for one in found] == [
+    inventory = {"entries": [{"id": entry_id, "v": "v1"} for entry_id in ids]}
+    applied = applied_objects({"status": {"inventory": inventory, "resources": resources}})
+    assert [identity(manifest) for manifest in applied] == [
         ("v1", "Service", "shop", "web"),
         ("apps/v1", "Deployment", "shop", "web"),
         ("rbac.authorization.k8s.io/v1", "ClusterRole", "", "system:reader"),

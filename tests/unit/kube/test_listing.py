@@ -38,13 +38,13 @@ def _listing(cluster: Cluster, kind: Kind = POD, *refs: ClusterRef, **wanted: ob
 
 async def _until(changes: AsyncIterator[TableChanged], done: Callable[[], bool]) -> list[TableChanged]:
     """The batches up to the one after which it is so."""
-    found = []
+    batches = []
     async with asyncio.timeout(10):
         async for batch in changes:
-            found.append(batch)
+            batches.append(batch)
             if done():
                 break
-    return found
+    return batches
 
 
 def _names(listing: Listing) -> set[str]:
@@ -88,8 +88,8 @@ async def test_several_namespaces_and_clusters_are_one_table(api: FakeApi, clust
     listing = _listing(cluster, POD, ALPHA, BETA, namespaces=("default", "other"))
     async with listing.running(), aclosing(listing.changes()) as changes:
         await _until(changes, lambda: all(source.synced for source in listing.sources))
-        found = {(str(row.cluster), row.namespace, row.name) for row in listing.rows.values()}
-    assert found == {
+        listed = {(str(row.cluster), row.namespace, row.name) for row in listing.rows.values()}
+    assert listed == {
         (ref, ns, name) for ref in ("lab/alpha", "lab/beta") for ns, name in (("default", "a"), ("other", "b"))
     }
 
@@ -175,9 +175,9 @@ async def test_a_secrets_values_never_reach_a_row(api: FakeApi, cluster: Cluster
 
 async def test_discovery_skips_unavailable_groups(api: FakeApi, cluster: Cluster) -> None:
     api.away.add("apis/batch/v1")
-    found = {kind.id for kind in await discover(cluster)}
-    assert {"pods", "deployments.apps", "widgets.example.org"} <= found
-    assert "jobs.batch" not in found
+    kind_ids = {kind.id for kind in await discover(cluster)}
+    assert {"pods", "deployments.apps", "widgets.example.org"} <= kind_ids
+    assert "jobs.batch" not in kind_ids
 
 
 async def test_a_kind_is_found_by_any_of_its_names(cluster: Cluster) -> None:

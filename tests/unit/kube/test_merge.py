@@ -34,9 +34,9 @@ def test_the_same_change_on_both_sides_is_one_change(base: dict[str, Any], chang
 
 @given(_SPECS, _VALUES, _VALUES)
 def test_edits_of_different_fields_are_combined(base: dict[str, Any], mine: Any, theirs: Any) -> None:
-    found = merge_edits(_object(base), _object(base | {"m": mine}), _object(base | {"t": theirs}, "2"))
-    assert found is not None
-    assert found["spec"] == base | {"m": mine, "t": theirs}
+    merged = merge_edits(_object(base), _object(base | {"m": mine}), _object(base | {"t": theirs}, "2"))
+    assert merged is not None
+    assert merged["spec"] == base | {"m": mine, "t": theirs}
 
 
 def test_different_edits_of_a_field_are_a_conflict() -> None:
@@ -48,20 +48,20 @@ def test_containers_are_merged_by_name() -> None:
     base = {"containers": [{"name": "a", "image": "1"}, {"name": "b", "image": "1"}]}
     mine = {"containers": [{"name": "a", "image": "2"}, {"name": "b", "image": "1"}]}
     theirs = {"containers": [{"name": "b", "image": "3"}, {"name": "a", "image": "1"}, {"name": "c"}]}
-    found = merge_edits(_object(base), _object(mine), _object(theirs, "2"))
-    assert found is not None
-    assert found["spec"]["containers"] == [{"name": "b", "image": "3"}, {"name": "a", "image": "2"}, {"name": "c"}]
+    merged = merge_edits(_object(base), _object(mine), _object(theirs, "2"))
+    assert merged is not None
+    assert merged["spec"]["containers"] == [{"name": "b", "image": "3"}, {"name": "a", "image": "2"}, {"name": "c"}]
 
 
 def test_server_fields_are_not_edits() -> None:
-    found = merge_edits(_object({"a": 1}, status={"n": 1}), _object({"a": 2}, status={"n": 1}), _object({"a": 1}, "9"))
-    assert found == _object({"a": 2}, "9")
+    merged = merge_edits(_object({"a": 1}, status={"n": 1}), _object({"a": 2}, status={"n": 1}), _object({"a": 1}, "9"))
+    assert merged == _object({"a": 2}, "9")
 
 
 def test_fields_named_like_server_fields_are_edits_elsewhere() -> None:
-    found = merge_edits(_object({"generation": "1"}), _object({"generation": "2"}), _object({"generation": "1"}, "2"))
-    assert found is not None
-    assert found["spec"] == {"generation": "2"}
+    merged = merge_edits(_object({"generation": "1"}), _object({"generation": "2"}), _object({"generation": "1"}, "2"))
+    assert merged is not None
+    assert merged["spec"] == {"generation": "2"}
 
 
 def test_both_sides_have_the_current_server_fields() -> None:

@@ -64,8 +64,8 @@ async def test_each_reading_adds_a_point_and_removes_old_names(api: FakeApi, clu
 
 async def test_missing_metrics_are_reported_and_retried(api: FakeApi, cluster: Cluster) -> None:
     async with aclosing(watch_usage(cluster, 0.0)) as looks:
-        found = await anext(looks)
-        assert (found.available, found.reason) == (False, "the cluster serves no metrics: it has no metrics server")
+        usage = await anext(looks)
+        assert (usage.available, usage.reason) == (False, "the cluster serves no metrics: it has no metrics server")
         api.faults.append(Fault("GET", "/metrics.k8s.io", 503, {"message": "the server is currently unable"}))
         assert "currently unable" in (await anext(looks)).reason
         _serve(api, "1", ())

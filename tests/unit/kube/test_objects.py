@@ -31,8 +31,8 @@ async def edited(api: FakeApi, cluster: Cluster, old: str, new: str) -> Any:
 
 
 async def test_yaml_values_have_the_same_types_as_in_kubectl(api: FakeApi, cluster: Cluster) -> None:
-    found = await edited(api, cluster, "start: '8:00'\n", "start: 22:30\n  country: NO\n")
-    assert found["data"] == {"start": "22:30", "country": "NO"}
+    stored = await edited(api, cluster, "start: '8:00'\n", "start: 22:30\n  country: NO\n")
+    assert stored["data"] == {"start": "22:30", "country": "NO"}
     assert (await edited(api, cluster, "immutable: null", "immutable: no"))["immutable"] is False
     assert (await edited(api, cluster, "immutable: null", "mode: 0400"))["mode"] == 256
 
@@ -55,7 +55,11 @@ _TEXTS = st.text(st.characters(exclude_categories=["Cs", "Cc"]), max_size=8) | s
     "0123456789.:eEx_+-\n", max_size=6
 )
 _DATA = st.recursive(
-    st.none() | st.booleans() | st.integers(-(2**63), 2**63) | st.floats(-1e9, 1e9).map(lambda one: one + 0.5) | _TEXTS,
+    st.none()
+    | st.booleans()
+    | st.integers(-(2**63), 2**63)
+    | st.floats(-1e9, 1e9).map(lambda real: real + 0.5)
+    | _TEXTS,
     lambda inner: st.dictionaries(_TEXTS, inner, max_size=3) | st.lists(inner, max_size=2),
     max_leaves=8,
 )

@@ -29,9 +29,9 @@ def test_a_pod_refers_to_its_volume_sources() -> None:
         {"name": "d", "projected": projected},
         {"name": "e", "emptyDir": {}},
     ]
-    found = {(one.kind, one.name) for one in references(_pod(volumes=volumes))}
+    referenced = {(reference.kind, reference.name) for reference in references(_pod(volumes=volumes))}
     wanted = {("ConfigMap", "c1"), ("ConfigMap", "c2"), ("Secret", "s1"), ("Secret", "s2")}
-    assert found == wanted | {("PersistentVolumeClaim", "v1")}
+    assert referenced == wanted | {("PersistentVolumeClaim", "v1")}
 
 
 def test_a_pod_refers_to_the_sources_of_its_variables() -> None:
@@ -44,7 +44,7 @@ def test_a_pod_refers_to_the_sources_of_its_variables() -> None:
         }
 
     pod = _pod(containers=[container("main", "secret")], initContainers=[container("first", "configMap")])
-    assert {(one.kind, one.name) for one in references(pod)} == {
+    assert {(reference.kind, reference.name) for reference in references(pod)} == {
         ("Secret", "main-all"),
         ("Secret", "main-env"),
         ("ConfigMap", "first-all"),

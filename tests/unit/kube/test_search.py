@@ -27,8 +27,8 @@ def row(name: str, address: str = "<none>", images: str = "", **labels: str) -> 
         ("none", []),
     ],
 )
-def test_names_come_before_images_and_labels(text: str, found: list[str]) -> None:
+def test_names_come_before_images_and_labels(text: str, expected: list[str]) -> None:
     rows = [row("other", app="web"), row("site", "10.1.2.3", "nginx,web"), row("cobweb"), row("my-web"), row("web-1")]
     matches = search_rows(text, [*rows, row("web")], COLUMNS, POD, ClusterRef("lab", "alpha"))
-    told = [f"{one.target.name}: {one.match}".removesuffix(": ") for one in sorted(matches, key=lambda one: one.rank)]
-    assert told == found
+    told = [f"{hit.target.name}: {hit.match}".removesuffix(": ") for hit in sorted(matches, key=lambda hit: hit.rank)]
+    assert told == expected

@@ -34,8 +34,8 @@ def _column(title: str, seconds: bool = False, text: bool = False) -> Column:
     name = title.lower()
 
     def amount(row: Any, now: float) -> float | None:
-        found: float | None = getattr(row, name)
-        return found
+        cell_amount: float | None = getattr(row, name)
+        return cell_amount
 
     return Column(
         title,

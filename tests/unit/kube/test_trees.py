@@ -50,13 +50,13 @@ def _deployment(**template: Any) -> list[Any]:
 
 def _grown(objects: Iterable[Any], *roots: Kind, unlisted: str = "") -> list[TreeRow]:
     index = Index()
-    for found in objects:
-        kind = known_kind(found["kind"].lower())
+    for manifest in objects:
+        kind = known_kind(manifest["kind"].lower())
         assert kind is not None
-        typed, body = typed_kind(kind), msgspec.Raw(msgspec.json.encode(found))
+        typed, body = typed_kind(kind), msgspec.Raw(msgspec.json.encode(manifest))
         linked = LinkedRows(typed.row).event(body) if typed else None
         row = linked.row if linked else TypedRows(AnyRow).event(body)
-        live = LiveRow(found["metadata"]["uid"], ALPHA, kind, row)
+        live = LiveRow(manifest["metadata"]["uid"], ALPHA, kind, row)
         index.put(IndexedObject(live, linked.references, linked.labels) if linked else IndexedObject(live))
 
     def shape(kind: Kind) -> Any:
@@ -117,16 +117,16 @@ def test_every_kind_of_container_has_its_state() -> None:
         ],
         "ephemeralContainerStatuses": [{"name": "look", "state": RUNNING}],
     }
-    found = _grown([pod])[1:]
-    assert _text(found) == [
+    container_rows = _grown([pod])[1:]
+    assert _text(container_rows) == [
         "  init container first: Completed",
         "  sidecar mesh: CrashLoopBackOff",
         "  container app: running",
         "  debug container look: running",
     ]
-    assert [row.health for row in found] == ["done", "bad", "good", "good"]
-    assert found[1].target.container == "mesh"
-    assert found[1].target.name == "p"
+    assert [row.health for row in container_rows] == ["done", "bad", "good", "good"]
+    assert container_rows[1].target.container == "mesh"
+    assert container_rows[1].target.name == "p"
 
 
 def test_a_tree_can_begin_at_services_and_ingresses() -> None:

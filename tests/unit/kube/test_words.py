@@ -93,8 +93,10 @@ def test_a_completed_container_leaves_the_pod_running() -> None:
 )
 def test_an_unfinished_init_container_determines_the_status(state: dict[str, Any], word: str) -> None:
     spec = {"initContainers": [{"name": "one"}, {"name": "two"}]}
-    found = [_container(False, 3, "one", **state)]
-    assert pod_summary(_row({"phase": "Pending", "initContainerStatuses": found}, spec)) == PodSummary(word, 0, 1, 3)
+    init_statuses = [_container(False, 3, "one", **state)]
+    assert pod_summary(_row({"phase": "Pending", "initContainerStatuses": init_statuses}, spec)) == PodSummary(
+        word, 0, 1, 3
+    )
 
 
 def test_a_sidecar_counts_as_a_container() -> None:

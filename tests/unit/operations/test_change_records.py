@@ -23,7 +23,7 @@ def test_changes_are_kept_without_secrets_and_unreadable_ones_left_out() -> None
     change = Change("k", 1.0, "restart", REF, "Pod web", "exit 3", details=("last words: password=hunter2",))
     _, _, body = packed(change)
     assert b"hunter2" not in body
-    assert [one.key for one in unpacked([b'{"key": 1}', body])] == ["k"]
+    assert [stored.key for stored in unpacked([b'{"key": 1}', body])] == ["k"]
 
 
 def test_the_journal_tells_what_changed_something() -> None:
@@ -33,8 +33,8 @@ def test_the_journal_tells_what_changed_something() -> None:
         record("shell", "Pod shop/web-1"),
         record("drain", "Node kube-1", cluster="beta"),
     ]
-    found = list(journal_changes(REF, records))
-    assert [(one.what, one.namespace, one.subject, one.text, one.health) for one in found] == [
+    changes = list(journal_changes(REF, records))
+    assert [(change.what, change.namespace, change.subject, change.text, change.health) for change in changes] == [
         ("operation", "shop", "Deployment web", "scale: done", "good"),
         ("operation", "shop", "Deployment api", "scale: done", "good"),
         ("deployment", "", "lab", "deploy: kube-2 is away", "bad"),

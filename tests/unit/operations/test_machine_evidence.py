@@ -58,21 +58,21 @@ async def asked(machine: Machine, *findings: Finding, target: Target = NODE_2) -
 
 async def test_a_crashing_kubelet_is_told_with_its_error_once() -> None:
     journal = [CRASH, "1798136683.3 kube-2 systemd[1]: kubelet.service: Failed with result 'exit-code'.", CRASH]
-    found = await asked(Machine({"kubelet": "activating"}, {"kubelet": journal}), SILENT)
-    assert found.reason == "node kube-2 has not answered for 2 min – its kubelet does not stay running"
-    (line,) = found.findings[0].evidence
+    diagnosis = await asked(Machine({"kubelet": "activating"}, {"kubelet": journal}), SILENT)
+    assert diagnosis.reason == "node kube-2 has not answered for 2 min – its kubelet does not stay running"
+    (line,) = diagnosis.findings[0].evidence
     assert (line.text, line.count) == ('kubelet: "command failed" err="failed to load the config"', 2)
 
 
 async def test_the_runtime_is_the_cause_if_both_are_down() -> None:
-    found = await asked(Machine({"kubelet": "inactive", "containerd": "failed"}), SILENT)
-    assert found.reason.endswith("its containerd has failed")
+    diagnosis = await asked(Machine({"kubelet": "inactive", "containerd": "failed"}), SILENT)
+    assert diagnosis.reason.endswith("its containerd has failed")
 
 
 async def test_a_machine_that_is_off_is_told_and_a_deployment_starts_it() -> None:
-    found = await asked(Machine(away=True), SILENT)
-    assert found.reason.endswith("– its machine does not answer either")
-    assert [way.action for way in found.findings[0].remedies] == ["deploy"]
+    diagnosis = await asked(Machine(away=True), SILENT)
+    assert diagnosis.reason.endswith("– its machine does not answer either")
+    assert [way.action for way in diagnosis.findings[0].remedies] == ["deploy"]
 
 
 async def test_a_healthy_node_stays_healthy_if_its_machine_cannot_be_asked() -> None:
@@ -94,7 +94,7 @@ async def test_only_lines_that_concern_the_finding_are_shown(finding: Finding, w
         "3.0 kube-2 kubelet[7]: I1224 18:24:43.28 7 kubelet.go:1] SyncLoop ADD",
     ]
     target = Target(ALPHA, POD, "web-1", "shop") if finding.cause == "mount" else NODE_2
-    found = await asked(Machine(journals={"kubelet": journal}), finding, target=target)
-    assert found.reason == finding.text
-    (line,) = found.findings[0].evidence
+    diagnosis = await asked(Machine(journals={"kubelet": journal}), finding, target=target)
+    assert diagnosis.reason == finding.text
+    (line,) = diagnosis.findings[0].evidence
     assert wanted in line.text

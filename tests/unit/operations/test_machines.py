@@ -51,8 +51,8 @@ def test_a_session_uses_the_ssh_configuration_if_the_login_does(tmp_path: Path) 
 
 
 def _proxy(words: list[str]) -> list[str]:
-    found = next(word for word in words if word.startswith("ProxyCommand="))
-    return shlex.split(found.removeprefix("ProxyCommand="))
+    option = next(word for word in words if word.startswith("ProxyCommand="))
+    return shlex.split(option.removeprefix("ProxyCommand="))
 
 
 def test_every_jump_host_has_its_pinned_key(tmp_path: Path) -> None:
@@ -72,8 +72,8 @@ def test_every_jump_host_has_its_pinned_key(tmp_path: Path) -> None:
 
 
 def test_journal_lines_are_split_into_time_and_text() -> None:
-    found = record(SOURCE, "1700000000.123456 kube-2 kubelet[71]: I1114 ready: yes")
-    assert (found.time, found.text) == (1_700_000_000_123_456_000, "I1114 ready: yes")
+    parsed = record(SOURCE, "1700000000.123456 kube-2 kubelet[71]: I1114 ready: yes")
+    assert (parsed.time, parsed.text) == (1_700_000_000_123_456_000, "I1114 ready: yes")
     assert record(SOURCE, "-- No entries --").text == "-- No entries --"
 
 
@@ -98,8 +98,8 @@ class _Machine:
 async def test_a_journal_ends_if_it_is_not_followed() -> None:
     machine = _Machine("1.5 h etcd[1]: one", "2.5 h etcd[1]: two")
     log = unit_log(cast(Connection, machine), ALPHA, "etcd", tail=10, follow=False)
-    found = [one async for batch in log for one in batch]
-    assert [one.text for one in found] == ["one", "two"]
+    records = [entry async for batch in log for entry in batch]
+    assert [entry.text for entry in records] == ["one", "two"]
     assert "--follow" not in machine.commands[0]
     assert "--unit=etcd --lines=10" in machine.commands[0]
 
@@ -107,7 +107,7 @@ async def test_a_journal_ends_if_it_is_not_followed() -> None:
 async def test_a_journal_is_read_from_a_given_time() -> None:
     machine = _Machine("1.5 h etcd[1]: one")
     log = unit_log(cast(Connection, machine), ALPHA, "etcd", tail=None, since=1_700_000_000.4, follow=False)
-    assert len([one async for batch in log for one in batch]) == 1
+    assert len([entry async for batch in log for entry in batch]) == 1
     assert "--unit=etcd --since=@1700000000 --lines=all" in machine.commands[0]
 
 
@@ -131,9 +131,9 @@ async def test_a_lost_connection_neither_loses_nor_repeats_lines(monkeypatch: py
         "1.9 h etcd[1]: old", "2.1 h etcd[1]: twin", "2.1 h etcd[1]: twin", "2.1 h etcd[1]: twin", "3.0 h etcd[1]: new"
     )
     log = unit_log(cast(Connection, machine), ALPHA, "etcd", tail=10, follow=True)
-    found = [one async for batch in log for one in batch]
-    assert [one.text for one in found if one.kind == "line"] == ["old", "twin", "twin", "twin", "new"]
-    events = [(one.kind, one.text) for one in found if one.kind != "line"]
+    records = [entry async for batch in log for entry in batch]
+    assert [entry.text for entry in records if entry.kind == "line"] == ["old", "twin", "twin", "twin", "new"]
+    events = [(entry.kind, entry.text) for entry in records if entry.kind != "line"]
     assert events == [("lost", "the connection was lost"), ("back", "after 1 s")], "each is reported only once"
     assert "--since=@2 --lines=all" in machine.commands[1]
 
@@ -141,7 +141,7 @@ async def test_a_lost_connection_neither_loses_nor_repeats_lines(monkeypatch: py
 async def test_lines_are_returned_before_the_error() -> None:
     machine = _Machine("1.5 h etcd[1]: one", trouble=Trouble("the connection was lost"))
     log = unit_log(cast(Connection, machine), ALPHA, "etcd", tail=10, follow=True)
-    assert [one.text for one in await anext(log)] == ["one"]
+    assert [entry.text for entry in await anext(log)] == ["one"]
     with pytest.raises(Trouble, match="lost"):
         await anext(log)
 

@@ -65,7 +65,9 @@ def deploy(api: FakeApi, **metadata: Any) -> None:
 
 
 async def warnings(client: ClusterClient, action: str, target: Target = WEB) -> list[str]:
-    return [f"{one.name} {one.effect} ({one.source})" for one in await find_managers(client, target, action)]
+    return [
+        f"{manager.name} {manager.effect} ({manager.source})" for manager in await find_managers(client, target, action)
+    ]
 
 
 async def test_flux_is_named_with_its_source_until_it_is_suspended(api: FakeApi, client: ClusterClient) -> None:

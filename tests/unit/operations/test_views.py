@@ -37,11 +37,11 @@ _STATUS = {
 
 
 def test_the_answer_of_haproxy_is_parsed() -> None:
-    found = haproxy.parse(_ADMIN)
-    assert (found.version, found.uptime, found.connections, found.connections_limit) == ("2.6.12-1", 77, 3, 4096)
-    (proxy,) = found.proxies
+    view = haproxy.parse(_ADMIN)
+    assert (view.version, view.uptime, view.connections, view.connections_limit) == ("2.6.12-1", 77, 3, 4096)
+    (proxy,) = view.proxies
     assert (proxy.service, proxy.bind, proxy.sessions, proxy.rate_max) == ("default/web", ":8080", 2, 9)
-    assert [(one.name, one.status, one.check) for one in proxy.servers] == [
+    assert [(server.name, server.status, server.check) for server in proxy.servers] == [
         ("10.1.0.5_80", "UP", "L4OK"),
         ("10.1.0.6_80", "DOWN", "L4CON"),
     ]
@@ -53,14 +53,14 @@ def test_an_unknown_answer_of_haproxy_is_an_error() -> None:
 
 
 def test_a_gateway_lists_its_publications_and_last_reload() -> None:
-    found = gateway.build_view("gateway-1", json.dumps(_STATUS).encode(), haproxy.parse(_ADMIN), "", 5.0)
-    assert [(one.service, one.state, one.public_port) for one in found.publications] == [
+    view = gateway.build_view("gateway-1", json.dumps(_STATUS).encode(), haproxy.parse(_ADMIN), "", 5.0)
+    assert [(publication.service, publication.state, publication.public_port) for publication in view.publications] == [
         ("default/web", "served", 8080),
         ("a/b", "reserved", None),
     ]
-    assert (found.reload_reason, found.reloaded) == ("service default/web changed", 1767225600.0)
-    assert found.api_connected
-    assert found.trouble == ""
+    assert (view.reload_reason, view.reloaded) == ("service default/web changed", 1767225600.0)
+    assert view.api_connected
+    assert view.trouble == ""
 
 
 def test_an_unreadable_gateway_report_is_an_error() -> None:
@@ -80,18 +80,18 @@ def test_etcd_members_have_role_size_and_latency() -> None:
         "https://a:2379": (status, 0.002, ""),
         "https://b:2379": (None, None, "connection refused"),
     }
-    found = etcd.build_view(listed, answers, ["NOSPACE on kube-1"], 1.0)
-    first, second, third = found.members
+    view = etcd.build_view(listed, answers, ["NOSPACE on kube-1"], 1.0)
+    first, second, third = view.members
     assert (first.id, first.leader, first.db_size, first.latency) == ("a", True, 4096, 0.002)
     assert (second.leader, second.trouble) == (False, "connection refused")
     assert (third.learner, third.trouble) == (True, "not started yet")
-    assert (found.quorum, found.tolerates, found.alarms) == (2, 0, ("NOSPACE on kube-1",))
+    assert (view.quorum, view.tolerates, view.alarms) == (2, 0, ("NOSPACE on kube-1",))
 
 
 @pytest.mark.parametrize(("text", "seconds"), [("2.5ms", 0.0025), ("1.2s", 1.2), ("300µs", 0.0003), ("1m2s", None)])
 def test_durations_in_the_format_of_go(text: str, seconds: float | None) -> None:
-    found = etcd._seconds(text)
-    assert found == (None if seconds is None else pytest.approx(seconds))
+    parsed = etcd._seconds(text)
+    assert parsed == (None if seconds is None else pytest.approx(seconds))
 
 
 def test_alarms_are_reported_by_name() -> None:

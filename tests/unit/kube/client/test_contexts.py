@@ -27,25 +27,25 @@ def write(path: Path, text: str) -> Path:
 
 
 def test_the_first_file_wins(tmp_path: Path) -> None:
-    one = write(tmp_path / "one", config("prod") + "preferences: {}\n")
+    first_file = write(tmp_path / "one", config("prod") + "preferences: {}\n")
     two = write(tmp_path / "two", config("prod", current="test", server="https://other:6443"))
     three = write(tmp_path / "three", config("test", current="prod", context=", namespace: shop"))
-    found = read_contexts([one, tmp_path / "absent", two, three])
-    assert found.current == "test"
-    assert [(context.name, context.server, context.namespace) for context in found.by_name.values()] == [
+    contexts = read_contexts([first_file, tmp_path / "absent", two, three])
+    assert contexts.current == "test"
+    assert [(context.name, context.server, context.namespace) for context in contexts.by_name.values()] == [
         ("prod", "https://prod:6443", ""),
         ("test", "https://test:6443", "shop"),
     ]
-    assert found.errors == ()
+    assert contexts.errors == ()
 
 
 def test_paths_start_at_their_file(tmp_path: Path) -> None:
     user = "{client-certificate: me/tls.crt, client-key: /keys/tls.key, exec: {command: ./login, args: [a]}}"
-    found = read_contexts([write(tmp_path / "sub" / "config", config("prod", user=user))]).by_name["prod"]
-    assert found.cluster["certificate-authority"] == f"{tmp_path}/sub/ca.crt"
-    assert found.user["client-certificate"] == f"{tmp_path}/sub/me/tls.crt"
-    assert found.user["client-key"] == "/keys/tls.key"
-    assert Path(found.user["exec"]["command"]) == tmp_path / "sub" / "login"
+    context = read_contexts([write(tmp_path / "sub" / "config", config("prod", user=user))]).by_name["prod"]
+    assert context.cluster["certificate-authority"] == f"{tmp_path}/sub/ca.crt"
+    assert context.user["client-certificate"] == f"{tmp_path}/sub/me/tls.crt"
+    assert context.user["client-key"] == "/keys/tls.key"
+    assert Path(context.user["exec"]["command"]) == tmp_path / "sub" / "login"
     in_path = read_contexts([write(tmp_path / "c", config("prod", user="{exec: {command: aws}}"))]).by_name["prod"]
     assert in_path.user["exec"]["command"] == "aws"
 
@@ -59,19 +59,19 @@ def test_files_as_people_save_them(tmp_path: Path) -> None:
     write(tmp_path / "broken", "contexts: [\n")
     (tmp_path / "directory").mkdir()
     names = ["empty", "list", "broken", "directory", "utf-16"]
-    found = read_contexts([tmp_path / name for name in names])
-    assert [*found.by_name] == ["größe"]
-    assert [error.removeprefix(f"{tmp_path}/").partition(":")[0] for error in found.errors] == names[1:4]
-    assert "not valid YAML in line 2" in found.errors[1]
+    contexts = read_contexts([tmp_path / name for name in names])
+    assert [*contexts.by_name] == ["größe"]
+    assert [error.removeprefix(f"{tmp_path}/").partition(":")[0] for error in contexts.errors] == names[1:4]
+    assert "not valid YAML in line 2" in contexts.errors[1]
 
 
 def test_incomplete_contexts_say_why(tmp_path: Path) -> None:
     text = (
         'contexts: [{name: a, context: {cluster: gone}}, {name: 7, context: null}, {name: null}, "x"]\nclusters: null'
     )
-    found = read_contexts([write(tmp_path / "config", text)])
-    assert [*found.by_name] == ["a", "7"]
-    assert "names the cluster 'gone', which has no server" in found.by_name["a"].trouble
+    contexts = read_contexts([write(tmp_path / "config", text)])
+    assert [*contexts.by_name] == ["a", "7"]
+    assert "names the cluster 'gone', which has no server" in contexts.by_name["a"].trouble
 
 
 def test_where_kubeconfigs_are(tmp_path: Path) -> None:

@@ -40,11 +40,11 @@ class Server:
 
 @pytest.fixture
 async def servers() -> AsyncIterator[tuple[Server, Server]]:
-    found = Server("one"), Server("two")
-    for server in found:
+    api_servers = Server("one"), Server("two")
+    for server in api_servers:
         await server.start()
-    yield found
-    for server in found:
+    yield api_servers
+    for server in api_servers:
         await server.stop()
 
 

@@ -32,7 +32,7 @@ async def test_client_certificates_are_used_and_an_unknown_server_is_refused(
             assert not isinstance(caught.value, Unreachable)
     finally:
         await runner.cleanup()
-    assert sorted(found.name for found in tmp_path.iterdir()) == ["ca", "cert", "key"], "keys were left on disk"
+    assert sorted(file.name for file in tmp_path.iterdir()) == ["ca", "cert", "key"], "keys were left on disk"
 
 
 @pytest.mark.parametrize(

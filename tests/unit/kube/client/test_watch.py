@@ -16,10 +16,10 @@ from tests.unit.kube.samples import PODS, pod
 @pytest.fixture
 async def deltas(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[AsyncIterator[Delta[PodRow]]]:
     monkeypatch.setattr("core.kube.client.watch._FIRST_PAUSE", 0.001)
-    found = watch(cluster, PODS, PodRow)
-    yield found
-    assert isinstance(found, AsyncGenerator)
-    await found.aclose()
+    stream = watch(cluster, PODS, PodRow)
+    yield stream
+    assert isinstance(stream, AsyncGenerator)
+    await stream.aclose()
 
 
 async def _next(deltas: AsyncIterator[Delta[PodRow]], count: int) -> list[str]:

@@ -43,9 +43,9 @@ def test_every_line_can_be_parsed(text: str) -> None:
 
 
 @given(st.dictionaries(st.text(), st.integers() | st.text() | st.none(), max_size=5))
-def test_fields_of_json_lines(found: dict[str, Any]) -> None:
-    text = json.dumps(found)
-    assert json_fields(text) == found
+def test_fields_of_json_lines(line_fields: dict[str, Any]) -> None:
+    text = json.dumps(line_fields)
+    assert json_fields(text) == line_fields
 
 
 def test_fields_of_logfmt_and_plain_lines() -> None:
@@ -54,8 +54,13 @@ def test_fields_of_logfmt_and_plain_lines() -> None:
 
 
 def test_a_field_is_found_by_path_or_name() -> None:
-    found = {"a": {"b": 1}, "a.c": 2}
-    assert (value_at(found, "a.b"), value_at(found, "a.c"), value_at(found, "a.d"), value_at(found, "x")) == (
+    line_fields = {"a": {"b": 1}, "a.c": 2}
+    assert (
+        value_at(line_fields, "a.b"),
+        value_at(line_fields, "a.c"),
+        value_at(line_fields, "a.d"),
+        value_at(line_fields, "x"),
+    ) == (
         1,
         2,
         None,

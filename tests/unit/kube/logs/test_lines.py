@@ -86,12 +86,12 @@ def test_a_line_without_a_timestamp_is_unchanged() -> None:
 @given(st.lists(st.text(alphabet="ab é", max_size=8), max_size=8), st.data())
 def test_lines_are_complete_for_any_chunks(lines: list[str], data: st.DataObject) -> None:
     sent = "".join(f"{line}\n" for line in lines).encode()
-    splitter, found = Splitter(), []
+    splitter, split_lines = Splitter(), []
     while sent:
         size = data.draw(st.integers(1, len(sent)))
-        found += splitter.feed(sent[:size])
+        split_lines += splitter.feed(sent[:size])
         sent = sent[size:]
-    assert found == lines
+    assert split_lines == lines
     assert splitter.end() == []
 
 

@@ -28,13 +28,13 @@ def _no_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 async def _until(stream: AsyncGenerator[Sequence[LogRecord], None], last: str) -> list[LogRecord]:
-    found: list[LogRecord] = []
+    records: list[LogRecord] = []
     async with asyncio.timeout(10):
         async for batch in stream:
-            found += batch
+            records += batch
             if any(record.text == last for record in batch):
                 break
-    return found
+    return records
 
 
 def _texts(records: Sequence[LogRecord]) -> list[str]:
@@ -48,10 +48,10 @@ async def test_existing_lines_are_sorted_by_time_across_clusters(api: FakeApi, c
     await api.write("b", "site", stamped(2, "two"), stamped(3, "three"))
     groups = [Group(ALPHA, cluster, "default", "a"), Group(BETA, cluster, "default", "b")]
     async with aclosing(follow_groups(groups, LogOptions())) as stream:
-        found = await _until(stream, "four")
-    assert _texts(found) == ["one", "two", "three", "four"]
-    assert [str(record.source.cluster) for record in found] == ["lab/alpha", "lab/beta", "lab/beta", "lab/alpha"]
-    assert found[1].source is found[2].source
+        records = await _until(stream, "four")
+    assert _texts(records) == ["one", "two", "three", "four"]
+    assert [str(record.source.cluster) for record in records] == ["lab/alpha", "lab/beta", "lab/beta", "lab/alpha"]
+    assert records[1].source is records[2].source
 
 
 async def test_new_lines_are_sorted_and_survive_a_disconnect(api: FakeApi, cluster: Cluster) -> None:
@@ -59,29 +59,29 @@ async def test_new_lines_are_sorted_and_survive_a_disconnect(api: FakeApi, clust
         api.put(f"{PODS}/{name}", pod(name))
         await api.write(name, "site", stamped(1, f"first of {name}"))
     async with aclosing(follow_groups([Group(ALPHA, cluster, "default", labels="id=web")], LogOptions())) as stream:
-        found = await _until(stream, "first of b")
+        records = await _until(stream, "first of b")
         await api.streaming(3)
         # Twice the same line in the same nanosecond are two lines.
         await api.write("a", "site", stamped(2, "twin"), stamped(2, "twin"))
-        found += await _until(stream, "twin")
+        records += await _until(stream, "twin")
         api.cut()
         await api.write("b", "site", stamped(3, "last"))
-        found += await _until(stream, "last")
-    assert sorted(_texts(found)) == ["first of a", "first of b", "last", "twin", "twin"]
+        records += await _until(stream, "last")
+    assert sorted(_texts(records)) == ["first of a", "first of b", "last", "twin", "twin"]
 
 
 async def test_a_restart_is_a_record_between_the_lines(api: FakeApi, cluster: Cluster) -> None:
     api.put(f"{PODS}/a", pod("a"))
     await api.write("a", "site", stamped(1, "before"))
     async with aclosing(follow_groups([Group(ALPHA, cluster, "default", "a")], LogOptions())) as stream:
-        found = await _until(stream, "before")
+        records = await _until(stream, "before")
         await api.streaming(2)
         api.previous["a", "site"] = api.logs["a", "site"]
         await api.end_log("a", "site")
         api.logs["a", "site"] = LogFile([stamped(5, "after")])
         api.put(f"{PODS}/a", pod("a", **running("containerd://a-1", 1, "containerd://a-0")))
-        found += await _until(stream, "after")
-    kinds = [(record.kind, record.text) for record in found]
+        records += await _until(stream, "after")
+    kinds = [(record.kind, record.text) for record in records]
     assert kinds == [("line", "before"), ("restarted", "exit 1"), ("line", "after")]
 
 
@@ -93,16 +93,16 @@ async def test_an_outage_of_several_pods_is_one_record(api: FakeApi, cluster: Cl
     async with aclosing(
         follow_groups([Group(ALPHA, cluster, "default", name) for name in names], LogOptions())
     ) as stream:
-        found = await _until(stream, "first of c")
+        records = await _until(stream, "first of c")
         await api.streaming(6)
         api.go_away()
-        found += await anext(stream)
+        records += await anext(stream)
         api.unheard = None
         for name in names:
             await api.write(name, "site", stamped(2, f"last of {name}"))
-        while len(_texts(found)) < 6:
-            found += await anext(stream)
-    events = [record for record in found if record.kind != "line"]
+        while len(_texts(records)) < 6:
+            records += await anext(stream)
+    events = [record for record in records if record.kind != "line"]
     assert [(record.kind, record.source.pod) for record in events] == [("lost", ""), ("back", "")]
     assert "does not answer" in events[0].text
     assert events[1].text == "after 1 s"
@@ -117,9 +117,9 @@ async def test_an_unreachable_cluster_does_not_delay_other_logs(
     async with Cluster(kubeconfig("http://127.0.0.1:1"), "beta") as away:
         groups = [Group(BETA, away, "default", labels="id=web"), Group(ALPHA, cluster, "default", labels="id=web")]
         async with aclosing(follow_groups(groups, LogOptions())) as stream:
-            found = await _until(stream, "three")
-    assert next((str(record.source.cluster), record.kind) for record in found) == ("lab/beta", "lost")
-    assert _texts(found) == ["one", "three"]
+            records = await _until(stream, "three")
+    assert next((str(record.source.cluster), record.kind) for record in records) == ("lab/beta", "lost")
+    assert _texts(records) == ["one", "three"]
 
 
 def test_events_keep_their_position_in_their_source() -> None:
@@ -142,9 +142,9 @@ async def test_an_unreadable_group_does_not_delay_others(api: FakeApi, cluster: 
     await api.write("a", "site", stamped(1, "one"))
     groups = [Group(ALPHA, cluster, "default", "gone"), Group(ALPHA, cluster, "default", "a")]
     async with aclosing(follow_groups(groups, LogOptions())) as stream:
-        found = await _until(stream, "one")
-    assert [record.kind for record in found] == ["lost", "line"]
-    assert "pod gone does not exist" in found[0].text
+        records = await _until(stream, "one")
+    assert [record.kind for record in records] == ["lost", "line"]
+    assert "pod gone does not exist" in records[0].text
 
 
 async def test_a_single_missing_pod_is_an_error(cluster: Cluster) -> None:
@@ -159,14 +159,14 @@ async def test_fifty_pods_are_read_concurrently(api: FakeApi, cluster: Cluster) 
         api.put(f"{PODS}/{name}", pod(name))
         await api.write(name, "site", stamped(1, f"old {name}", number))
     async with aclosing(follow_groups([Group(ALPHA, cluster, "default", labels="id=web")], LogOptions())) as stream:
-        found = await _until(stream, "old p49")
+        records = await _until(stream, "old p49")
         await api.streaming(51)
         for name in names:
             await api.write(name, "site", stamped(2, f"new {name}"))
-        while len(_texts(found)) < 100:
-            found += await anext(stream)
-    assert _texts(found)[:50] == [f"old {name}" for name in names]
-    assert set(_texts(found)[50:]) == {f"new {name}" for name in names}
+        while len(_texts(records)) < 100:
+            records += await anext(stream)
+    assert _texts(records)[:50] == [f"old {name}" for name in names]
+    assert set(_texts(records)[50:]) == {f"new {name}" for name in names}
 
 
 async def test_a_slow_reader_pauses_the_streams(
@@ -180,8 +180,8 @@ async def test_a_slow_reader_pauses_the_streams(
     async with aclosing(follow_groups([Group(ALPHA, cluster, "default", "a")], LogOptions())) as stream:
         first = await anext(stream)
         assert len(first) <= 1000
-        found = list(first) + await _until(stream, "line 999") if _texts(first)[-1] != "line 999" else list(first)
-    assert _texts(found) == [f"line {number}" for number in range(1000)]
+        records = list(first) + await _until(stream, "line 999") if _texts(first)[-1] != "line 999" else list(first)
+    assert _texts(records) == [f"line {number}" for number in range(1000)]
 
 
 async def test_the_previous_run_is_read(api: FakeApi, cluster: Cluster) -> None:
@@ -189,8 +189,8 @@ async def test_the_previous_run_is_read(api: FakeApi, cluster: Cluster) -> None:
     api.put(f"{PODS}/b", pod("b"))
     api.previous["a", "site"] = LogFile([stamped(1, "it crashes")])
     group = Group(ALPHA, cluster, "default", labels="id=web")
-    found = [record async for batch in read_groups([group], LogOptions(), previous=True) for record in batch]
-    assert _texts(found) == ["it crashes"]
+    records = [record async for batch in read_groups([group], LogOptions(), previous=True) for record in batch]
+    assert _texts(records) == ["it crashes"]
 
 
 async def test_a_deleted_previous_run_does_not_affect_others(api: FakeApi, cluster: Cluster) -> None:
@@ -199,6 +199,6 @@ async def test_a_deleted_previous_run_does_not_affect_others(api: FakeApi, clust
     api.previous["b", "site"] = LogFile([stamped(1, "one"), stamped(3, "three")])
     api.previous["c", "site"] = LogFile([stamped(2, "two"), stamped(4, "four")])
     groups = [Group(ALPHA, cluster, "default", labels="id=web"), Group(BETA, cluster, "default", "c")]
-    found = [record async for batch in read_groups(groups, LogOptions(), previous=True) for record in batch]
-    assert "lost" in [record.kind for record in found]
-    assert _texts(found) == ["one", "two", "two", "three", "four", "four"]
+    records = [record async for batch in read_groups(groups, LogOptions(), previous=True) for record in batch]
+    assert "lost" in [record.kind for record in records]
+    assert _texts(records) == ["one", "two", "two", "three", "four", "four"]

@@ -40,12 +40,12 @@ def _text(item: LogItem) -> str:
 
 async def _until(stream: AsyncIterator[Sequence[LogItem]], last: str) -> list[str]:
     """What comes up to and with this text."""
-    found: list[str] = []
+    texts: list[str] = []
     async for batch in stream:
-        found += [_text(item) for item in batch]
-        if last in found:
-            return found
-    return found
+        texts += [_text(item) for item in batch]
+        if last in texts:
+            return texts
+    return texts
 
 
 def _following(cluster: Cluster, **wanted: str) -> aclosing[AsyncGenerator[Sequence[LogItem], None]]:
@@ -58,17 +58,17 @@ async def test_existing_lines_of_several_pods_are_sorted_by_time(api: FakeApi, c
     rows = [_row(api.put(f"{PODS}/{name}", pod(name))) for name in ("web-1", "web-2")]
     await api.write("web-1", "site", stamped(1, "a"), stamped(4, "d"))
     await api.write("web-2", "site", stamped(2, "b"), stamped(3, "c"))
-    found = [item async for item in history(cluster, [each for row in rows for each in sources(row)])]
-    assert [_text(item) for item in found] == ["web-1: a", "web-2: b", "web-2: c", "web-1: d"]
+    log_items = [item async for item in history(cluster, [each for row in rows for each in sources(row)])]
+    assert [_text(item) for item in log_items] == ["web-1: a", "web-2: b", "web-2: c", "web-1: d"]
 
 
 async def test_an_unreadable_log_does_not_hide_others(api: FakeApi, cluster: Cluster) -> None:
     rows = [_row(api.put(f"{PODS}/{name}", pod(name))) for name in ("web-1", "web-2")]
     await api.write("web-2", "site", stamped(2, "b"))
-    found = [item async for item in history(cluster, [each for row in rows for each in sources(row)])]
-    assert isinstance(found[0], LogLost)
-    assert "waiting to start" in found[0].reason
-    assert _text(found[1]) == "web-2: b"
+    log_items = [item async for item in history(cluster, [each for row in rows for each in sources(row)])]
+    assert isinstance(log_items[0], LogLost)
+    assert "waiting to start" in log_items[0].reason
+    assert _text(log_items[1]) == "web-2: b"
 
 
 async def test_last_lines_returns_the_latest_lines(api: FakeApi, cluster: Cluster) -> None:
@@ -170,17 +170,17 @@ async def test_an_outage_of_several_logs_is_reported_once(api: FakeApi, cluster:
         await api.streaming(5)
         asked = len(api.requests)
         api.go_away()
-        found = await _until(stream, "lost")
+        texts = await _until(stream, "lost")
         while len(api.requests) < asked + 20:
             await asyncio.sleep(0.001)
         for name in names:
             await api.write(name, "site", stamped(2, "b"))
         api.unheard = None
         for name in names:
-            if f"{name}: b" not in found:
-                found += await _until(stream, f"{name}: b")
-    assert found[:2] == ["lost", "back"]
-    assert sorted(found[2:]) == [f"{name}: b" for name in names]
+            if f"{name}: b" not in texts:
+                texts += await _until(stream, f"{name}: b")
+    assert texts[:2] == ["lost", "back"]
+    assert sorted(texts[2:]) == [f"{name}: b" for name in names]
 
 
 async def test_an_attempt_from_before_the_end_of_an_outage_starts_no_new_one() -> None:
@@ -224,9 +224,9 @@ async def test_the_rest_of_a_run_is_read_after_an_outage(api: FakeApi, cluster: 
 def test_a_waiting_container_has_the_log_of_its_last_run() -> None:
     waiting = running("containerd://1", 1, "containerd://0")
     waiting["containerStatuses"][0]["state"] = {"waiting": {"reason": "CrashLoopBackOff"}}
-    found = run_of(_row(pod("web") | {"status": waiting}), "site")
-    assert found is not None
-    assert (found.id, found.running) == ("containerd://0", False)
+    last_run = run_of(_row(pod("web") | {"status": waiting}), "site")
+    assert last_run is not None
+    assert (last_run.id, last_run.running) == ("containerd://0", False)
 
 
 def test_a_container_that_never_ran_has_no_log() -> None:
