@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import os
+import signal
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -39,12 +41,21 @@ async def test_a_program_that_is_not_installed_is_named() -> None:
         await run("no-such-program")
 
 
-async def test_a_program_that_does_not_end_is_killed() -> None:
+async def test_a_program_that_does_not_end_is_killed(monkeypatch: pytest.MonkeyPatch) -> None:
+    processes: list[asyncio.subprocess.Process] = []
+    spawn = asyncio.create_subprocess_exec
+
+    async def recording(*command: str, **options: Any) -> asyncio.subprocess.Process:
+        processes.append(await spawn(*command, **options))
+        return processes[-1]
+
+    monkeypatch.setattr(asyncio, "create_subprocess_exec", recording)
     with pytest.raises(Transient, match="did not finish within 0 s"):
         await run("sleep", "1000", timeout=0.05)
+    assert [await process.wait() for process in processes] == [-signal.SIGKILL]
 
 
-async def test_lines_come_as_they_are_written_and_a_failure_after_them() -> None:
+async def test_lines_of_both_streams_come_before_a_failure() -> None:
     seen: list[str] = []
     with pytest.raises(Trouble, match="status 1: one / two"):
         async for line in lines("sh", "-c", "echo one; echo two >&2; exit 1"):
@@ -56,16 +67,22 @@ async def test_a_lock_is_exclusive_and_the_waiter_is_notified_once(tmp_path: Pat
     order: list[str] = []
     notified = asyncio.Event()
 
+    def notify() -> None:
+        order.append("notified")
+        notified.set()
+
     async def second() -> None:
-        async with lock_file(tmp_path / "lock", notified.set):
+        async with lock_file(tmp_path / "lock", notify):
             order.append("second")
 
     async with lock_file(tmp_path / "lock"):
         waiting = asyncio.create_task(second())
         await notified.wait()
+        # The waiter tries again meanwhile.
+        await asyncio.wait([waiting], timeout=0.3)
         order.append("first")
     await waiting
-    assert order == ["first", "second"]
+    assert order == ["notified", "first", "second"]
 
 
 async def test_a_lock_is_held_on_by_a_program_that_inherited_it(tmp_path: Path) -> None:

@@ -242,7 +242,7 @@ ROWS: tuple[Row, ...] = (
         "a key belongs to a machine, not to an address; it is dropped only because we deleted the machine",
         (
             MACHINES + "the_next_machine_of_a_name_has_another_host_key",
-            UNIT + "connection.py::test_a_machine_with_another_address_gets_a_new_connection",
+            UNIT + "connection.py::test_a_machine_with_another_port_gets_a_new_connection",
         ),
     ),
     Row(

@@ -49,6 +49,7 @@ def test_units_read_files_that_are_there() -> None:
     paths = {file.path for file in STATE.files}
     assert {unit.name for unit in STATE.units} == {"gondolier-gateway.service", "haproxy.service"}
     assert all(path in paths for unit in STATE.units for path in unit.reads)
+    assert any(unit.reads for unit in STATE.units)
 
 
 def test_a_new_certificate_restarts_nothing() -> None:
@@ -57,6 +58,7 @@ def test_a_new_certificate_restarts_nothing() -> None:
     )
     changed = {file.path for file in other.files if file.content == b"NEW"}
     assert not any(changed & {*unit.reads} for unit in other.units)
+    assert len(changed) == 2
 
 
 def test_the_agent_needs_nothing_but_the_standard_library() -> None:

@@ -20,7 +20,7 @@ def watch() -> Watch[Service]:
 
 def test_pauses_grow_with_every_failure_and_are_bounded(watch: Watch[Service]) -> None:
     pauses = [watch._lost(OSError("refused")) for _ in range(40)]
-    assert 0.25 <= pauses[0] <= 0.5
+    assert all(0.25 * 2**number <= pause <= 0.5 * 2**number for number, pause in enumerate(pauses[:5]))
     assert all(5 <= pause <= 10 for pause in pauses[-10:])
     assert len(set(pauses[-10:])) > 1, "pauses of many gateways must not fall together"
 

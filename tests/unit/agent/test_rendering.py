@@ -50,7 +50,7 @@ def test_old_workers_leave_half_of_the_memory_and_small_machines_keep_twenty() -
     assert reloads_outlived(ports=1000, memory=gigabyte) == 20
 
 
-@pytest.mark.parametrize("found", [[], [WEB]])
+@pytest.mark.parametrize("published", [[], [WEB]])
 def test_haproxy_accepts_what_we_render(published: list[Publication], tmp_path: Path) -> None:
     need("haproxy", root=True)
     path = tmp_path / "haproxy.cfg"

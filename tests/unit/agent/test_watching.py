@@ -133,7 +133,7 @@ def test_everything_is_listed_again_from_time_to_time(api: FakeApi, agent: Agent
     assert agent.status()["api"]["error"] == ""
 
 
-def test_a_busy_api_is_asked_again_after_the_time_it_wants(api: FakeApi, agent: Agent) -> None:
+def test_a_busy_api_is_asked_again_until_it_answers(api: FakeApi, agent: Agent) -> None:
     api.refusals = [(429, "1"), (429, "1")]
     agent.start()
     until(lambda: connected(agent), "the connection")
@@ -231,12 +231,17 @@ def test_one_service_that_haproxy_refuses_does_not_break_the_others(api: FakeApi
 
 
 def test_where_nothing_is_accepted_the_old_file_stays_and_the_status_says_why(api: FakeApi, agent: Agent) -> None:
-    agent.settings["haproxy_check"] = ["/nonexistent/haproxy"]
     api.put(WEB, PODS)
+    agent.start()
+    until(lambda: agent.states() == {"web:80": "served"}, "the service")
+    agent.stop()
+    old_text = agent.text()
+    agent.settings["haproxy_check"] = ["/nonexistent/haproxy"]
+    api.put(service("other", ("http", 81, "TCP")), endpoint_slice("other", ["10.0.0.2"], ("http", 8080, "TCP")))
     agent.start()
     until(lambda: bool(agent.status().get("errors")), "the error")
     assert "/nonexistent/haproxy" in agent.status()["errors"][0]
-    assert "frontend" not in agent.text()
+    assert agent.text() == old_text
 
 
 def test_a_reload_that_failed_is_tried_again(api: FakeApi, agent: Agent) -> None:
@@ -279,7 +284,7 @@ def test_a_configuration_changed_by_hand_is_put_right(api: FakeApi, agent: Agent
     until(lambda: agent.text() == text, "the repair")
 
 
-def test_udp_rules_are_replaced_as_a_whole_after_a_check(api: FakeApi, agent: Agent) -> None:
+def test_the_udp_rules_that_are_loaded_are_those_that_were_checked(api: FakeApi, agent: Agent) -> None:
     agent.settings["nft"] = ["sh", "-c", f'cat > {agent.place}/rules$(echo "$*" | tr -dc c)', "nft"]
     api.put(service("dns", ("dns", 53, "UDP")), endpoint_slice("dns", ["10.0.0.1"], ("dns", 5353, "UDP")))
     agent.start()

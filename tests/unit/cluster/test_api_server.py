@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import shlex
-from pathlib import Path
 
 import pytest
 import yaml
 
 from core.cluster.daemons.api_server import api_files, api_flags, declared_api_url
 from core.cluster.daemons.flags import control_plane_flags, unit_arguments
-from core.cluster.daemons.kubelet import kubelet_configuration
+from core.cluster.daemons.kubelet import kubelet_configuration, proxy_configuration
 from core.cluster.spec.blueprint import Quirks
 from core.cluster.spec.certificates import node_leaves
 from core.model.schema.api_server import Api
@@ -38,7 +37,7 @@ def test_every_file_that_a_flag_names_is_written() -> None:
     assert {value for value in api_flags(api).values() if value.startswith("/etc/")} == paths
 
 
-def test_an_issuer_that_changes_restarts_nothing(tmp_path: Path) -> None:
+def test_an_issuer_changes_no_flag_of_the_api_server() -> None:
     oidc = {"issuer": "https://login.example.org", "client_id": "kubernetes"}
     assert api_flags(Api()) == api_flags(Api.model_validate({"oidc": oidc}))
 
@@ -69,5 +68,7 @@ def test_flags_of_the_document_replace_defaults_and_gates_reach_every_daemon() -
     flags = control_plane_flags(plan.cluster)
     assert flags["kube-apiserver"]["audit-log-maxage"] == "365"
     assert flags["kube-scheduler"] == {"feature-gates": "AllBeta=true", "v": "4"}
+    assert {daemon["feature-gates"] for daemon in flags.values()} == {"AllBeta=true"}
+    assert proxy_configuration(plan, control_plane(), Quirks())["featureGates"] == {"AllBeta": True}
     settings = kubelet_configuration(plan, control_plane(), Quirks())
     assert (settings["maxPods"], settings["featureGates"]) == (200, {"AllBeta": True})

@@ -52,7 +52,9 @@ def test_existing_voters_are_changed_one_after_another(make_context: MakeContext
 
 def test_a_bootstrap_starts_all_voters_at_once(make_context: MakeContext) -> None:
     graph = steps(make_context(SMALL), None)
-    assert "alpha/kube-1/etcd" not in before(graph, "alpha/kube-2/etcd")
+    starts = {f"alpha/kube-{number}/etcd" for number in (1, 2, 3)}
+    for start in starts:
+        assert not starts & (before(graph, start) | graph[start].after | graph[start].behind), start
 
 
 def test_a_stray_learner_is_removed_before_another_one_joins(make_context: MakeContext) -> None:

@@ -44,11 +44,11 @@ def test_a_change_that_has_begun_is_finished_first() -> None:
     assert batches(1, kube_5="changing", gateway_2="changing")[:3] == ["5", "gateway-2", "1"]
 
 
-def test_new_nodes_join_at_once() -> None:
+def test_new_nodes_are_in_no_batch() -> None:
     assert batch_nodes(NODES, {}, 1) == UpdateOrder.of([])
 
 
-def test_api_servers_are_changed_one_after_another_and_kubelets_after_all(make_context: MakeContext) -> None:
+def test_api_servers_are_changed_one_after_another_and_the_first_node_after_all(make_context: MakeContext) -> None:
     planes = [
         control_plane(),
         *(Node(f"control-{number}", "control-plane", number, f"10.0.0.4{number}") for number in (2, 3)),

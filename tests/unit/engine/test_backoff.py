@@ -22,3 +22,4 @@ async def test_pauses_grow_to_the_longest_and_stay_there(monkeypatch: pytest.Mon
     assert slept[0] == INITIAL_DELAY
     assert slept == sorted(slept)
     assert slept[-2:] == [MAX_DELAY, MAX_DELAY]
+    assert slept[0] < slept[1] < MAX_DELAY

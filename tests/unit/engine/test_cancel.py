@@ -47,7 +47,7 @@ async def test_a_step_that_exceeds_the_grace_period_is_stopped_and_reported_as_i
     assert (last.event, last.text) == ("cancelled", "m-a etcd: was applying 1 change: create thing a")
 
 
-async def test_a_second_cancel_ends_the_grace(store: Store, world: World, time: Time) -> None:
+async def test_an_immediate_cancel_ends_the_grace_period(store: Store, world: World, time: Time) -> None:
     async def hang(report: Report) -> None:
         running.cancel()
         running.cancel(immediately=True)

@@ -94,7 +94,7 @@ async def test_a_closed_subscription_gets_no_events() -> None:
 async def test_a_listener_function_gets_all_events_in_order() -> None:
     bus, received = Bus(), list[Event]()
     bus.listen(received.append)
-    assert await heard(bus) == received
+    assert await heard(bus) == received == [started(number) for number in range(5)]
 
 
 async def test_a_failing_listener_affects_no_other_events(
@@ -114,7 +114,7 @@ async def test_a_failing_listener_affects_no_other_events(
     assert "a listener failed on StepStarted" in caplog.text
 
 
-async def test_a_blocking_listener_does_not_block_others_and_learns_what_it_missed() -> None:
+async def test_a_blocking_listener_does_not_block_the_publisher_and_learns_what_it_missed() -> None:
     bus, received, entered, gate = Bus(), list[Event](), threading.Event(), threading.Event()
 
     def block(event: Event) -> None:
@@ -133,3 +133,4 @@ async def test_a_blocking_listener_does_not_block_others_and_learns_what_it_miss
     missed = [event.count for event in received if isinstance(event, EventsMissed)]
     assert len(received) - 1 - len(missed) + sum(missed) == 10
     assert received[-1] == started(9)
+    assert missed

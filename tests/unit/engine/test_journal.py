@@ -67,6 +67,7 @@ async def test_lines_are_written_while_others_are_being_written(journal: Journal
         await asyncio.sleep(0)
     while store.lines.last_number(1) < 30:
         await asyncio.sleep(0)
+    assert [line.text for line in store.lines.after(1)] == [str(number) for number in range(30)]
 
 
 async def test_failed_entries_are_written_with_the_next_commit(

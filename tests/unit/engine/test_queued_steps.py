@@ -33,7 +33,7 @@ async def test_one_after_another_and_none_after_a_failure(world: World, run_step
     assert result.step_results["d"].text == "not started: b failed"
 
 
-async def test_a_step_without_changes_neither_waits_nor_lets_others_pass(world: World, run_steps: RunSteps) -> None:
+async def test_a_step_without_changes_is_probed_once_and_lets_no_other_pass(world: World, run_steps: RunSteps) -> None:
     """b has nothing to change and ends while a is at work; c still waits for a."""
     world.made.add("b")
     seen: list[bool] = []

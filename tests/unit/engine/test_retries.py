@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import random
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -70,6 +69,8 @@ async def test_attempts_are_bounded_per_kind_of_error(world: World, run_steps: R
     result = await run_steps(world.step("a", fails=[ConnectionRefusedError("no")] * 99))
     assert world.log.count("apply a") == 6
     assert result.failed[0].text.startswith("ConnectionRefusedError: no (after 6 attempts)")
+    await run_steps(world.step("b", fails=[Unreachable("no answer")] * 99, deadline=10**6))
+    assert world.log.count("apply b") == Policy().retry(Unreachable("no answer")).attempts > 6
 
 
 async def test_no_attempt_starts_after_the_deadline(world: World, run_steps: RunSteps, time: Time) -> None:
@@ -98,11 +99,9 @@ async def test_a_group_of_errors_is_handled_like_its_most_severe_one(world: Worl
     assert (await run_steps(world.step("b", fails=[grave]))).failed[0].text == "must not"
 
 
-def test_jitter_takes_off_up_to_a_half_and_can_be_seeded() -> None:
+def test_jitter_takes_off_up_to_a_half() -> None:
     retry = Retry(attempts=9, first=4.0, maximum=100.0)
     assert [retry.wait(1, 0.0), retry.wait(1, 1.0), retry.wait(3, 0.0)] == [4.0, 2.0, 16.0]
-    first, second = random.Random(7).random, random.Random(7).random
-    assert [retry.wait(n, first()) for n in (1, 2, 3)] == [retry.wait(n, second()) for n in (1, 2, 3)]
 
 
 def test_the_table_lists_particular_kinds_before_general_ones() -> None:

@@ -60,10 +60,17 @@ async def test_a_later_stage_is_built_when_the_earlier_one_is_done(store: Store,
 
 
 async def test_after_a_failed_stage_the_next_is_not_built(store: Store, world: World) -> None:
-    result = await run(store, ORDER, [stage(world.step("a", fails=[Trouble("no")])), stage(world.step("b"))])
+    built: list[str] = []
+
+    async def build(report: Report) -> Graph:
+        built.append("second")
+        return Graph.of([world.step("b")])
+
+    result = await run(store, ORDER, [stage(world.step("a", fails=[Trouble("no")])), build])
     assert (result.state, list(result.step_results)) == ("failed", ["a"])
     assert ending(store) == ("failed", "deploy failure", True)
     assert texts(store)[-1] == "deploy failed"
+    assert built == []
 
 
 @pytest.mark.parametrize(

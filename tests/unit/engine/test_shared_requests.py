@@ -98,6 +98,9 @@ async def test_an_abandoned_request_is_cancelled() -> None:
     for task in (waiting, running):
         task.cancel()
     await asyncio.wait([running, waiting])
+    async with asyncio.timeout(20):
+        while not ended:
+            await asyncio.sleep(0)
     server.go.set()
     assert await together.answer() == 2
     assert ended == ["over", "over"]

@@ -49,6 +49,7 @@ async def test_an_environment_is_not_abandoned_under_a_live_run(store: Store) ->
 async def test_abandoned_means_without_keys(store: Store) -> None:
     keys = store.home / "keys" / "lab"
     Pki(keys / "clusters" / "alpha").make_authority("ca", "kubernetes-ca")
+    assert keys.exists()
     await deployed(store).runs.abandon("lab")
     assert not keys.exists()
 
@@ -95,7 +96,7 @@ async def test_nothing_is_done_to_a_read_only_environment(store: Store) -> None:
 async def test_deployed_clusters_are_known_and_refused_until_they_can_be_reached(store: Store) -> None:
     backend = deployed(store)
     assert [str(ref) for ref in await backend.live.clusters()] == ["lab/alpha"]
-    with pytest.raises(Trouble):
+    with pytest.raises(Trouble, match="not known yet"):
         await backend.live.namespaces((await backend.live.clusters())[0])
     with pytest.raises(Trouble, match="has no address yet"):
         await backend.live.ssh((await backend.live.clusters())[0], "kube-1")

@@ -127,9 +127,10 @@ async def test_everybody_s_drafts_get_the_new_name(documents: Documents, store: 
 async def test_a_name_that_is_none_changes_nothing(documents: Documents, store: Store, name: str) -> None:
     await drafted(documents)
     for change in (documents.rename, documents.clone):
-        with pytest.raises(Refusal):
+        with pytest.raises(Refusal, match=r"^document:1: .*found"):
             await change("lab", name)
     assert [record.name for record in store.environments.list()] == ["lab"]
+    assert (await documents.state("lab")).draft == await documents.sample("lab")
 
 
 async def test_a_document_goes_to_a_file_and_comes_from_one(documents: Documents, tmp_path: Path) -> None:

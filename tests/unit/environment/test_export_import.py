@@ -113,7 +113,9 @@ def test_the_file_is_its_owners_alone_and_is_never_overwritten(
 ) -> None:
     assert file.stat().st_mode & 0o777 == 0o600
     monkeypatch.setenv("GONDOLIER_HOME", str(tmp_path / "ada"))
+    content = file.read_bytes()
     assert "exists already" in refused("export", "lab", str(file))
+    assert file.read_bytes() == content
 
 
 def test_keys_are_put_into_no_directory_that_a_typing_error_names(
@@ -151,8 +153,11 @@ def test_an_exported_environment_is_not_taken_for_a_document(file: Path) -> None
 
 def test_an_environment_that_is_here_already_stays_as_it_is(file: Path, tmp_path: Path) -> None:
     with Store(tmp_path / "bob") as bob:
-        bob.environments.ensure("lab")
+        record = bob.environments.ensure("lab")
     assert "`gondolier abandon lab`" in refused("import", str(file))
+    with Store(tmp_path / "bob") as bob:
+        assert (bob.environments.get("lab"), bob.machines.list("lab")) == (record, [])
+    assert not keys_directory(tmp_path / "bob", "lab").exists()
     assert run("abandon", "lab").exit_code == 0
     assert run("import", str(file)).exit_code == 0
 
@@ -175,6 +180,7 @@ def test_an_import_goes_on_over_its_own_keys_but_not_over_others(file: Path, tmp
     key = keys_directory(tmp_path / "bob", "lab") / "clusters/alpha/ca.key"
     write_private(key, b"somebody's")
     assert "keys of an environment lab exist already" in refused("import", str(file))
+    assert key.read_bytes() == b"somebody's"
     write_private(key, b"the authority's key")
     assert run("import", str(file)).exit_code == 0
 
@@ -214,6 +220,7 @@ def test_a_document_that_only_another_version_understands_is_no_reason_to_lose_i
         invocation = run(*command.split(), str(tmp_path / "lab.export"))
         assert invocation.exit_code == 0, invocation.output
     assert "lab: its document is not valid for this version" in invocation.output
+    assert (keys_directory(tmp_path / "bob", "lab") / "clusters/alpha/ca.key").read_bytes() == b"the authority's key"
 
 
 def test_machines_of_this_box_stay_in_their_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -27,7 +27,7 @@ def _run(*arguments: str) -> Result:
     return CliRunner().invoke(main, list(arguments))
 
 
-def test_a_read_only_environment_refuses_and_that_is_listed(home: Path) -> None:
+def test_a_read_only_environment_refuses_and_switching_it_is_journalled(home: Path) -> None:
     assert _run("read-only", "lab", "on").output == "environment lab is read-only\n"
     refused = _run("deploy", "lab")
     assert refused.exit_code == 4

@@ -33,7 +33,7 @@ async def test_a_gone_cluster_is_forgotten_after_its_machines(store: Store) -> N
     assert store.values.all("lab", "beta") == {} and not (context.keys / "clusters" / "beta").exists()
 
 
-async def test_a_run_killed_before_it_forgot_is_made_good_by_the_next(store: Store) -> None:
+async def test_a_cluster_of_which_only_keys_are_left_counts_as_removed(store: Store) -> None:
     context = environment(store)
     Pki(context.keys / "clusters" / "beta").make_authority("ca", "kubernetes-ca")
     assert removed_components(context) == ["beta"]

@@ -36,13 +36,14 @@ async def test_every_artifact_of_the_minors_is_baked_and_listed(artifacts: FakeA
         content = (tmp_path / "image/artifacts" / member["file"]).read_bytes()
         assert hashlib.sha256(content).hexdigest() == member["sha256"]
     await artifacts.close()
+    assert len(baked.artifacts) == len(list(releases(artifacts, "1.36")))
 
 
 def test_no_artifact_of_the_table_is_forgotten(artifacts: FakeArtifacts) -> None:
     assert {name for name, _ in releases(artifacts, "1.37")} == artifacts.table.sources.keys()
 
 
-async def test_the_order_to_build_names_everything_the_element_needs(artifacts: FakeArtifacts, tmp_path: Path) -> None:
+async def test_the_build_script_names_everything_the_element_needs(artifacts: FakeArtifacts, tmp_path: Path) -> None:
     await bake(artifacts, tmp_path / "image", ["1.36"], "aarch64", "ubuntu-24.04")
     script = (tmp_path / "image/build.sh").read_text()
     for line in (

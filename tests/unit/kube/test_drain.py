@@ -65,6 +65,7 @@ async def test_a_drained_node_is_cordoned_and_keeps_only_its_own_pods(
 
 async def test_uncordon_reverses_cordon(api: FakeApi, cluster: Cluster, report: Lines) -> None:
     assert await cordon(cluster, "kube-2")
+    assert api.objects[NODE]["spec"] == {"unschedulable": True}
     assert await uncordon(cluster, "kube-2")
     assert api.objects[NODE]["spec"] == {}
     assert not await cordon(cluster, "kube-9")
@@ -83,6 +84,7 @@ async def test_an_eviction_is_retried_until_the_budget_allows_it(api: FakeApi, c
     await drain(cluster, "kube-2", report, deadline=20)
     assert f"{PODS}/web" not in api.objects
     assert report.warnings().count("budget b") == 1, "the same reason is said once"
+    assert len(api.asked("POST", "/eviction")) == 4
 
 
 async def test_a_blocked_drain_names_pod_and_budget(api: FakeApi, cluster: Cluster, report: Lines) -> None:
@@ -137,13 +139,17 @@ async def test_pods_without_a_controller_are_only_deleted_by_force(
     assert "default/lonely has no controller" in report.warnings()
 
 
-async def test_a_terminating_namespace_delays_only_its_own_pods(api: FakeApi, cluster: Cluster, report: Lines) -> None:
+async def test_only_the_evictions_in_a_terminating_namespace_are_retried(
+    api: FakeApi, cluster: Cluster, report: Lines
+) -> None:
     for name in ("web", "leaving"):
         api.put(f"{PODS}/{name}", pod(name))
     why = "unable to create new content in namespace old because it is being terminated"
     said = {"message": why, "details": {"causes": [{"reason": "NamespaceTerminating", "message": why}]}}
     api.faults.append(Fault("POST", "/pods/leaving/eviction", 403, said, times=3))
     await drain(cluster, "kube-2", report, deadline=20)
+    assert len(api.asked("POST", "/pods/web/eviction")) == 1
+    assert len(api.asked("POST", "/pods/leaving/eviction")) == 4
     assert not [path for path in api.objects if path.startswith(PODS)]
     assert report.warnings().count("its namespace is being deleted") == 1
 

@@ -25,10 +25,10 @@ def test_every_text_is_a_valid_filter(typed: str, line: str) -> None:
     assert parse_filter(typed).matches(line) in (True, False)
 
 
-@given(_WORDS, st.text())
+@given(_WORDS, st.text(st.characters(codec="ascii")))
 def test_lower_case_words_ignore_case(word: str, line: str) -> None:
-    if line.isascii():
-        assert parse_filter(word).matches(line) == (word in line.lower())
+    assert parse_filter(word).matches(line) == (word in line.lower())
+    assert parse_filter(word).matches(f"{line}{word.upper()}")
 
 
 @given(_WORDS, st.text())

@@ -95,7 +95,7 @@ def _unpacked(body: bytes) -> bytes:
 
 
 def test_something_else_than_a_release_is_an_error_in_words() -> None:
-    with pytest.raises(Trouble):
+    with pytest.raises(Trouble, match="JSON is malformed"):
         decode_release(b'{"data":{"release":"bm90aGluZw=="}}', CONFIG_MAP)
 
 

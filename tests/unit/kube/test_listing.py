@@ -78,7 +78,7 @@ async def test_changes_of_an_object_are_combined(api: FakeApi, cluster: Cluster)
             return bool(row.row.status.container_statuses[0].restart_count == 4)
 
         told = await _until(changes, last)
-    assert all(len(batch.rows) <= 1 for batch in told)
+    assert {len(batch.rows) for batch in told} - {0} == {1}
 
 
 async def test_several_namespaces_and_clusters_are_one_table(api: FakeApi, cluster: Cluster) -> None:
@@ -114,7 +114,7 @@ async def test_a_disconnected_source_is_retried_on_demand(
         assert _names(listing) == {"a"}
 
 
-async def test_an_unreachable_cluster_does_not_delay_others(api: FakeApi, cluster: Cluster) -> None:
+async def test_an_unreachable_cluster_is_reported_and_hides_no_other_rows(api: FakeApi, cluster: Cluster) -> None:
     async def opened(ref: ClusterRef) -> Cluster:
         if ref == BETA:
             raise Unreachable("no answer", where="beta")

@@ -19,7 +19,7 @@ def row(name: str, address: str = "<none>", images: str = "", **labels: str) -> 
 
 
 @pytest.mark.parametrize(
-    ("text", "found"),
+    ("text", "expected"),
     [
         ("web", ["web", "web-1", "my-web", "cobweb", "site: image web", "other: label app=web"]),
         ("10.1.2.3", ["site: IP 10.1.2.3"]),

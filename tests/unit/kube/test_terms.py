@@ -124,7 +124,7 @@ def test_every_text_is_a_valid_filter_of_a_table(typed: str) -> None:
 
 @given(st.integers(0, 10**9))
 def test_a_duration_is_read_as_it_is_written(seconds: int) -> None:
-    assert parse_duration(age_text(seconds)) <= seconds
+    assert parse_duration(age_text(seconds)) <= seconds <= parse_duration(age_text(seconds)) * 1.2 + 1
 
 
 def test_every_column_of_every_kind_can_be_compared() -> None:

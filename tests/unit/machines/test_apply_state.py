@@ -88,7 +88,7 @@ async def test_after_applying_a_state_no_differences_remain(
     assert diff(desired_state, await gather(machine, desired_state), artifacts) == []
 
 
-async def test_a_second_run_sends_no_commands_to_systemd(
+async def test_a_unit_that_is_up_to_date_gets_no_command(
     machine: Connection, artifacts: Artifacts, lines: Lines, tmp_path: Path, fakes: Path
 ) -> None:
     unit_state(fakes, "app.service")

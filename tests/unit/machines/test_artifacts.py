@@ -156,6 +156,7 @@ async def test_a_download_restarts_if_the_server_ignores_ranges(
     server.cuts, server.ranges = [2000], False
     artifacts = artifacts_of(server.url)
     assert (await artifacts.fetch("kubelet", "1", "x86_64")).read_bytes() == content
+    assert server.asked("kubelet")[:2] == ["", "bytes=2000-"]
 
 
 @pytest.mark.parametrize("beginning", [b"x" * 100, b"x" * 9000])

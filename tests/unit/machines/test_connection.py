@@ -129,7 +129,7 @@ async def test_a_pinned_key_of_another_kind_is_a_wrong_host_key_too(sshd: Sshd) 
         await Connection(access).run("true")
 
 
-async def test_the_users_known_hosts_and_agent_are_not_used(
+async def test_the_users_known_hosts_do_not_override_the_pinned_key(
     sshd: Sshd, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (tmp_path / ".ssh").mkdir()
@@ -260,7 +260,7 @@ async def test_a_forwarded_socket_leads_to_the_machines_socket(connections: Conn
     server.close()
 
 
-async def test_a_machine_with_another_address_gets_a_new_connection(sshd: Sshd) -> None:
+async def test_a_machine_with_another_port_gets_a_new_connection(sshd: Sshd) -> None:
     access = sshd.access()
     pool = Connections(lambda name: access)
     first = await pool.get("m1")
@@ -294,7 +294,7 @@ asyncio.run(main())
 
 
 @pytest.mark.parametrize(("home", "message"), [({"HOME": "/"}, "in\n"), ({}, "")])
-def test_a_user_without_a_name_can_log_in(sshd: Sshd, home: dict[str, str], message: str) -> None:
+def test_a_user_without_a_name_can_log_in_only_if_home_is_set(sshd: Sshd, home: dict[str, str], message: str) -> None:
     access = sshd.access()
     place = [str(access.port), access.host_key, str(access.login_key)]
     completed = subprocess.run(

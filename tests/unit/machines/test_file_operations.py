@@ -63,7 +63,7 @@ async def test_content_that_changed_in_transit_is_not_written(connections: Conne
 async def test_a_truncated_file_is_not_written(connections: Connections, tmp_path: Path) -> None:
     machine = await connections.get("m1")
     header, content = encode_file(File(f"{tmp_path}/unit", b"[Unit]\n"))
-    with pytest.raises(Trouble):
+    with pytest.raises(Trouble, match=r"m1: cannot change .*unit"):
         await machine.run_file_operations([header, content[:3]])
     assert not (tmp_path / "unit").exists()
 

@@ -161,7 +161,7 @@ async def test_public_keys_and_certificates_are_not_accepted_as_private_keys(ssh
     assert "card is a certificate – use the private key that it belongs to" in message
 
 
-async def test_a_key_on_a_token_is_used_through_the_agent(sshd: Sshd) -> None:
+async def test_a_key_on_a_token_is_refused_with_the_advice_to_use_the_agent(sshd: Sshd) -> None:
     path = sshd.folder / "token"
     path.write_bytes(_SKEd25519Key(bytes(range(32)), "ssh:", 1, b"handle").export_private_key())
     message = await _refused(dataclasses.replace(sshd.access(), login_key=path))

@@ -14,6 +14,7 @@ from core.machines.state import DesiredState, File
 from core.machines.steps import Unknown, Verify, machine_step
 from core.support.errors import Trouble
 from tests.unit.machines.programs import table
+from tests.unit.machines.sshd import Sshd
 
 
 class Bench:
@@ -68,9 +69,10 @@ async def test_a_step_is_unchanged_after_it_was_applied(bench: Bench) -> None:
     )  # fmt: skip
 
 
-async def test_a_machine_that_does_not_exist_is_planned_without_a_connection(bench: Bench, tmp_path: Path) -> None:
+async def test_a_machine_that_does_not_exist_is_planned_without_a_connection(bench: Bench, sshd: Sshd) -> None:
     Path(bench.file.path).write_text("hello\n")
     bench.exists = False
+    sshd.stop()
     assert [change.action for change in await bench.step().probe()] == ["create"]
 
 

@@ -37,6 +37,7 @@ def test_the_built_in_table_counts_where_it_is_newer(tmp_path: Path) -> None:
 
 def test_only_versions_are_taken_from_a_table(tmp_path: Path) -> None:
     accept(tmp_path, NEWER.replace(b"dl.k8s.io", b"example.org").replace(b'"1.37":', b'"1.99":'))
+    assert effective_table(tmp_path).versions("1.36")["kubernetes"] == "1.36.99"
     assert effective_table(tmp_path).sources == version_table().sources
     assert effective_table(tmp_path).minors.keys() == version_table().minors.keys()
 

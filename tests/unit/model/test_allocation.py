@@ -68,8 +68,9 @@ def test_an_allocation_stays_when_an_earlier_key_returns() -> None:
 def test_running_out_of_ports_is_reported_with_the_pod() -> None:
     requested = [key(port, "many") for port in range(1, LAST + 1)] + [key(80, "late")]
 
-    with pytest.raises(NoFreePort, match="publish fewer ports"):
+    with pytest.raises(NoFreePort, match="publish fewer ports") as caught:
         allocate(requested, {})
+    assert "many" in str(caught.value)
 
 
 def test_host_ports_are_not_published() -> None:

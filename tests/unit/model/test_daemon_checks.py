@@ -68,7 +68,7 @@ def test_options_that_a_daemon_would_reject_are_refused(daemons: dict[str, Any],
 
 @pytest.mark.parametrize("flags", [{"v": "2\nExecStartPre=/bin/true"}, {"--v": 2}, {"v=2 --x": 1}])
 def test_a_flag_stays_in_its_line_of_the_unit(flags: dict[str, Any]) -> None:
-    with pytest.raises(ValidationError):
+    with pytest.raises(ValidationError, match=r"daemons\.scheduler\."):
         KubernetesCluster.model_validate({"name": "alpha", "version": "1.36", "daemons": {"scheduler": flags}})
 
 
@@ -101,6 +101,7 @@ def test_every_option_that_gondolier_sets_is_reserved(monkeypatch: pytest.Monkey
     ):
         text = units[f"/etc/systemd/system/kube-{program}.service"]
         flags = {word[2:].partition("=")[0] for word in text.split() if word.startswith("--")}
+        assert flags
         assert flags - RESERVED_OPTIONS[daemon].keys() - DEFAULTS == set()
     quirks = plan.quirks_of(control_plane())
     assert (

@@ -92,7 +92,7 @@ def test_texts_that_other_parsers_convert_stay_texts() -> None:
     }
 
 
-def test_an_inventory_machine_keeps_its_pinned_key_apart_from_the_comment() -> None:
+def test_an_inventory_machine_keeps_its_pinned_key_with_the_comment() -> None:
     environment = parse(
         "environment: lab\nprovider:\n  kind: inventory\n  machines:\n"
         f"    - {{address: 10.0.0.5, key_file: ~/.ssh/id_ed25519, host_key: {HOST_KEY} root@five}}\n"
@@ -100,7 +100,7 @@ def test_an_inventory_machine_keeps_its_pinned_key_apart_from_the_comment() -> N
     assert isinstance(environment.provider, Inventory)
     (machine,) = environment.provider.machines
 
-    assert machine.host_key.startswith(HOST_KEY)
+    assert machine.host_key == f"{HOST_KEY} root@five"
     assert (machine.port, machine.user, machine.label, machine.roles) == (22, "root", "10.0.0.5", ())
 
 

@@ -79,7 +79,7 @@ REPEATED = ("a", "a-", "a.", "#", "1", "-", " a", "10.0.0.0/")
 
 
 @pytest.mark.parametrize("repeated", REPEATED)
-def test_long_texts_are_checked_quickly(repeated: str) -> None:
+def test_long_texts_are_parsed_or_rejected(repeated: str) -> None:
     """No pattern backtracks excessively, which would take hours."""
     document = yaml.safe_load(EXAMPLE)
     text = repeated * (LONG // len(repeated)) + "!"
@@ -113,6 +113,6 @@ BOMBS = {
 
 
 @pytest.mark.parametrize("text", BOMBS.values(), ids=BOMBS.keys())
-def test_malicious_documents_are_rejected_quickly(text: str) -> None:
+def test_malicious_documents_are_rejected(text: str) -> None:
     with pytest.raises(DocumentError):
         parse(text)

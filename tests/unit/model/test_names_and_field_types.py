@@ -11,7 +11,7 @@ from pydantic import TypeAdapter, ValidationError
 
 from core.model.schema.image_reference import ImageReference
 from core.model.schema.machine_names import machines, potential_machines
-from core.model.schema.name_patterns import expand_pattern, name_collision
+from core.model.schema.name_patterns import MAX_MACHINES, expand_pattern, name_collision
 from core.model.schema.node_groups import ControlPlane, Pool, Workers
 from core.model.schema.providers import InventoryMachine
 from core.model.schema.scope import Scope
@@ -66,6 +66,9 @@ def test_patterns_collide_when_any_two_numbers_give_the_same_name(node: str, gat
     name = name_collision(node, gateway)
 
     assert name is not None or not meeting
+    assert name is None or all(
+        name in {expand_pattern(text, n) for n in range(1, MAX_MACHINES + 2)} for text in (node, gateway)
+    )
 
 
 @pytest.mark.parametrize(
@@ -109,7 +112,7 @@ def test_each_scope_includes_itself_and_the_narrower_ones() -> None:
      f"@revoked * {HOST_KEY}", f"{HOST_KEY}\n{OTHER_HOST_KEY}", f"{HOST_KEY}\nwhatever", "ssh-ed25519 é", "# comment"],
 )  # fmt: skip
 def test_invalid_host_keys_are_refused(key: str) -> None:
-    with pytest.raises(ValidationError):
+    with pytest.raises(ValidationError, match=r"1 validation error for InventoryMachine\nhost_key"):
         InventoryMachine(address="10.0.0.1", key_file="/key", host_key=key)
 
 

@@ -60,6 +60,7 @@ def test_a_pool_grows_by_itself_and_may_be_empty() -> None:
     environment = parse(EXAMPLE.replace("    gateways:", "    pools: [{name: gpu, count: 1, max: 2}]\n    gateways:"))
     assert with_worker_count(environment, "alpha", 0, "gpu").clusters()[0].pools[0].count == 0
     assert with_worker_count(environment, "alpha", 2, "gpu").clusters()[0].workers.count == 2
+    assert with_worker_count(environment, "alpha", 2, "gpu").clusters()[0].pools[0].count == 2
     for count, sentence in ((-1, "alpha/gpu has no worker"), (3, "alpha/gpu: maximum of 2 workers reached")):
         with pytest.raises(ScalingLimit, match=sentence):
             with_worker_count(environment, "alpha", count, "gpu")

@@ -222,7 +222,7 @@ def test_an_invalid_size_is_refused(text: str) -> None:
 def test_the_number_of_cpus_must_be_positive() -> None:
     assert sizes.cpus("1.5") == 1.5
     for bad in ("0", "-1", "some"):
-        with pytest.raises(Refusal):
+        with pytest.raises(Refusal, match="number of processors"):
             sizes.cpus(bad)
 
 

@@ -60,5 +60,5 @@ def test_disk_space_is_counted_per_machine(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("subnet", ["10.77.0.1/24", "nonsense", "10.77.0.0/30", "fd00::/64"])
 def test_a_subnet_that_cannot_hold_machines_is_refused(tmp_path: Path, subnet: str) -> None:
-    with pytest.raises(Refusal):
+    with pytest.raises(Refusal, match=r"is not an IPv4 network|is too small for machines"):
         NspawnCloud("lab", tmp_path, subnet)

@@ -117,7 +117,7 @@ async def reached(machine: Machine, report: Callable[..., None] = quiet) -> None
 
 async def test_the_reason_for_waiting_is_reported_before_the_wait_ends() -> None:
     reported: list[str] = []
-    with pytest.raises(Trouble):
+    with pytest.raises(Trouble, match="did not respond within"):
         await reached(Machine(answers=False), reported.append)
     assert reported == ["waiting for kube-2 to answer over SSH: connection refused"]
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sqlite3
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -31,9 +32,12 @@ def test_two_consoles_keep_what_both_saw_once(history: ChangeHistory, tmp_path: 
     other.close()
 
 
-def test_old_changes_and_versions_are_evicted(history: ChangeHistory, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_old_changes_and_those_beyond_the_limit_are_evicted(
+    history: ChangeHistory, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(change_history, "_MAX_ROWS", 3)
     history.add("alpha", [("old", NOW - 8 * 86400, b"old")])
+    assert history.changes("alpha", 0) == []
     history.add("alpha", [(str(number), NOW - number, str(number).encode()) for number in range(9)])
     assert history.changes("alpha", 0) == [b"2", b"1", b"0"]
 
@@ -51,6 +55,8 @@ def test_a_damaged_file_and_another_format_are_replaced(tmp_path: Path) -> None:
     (tmp_path / FILE).write_bytes(b"no database" * 1000)
     first = ChangeHistory(tmp_path)
     assert first.changes("alpha", 0) == []
+    first.add("alpha", [], [StoredSpec("u", "Deployment shop/web", 1, time.time(), b"x")])
+    assert len(first.newest_specs("alpha")) == 1
     first.close()
     with sqlite3.connect(tmp_path / FILE) as connection:
         connection.execute("PRAGMA user_version = 99")

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from core.store import Deployment, JournalEntry, LineRecord, Store
+from core.store import Deployment, EndpointRecord, JournalEntry, LineRecord, MachineRecord, Store
 from core.store.deployments import FinalState
 from core.store.journal import StepEvent
 from core.support.errors import Refusal
@@ -140,10 +140,15 @@ def test_entries_and_lines_are_one_transaction(store: Store, deployment: Deploym
 def test_deleting_an_environment_deletes_all_its_rows(store: Store, deployment: Deployment) -> None:
     store.journal.append(deployment.id, [entry(deployment, "a", "intent")], [line(deployment, 1)])
     store.values.set("lab", "alpha", "roster", ["kube-1"])
+    store.drafts.save("lab", "two", "ann")
+    store.machines.upsert(MachineRecord("lab", "alpha", "kube-1", "worker", 1))
+    store.endpoints.replace(
+        "lab", "web", [EndpointRecord("web", "site", "10.0.0.9", 80, "public", "public", 80, "TCP")]
+    )
     store.environments.delete("lab")
-    tables = ("deployments", "journal", "lines", '"values"', "environments")
+    tables = ("deployments", "journal", "lines", '"values"', "environments", "drafts", "machines", "endpoints")
     counts = [store._database.rows(f"SELECT COUNT(*) FROM {table}")[0][0] for table in tables]
-    assert counts == [0, 0, 0, 0, 0]
+    assert counts == [0] * len(tables)
 
 
 def test_a_transaction_that_fails_leaves_nothing(store: Store, tmp_path: Path) -> None:

@@ -18,6 +18,7 @@ def test_an_environment_without_draft_is_new_and_with_one_pending(store: Store) 
 def test_saving_makes_the_environment(store: Store) -> None:
     draft = store.drafts.save("lab", "one", "ann")
     assert (draft.environment, draft.base, draft.author, draft.document) == ("lab", 0, "ann", "one")
+    assert [record.name for record in store.environments.list()] == ["lab"]
 
 
 def test_saving_again_replaces_only_the_authors_own_draft(store: Store) -> None:
@@ -53,6 +54,9 @@ def test_a_draft_is_deployed_once(store: Store) -> None:
     draft = store.drafts.save("lab", "one", "ann")
     store.deployments.end(store.deployments.begin("lab", "deploy", "one", "ann", draft=draft).id, "succeeded")
     assert store.drafts.list("lab") == []
+    with pytest.raises(Refusal, match=r"replaced, deployed or discarded|on version 0"):
+        store.deployments.begin("lab", "deploy", "one", "ann", draft=draft)
+    assert len(store.deployments.list("lab")) == 1
 
 
 def test_a_document_made_from_an_older_version_is_refused_without_a_draft_too(store: Store) -> None:

@@ -71,5 +71,5 @@ def test_the_keys_of_one_environment_are_removed_alone(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("name", ["..", ".", "", "a/b", "../x"])
 def test_a_name_with_a_path_outside_the_home_is_refused(tmp_path: Path, name: str) -> None:
-    with pytest.raises(Refusal):
+    with pytest.raises(Refusal, match="is not a valid name"):
         delete_keys(tmp_path, name)

@@ -55,7 +55,7 @@ def test_a_reopened_store_has_its_data(tmp_path: Path) -> None:
         assert [environment.name for environment in store.environments.list()] == ["lab"]
 
 
-def test_commits_are_synced_to_the_disk_and_readers_do_not_wait(store: Store) -> None:
+def test_the_database_uses_full_syncs_a_write_ahead_log_and_foreign_keys(store: Store) -> None:
     settings = [
         store._database.rows(f"PRAGMA {name}")[0][0] for name in ("synchronous", "journal_mode", "foreign_keys")
     ]

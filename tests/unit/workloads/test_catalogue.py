@@ -94,7 +94,7 @@ def test_mistakes_are_reported_with_line_and_field(application: str, message: st
     assert "hunter2" not in str(problem)
 
 
-def test_user_entries_take_precedence(user_catalogue: Path) -> None:
+def test_user_entries_take_precedence_and_broken_ones_are_reported(user_catalogue: Path) -> None:
     user_catalogue.mkdir()
     user_catalogue.joinpath("mine.yaml").write_text(
         "{id: mine, title: Mine, category: Own, tags: [own], description: Mine, licence: MIT, image: 'mine:1',"
@@ -102,6 +102,8 @@ def test_user_entries_take_precedence(user_catalogue: Path) -> None:
     )
     user_catalogue.joinpath("broken.yaml").write_text("{id: broken, title: Broken")
     user_catalogue.joinpath("wrong.yaml").write_text("{id: wrong, title: Wrong}")
+    user_catalogue.joinpath("nginx.yaml").write_text(ENTRY.replace("id: mine", "id: nginx"))
+    assert expand("{name: a, catalogue: nginx}").image == "mine:1"
     assert expand("{name: a, catalogue: mine}").image == "mine:1"
     assert {Path(trouble.split(":")[0]).name for trouble in library().troubles} == {"broken.yaml", "wrong.yaml"}
 
@@ -205,10 +207,25 @@ def test_an_invalid_entry_does_not_affect_others() -> None:
     loaded.add("here", ["not", "an", "entry"])
     assert loaded.entries == {}
     assert len(loaded.troubles) == 1
+    loaded.add(
+        "there",
+        yaml.safe_load(
+            ENTRY.replace("uses: [scope]\n", "")
+            .replace("${scope}", "public")
+            .replace("NO", "no-where")
+            .replace("22:22", "a")
+            .replace("0022", "b")
+        ),
+    )
+    assert (list(loaded.entries), len(loaded.troubles)) == (["mine"], 1)
 
 
 def test_the_document_is_not_changed_by_expansion() -> None:
-    assert "catalogue: redis" in dump(document("{name: db, catalogue: redis}"))
+    declared = document("{name: db, catalogue: redis}")
+    text = dump(declared)
+    assert dump(expand_applications(declared)) != text
+    assert dump(declared) == text
+    assert "catalogue: redis" in text
 
 
 @pytest.mark.parametrize(

@@ -53,12 +53,14 @@ def test_all_original_applications_are_valid_entries() -> None:
 @pytest.mark.parametrize("entry", sorted(library().entries))
 def test_every_image_is_pinned_by_tag(entry: str) -> None:
     image = library().entries[entry].image
+    assert not image.endswith(":latest")
     assert not image or ":" in image.rpartition("/")[2]
 
 
 @pytest.mark.parametrize("entry", ORIGINAL.split())
 def test_every_entry_gives_a_valid_document(entry: str) -> None:
     _, environment = added(entry)
+    assert environment.pods()
     for pod in expand_applications(environment).pods():
         assert pod.applications[0].image
         assert pod.applications[0].ports or entry == "container"

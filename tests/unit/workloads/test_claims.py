@@ -6,7 +6,7 @@ import pytest
 
 from core.model.schema.declaration import Declaration
 from core.support.errors import Refusal
-from tests.unit.workloads.world import World, application, declare, web
+from tests.unit.workloads.world import DEPLOYMENTS, World, application, declare, web
 
 CLAIMS = "/api/v1/namespaces/default/persistentvolumeclaims"
 VOLUMES = "/api/v1/persistentvolumes"
@@ -53,4 +53,6 @@ async def test_data_is_kept_when_the_pod_is_removed(world: World) -> None:
     node(world, "kube-2")
     await world.deploy(stored())
     await world.deploy(declare())
+    assert world.names(DEPLOYMENTS) == []
+    assert len(world.names(VOLUMES)) == 1
     assert world.names(CLAIMS) == ["web-data"]

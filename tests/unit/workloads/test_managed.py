@@ -107,9 +107,11 @@ async def test_pods_are_deleted_only_with_a_label_selector(world: World, managed
     assert [name for name in world.names(PODS) if name.startswith("other")] == others
     assert len(old_uids - world.uids()) == 2
     assert await managed.delete_pods("id=nothing") == "no pod has the labels id=nothing"
+    remaining_uids = world.uids()
     for labels in ("", "=="):
-        with pytest.raises(Refusal):
+        with pytest.raises(Refusal, match="label"):
             await managed.delete_pods(labels)
+    assert world.uids() == remaining_uids
 
 
 async def test_services_of_one_application_can_be_deleted_and_recreated(world: World, managed: ManagedCluster) -> None:
@@ -131,6 +133,8 @@ async def test_containers_of_a_pod_are_restarted(world: World, managed: ManagedC
     await world.deploy(declare(web(*BOTH)))
     async with asyncio.timeout(20):
         assert await managed.restart_containers("web", world.report) == "the containers of web were restarted"
+    pods = [world.api.objects[f"{PODS}/{name}"] for name in world.names(PODS)]
+    assert [status.get("restartCount") for pod in pods for status in pod["status"]["containerStatuses"]] == [1] * 4
 
 
 async def test_operations_on_a_stopped_cluster_are_refused(world: World, managed: ManagedCluster) -> None:

@@ -88,7 +88,9 @@ async def test_only_changed_objects_are_updated(world: World) -> None:
     (change,) = await plan(world, changed)
     assert (change.action, change.subject) == ("update", "ConfigMap two")
     assert ("text: a" in change.before, "text: b" in change.after) == (True, True)
+    world.api.requests.clear()
     await deploy(world, changed)
+    assert world.api.asked("PATCH", "configmaps/one") == []
     assert world.lines[-1] == "ConfigMap two updated"
     assert world.api.objects[f"{CONFIG_MAPS}/two"]["data"] == {"text": "b"}
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 from typing import Any
 
 import msgspec
@@ -109,6 +110,7 @@ async def test_manually_deleted_objects_are_recreated(world: World) -> None:
     await world.deploy(declare(web()))
     world.api.remove(f"{SERVICES}/web-site")
     assert await world.deploy(declare(web())) == ["web/services", "web/endpoints"]
+    assert world.names(SERVICES) == ["web-site"]
 
 
 async def test_pods_with_the_same_port_get_different_service_ports(world: World) -> None:
@@ -196,9 +198,14 @@ async def test_outdated_pods_of_a_replication_controller_are_replaced_one_by_one
     await world.deploy(declare(web(workload="ReplicationController")))
     assert world.names(CONTROLLERS) == ["web"]
     before = world.uids()
-    await world.deploy(declare(web(application(image="nginx:1.30"), workload="ReplicationController")))
+    changed = declare(web(application(image="nginx:1.30"), workload="ReplicationController"))
+    await world.deploy(changed)
     assert len(world.uids()) == 2
     assert not before & world.uids()
+    before, world.healthy = world.uids(), False
+    with pytest.raises(Trouble):
+        await world.deploy(declare(web(workload="ReplicationController")), patience=0.3)
+    assert before & world.uids(), "the second pod stays while the first one's replacement is not ready"
 
 
 async def test_a_changed_workload_kind_replaces_the_old_workload(world: World) -> None:
@@ -209,8 +216,10 @@ async def test_a_changed_workload_kind_replaces_the_old_workload(world: World) -
 
 async def test_a_foreign_workload_is_not_changed(world: World) -> None:
     world.api.put(f"{DEPLOYMENTS}/web", {"kind": "Deployment", "metadata": {"name": "web"}, "spec": {"replicas": 0}})
+    foreign = copy.deepcopy(world.api.objects[f"{DEPLOYMENTS}/web"])
     with pytest.raises(Refusal, match="not created by Gondolier"):
-        await world.plan(declare(web()))
+        await world.deploy(declare(web()))
+    assert world.api.objects == {f"{DEPLOYMENTS}/web": foreign}
 
 
 async def test_a_timeout_reports_why_a_pod_is_not_ready(world: World) -> None:

@@ -152,14 +152,18 @@ async def test_a_changed_secret_starts_a_rollout_without_being_shown(
     declared = declare(web(application(env={"T": {"kind": "secret", "env": "TOKEN"}})))
     await world.deploy(declared)
     stamp = world.api.objects[f"{DEPLOYMENTS}/web"]["metadata"]["annotations"][DIGEST]
+    old_uids = world.uids()
     monkeypatch.setenv("TOKEN", "second-secret-text")
     planned = str(await world.plan(declared))
     assert "second" not in planned
     assert {"web/settings", "web/workload"} <= set(await world.deploy(declared))
     assert world.api.objects[f"{DEPLOYMENTS}/web"]["metadata"]["annotations"][DIGEST] != stamp
+    assert not old_uids & world.uids()
+    assert "secret-text" not in planned + "\n".join(world.lines)
 
 
 async def test_secrets_are_removed_with_their_application(world: World) -> None:
     await world.deploy(pair())
+    assert len(world.names(SECRETS)) == 1
     await world.deploy(declare(web(), {"name": "data", "applications": [application("db", ports=[{"port": 5432}])]}))
     assert world.names(SECRETS) == []

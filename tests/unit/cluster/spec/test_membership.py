@@ -115,7 +115,7 @@ def test_removing_the_unhealthy_member_is_allowed() -> None:
 
 
 def test_the_last_voter_cannot_be_removed() -> None:
-    assert why_unsafe(_members(True), "leave", "m0") is not None
+    assert why_unsafe(_members(True), "leave", "m0") == "m0 is etcd's last voter and cannot be removed"
 
 
 def test_a_member_can_join_a_single_healthy_voter() -> None:
@@ -123,7 +123,7 @@ def test_a_member_can_join_a_single_healthy_voter() -> None:
 
 
 def test_no_member_can_join_without_a_quorum() -> None:
-    assert why_unsafe(_members(True, False, False), "join", "m9") is not None
+    assert "only 1 are healthy (down: m1, m2)" in str(why_unsafe(_members(True, False, False), "join", "m9"))
 
 
 def test_a_sequence_with_an_unsafe_change_is_refused() -> None:

@@ -74,6 +74,7 @@ async def test_apply_creates_and_updates(api: FakeApi, cluster: Cluster) -> None
     await cluster.apply(manifest)
     await cluster.apply(manifest | {"spec": {"nodeName": "kube-9"}})
     assert api.objects[f"{PODS}/web"]["spec"] == {"nodeName": "kube-9"}
+    assert len(api.asked("PATCH", "web")) == 2
     assert all("fieldManager=gondolier" in path and "force=true" in path for path in api.asked("PATCH", "web"))
 
 
@@ -81,6 +82,7 @@ async def test_a_dry_run_changes_nothing(api: FakeApi, cluster: Cluster) -> None
     manifest = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "web"}, "spec": {}}
     await cluster.apply(manifest, dry_run=True)
     assert api.objects == {}
+    assert len(api.asked("PATCH", "dryRun=All")) == 1
 
 
 async def test_applying_an_unknown_kind_is_refused(cluster: Cluster) -> None:

@@ -5,8 +5,6 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-import pytest
-
 from core.kube.client.contexts import ContextFiles, kubeconfig_paths, read_contexts
 
 
@@ -80,13 +78,12 @@ def test_where_kubeconfigs_are(tmp_path: Path) -> None:
     assert kubeconfig_paths({"HOME": "/home/me"}) == [Path("/home/me/.kube/config")]
 
 
-def test_a_changed_file_is_read_again(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_changed_file_is_read_again(tmp_path: Path) -> None:
     path = write(tmp_path / "config", config("prod"))
     files = ContextFiles({"KUBECONFIG": str(path)})
     first = files.read()
     assert files.read() is first
-    write(path, config("prod") + config("test").replace("current-context", "other"))
-    write(path, config("test"))
-    assert [*files.read().by_name] == ["test"]
+    write(path, config("staging"))
+    assert [*files.read().by_name] == ["staging"]
     path.unlink()
     assert files.read().by_name == {}

@@ -47,6 +47,8 @@ async def test_a_plugin_runs_once_until_its_credential_expires(tmp_path: Path) -
     first, second = await asyncio.gather(login.credential(), login.credential())
     assert first is second
     assert (first.token, first.expires) == ("token-1", 60)
+    now = 1.0
+    assert await login.credential() is first
     now = 60.0
     assert (await login.credential()).token == "token-2"
     info = json.loads((tmp_path / "count.info").read_text())
@@ -98,6 +100,9 @@ async def test_a_token_file_is_read_again(tmp_path: Path) -> None:
     assert (await login.credential()).token == "one"
     login.reject(await login.credential())
     assert (await login.credential()).token == "two"
+    path.write_text("three")
+    now = 60.0
+    assert (await login.credential()).token == "three"
 
 
 def test_fixed_credentials_need_no_login() -> None:

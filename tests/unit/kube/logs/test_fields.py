@@ -38,8 +38,8 @@ def test_the_severity_of_a_line(text: str, expected: str) -> None:
 
 @given(st.text())
 def test_every_line_can_be_parsed(text: str) -> None:
-    severity(text)
-    fields(text)
+    assert severity(text) in ("", "trace", "debug", "info", "warning", "error", "fatal")
+    assert all(isinstance(name, str) for name in fields(text))
 
 
 @given(st.dictionaries(st.text(), st.integers() | st.text() | st.none(), max_size=5))

@@ -101,7 +101,7 @@ def test_an_incomplete_last_line_is_returned_at_the_end() -> None:
     assert splitter.end() == ["two"]
 
 
-def test_the_length_of_a_line_is_limited() -> None:
+def test_an_overlong_line_is_returned_without_waiting_for_its_end() -> None:
     splitter = Splitter()
     assert [len(line) for line in splitter.feed(b"x" * (2 << 20))] == [2 << 20]
     assert splitter.end() == []

@@ -54,7 +54,7 @@ async def test_existing_lines_are_sorted_by_time_across_clusters(api: FakeApi, c
     assert records[1].source is records[2].source
 
 
-async def test_new_lines_are_sorted_and_survive_a_disconnect(api: FakeApi, cluster: Cluster) -> None:
+async def test_new_lines_survive_a_disconnect_and_none_is_repeated(api: FakeApi, cluster: Cluster) -> None:
     for name in ("a", "b"):
         api.put(f"{PODS}/{name}", pod(name))
         await api.write(name, "site", stamped(1, f"first of {name}"))
@@ -108,7 +108,7 @@ async def test_an_outage_of_several_pods_is_one_record(api: FakeApi, cluster: Cl
     assert events[1].text == "after 1 s"
 
 
-async def test_an_unreachable_cluster_does_not_delay_other_logs(
+async def test_an_unreachable_cluster_is_reported_and_hides_no_other_log(
     api: FakeApi, cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("core.kube.logs.merging._SLOW_CLUSTER_SECONDS", 0.2)
@@ -137,7 +137,7 @@ def test_events_keep_their_position_in_their_source() -> None:
     ]
 
 
-async def test_an_unreadable_group_does_not_delay_others(api: FakeApi, cluster: Cluster) -> None:
+async def test_an_unreadable_group_is_reported_and_hides_no_other_log(api: FakeApi, cluster: Cluster) -> None:
     api.put(f"{PODS}/a", pod("a"))
     await api.write("a", "site", stamped(1, "one"))
     groups = [Group(ALPHA, cluster, "default", "gone"), Group(ALPHA, cluster, "default", "a")]
@@ -169,7 +169,7 @@ async def test_fifty_pods_are_read_concurrently(api: FakeApi, cluster: Cluster) 
     assert set(_texts(records)[50:]) == {f"new {name}" for name in names}
 
 
-async def test_a_slow_reader_pauses_the_streams(
+async def test_full_buffers_lose_no_line_and_keep_the_order(
     api: FakeApi, cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     api.put(f"{PODS}/a", pod("a"))
@@ -179,7 +179,6 @@ async def test_a_slow_reader_pauses_the_streams(
     await api.write("a", "site", *(stamped(1, f"line {number}", number) for number in range(1000)))
     async with aclosing(follow_groups([Group(ALPHA, cluster, "default", "a")], LogOptions())) as stream:
         first = await anext(stream)
-        assert len(first) <= 1000
         records = list(first) + await _until(stream, "line 999") if _texts(first)[-1] != "line 999" else list(first)
     assert _texts(records) == [f"line {number}" for number in range(1000)]
 

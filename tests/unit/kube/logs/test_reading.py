@@ -293,6 +293,7 @@ async def test_pods_can_be_followed_by_a_part_of_their_names(api: FakeApi, clust
     async with _following(cluster, name="wbe") as stream:
         with pytest.raises(Trouble, match="no pod has wbe in its name"):
             await _until(stream, "never")
+    assert api.asked("GET", "/pods/other/log") == []
 
 
 async def test_a_wrong_namespace_is_reported_as_such(cluster: Cluster) -> None:

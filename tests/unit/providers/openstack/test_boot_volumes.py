@@ -208,5 +208,5 @@ async def test_removal_needs_the_volume_service_only_with_boot_volumes(
     report = Report()
     await Volumes(calls, MARKS).delete_leftovers(report, used=False)
     assert [line.partition(":")[0] for line in report] == ["leftover volumes were not checked"]
-    with pytest.raises(Trouble):
+    with pytest.raises(Trouble, match="not allowed" if status == 403 else "it answers 400"):
         await Volumes(calls, MARKS).delete_leftovers(report, used=True)

@@ -131,15 +131,17 @@ async def test_a_query_is_retried_after_the_clouds_retry_after() -> None:
     waits = Waits()
     calls = _calls(waits)
     assert await calls.query(Flaky(answer(429, headers={"Retry-After": "7"}), answer(503), answer(503))) == "answer"
-    assert waits[0] == 7.0
+    assert (len(waits), waits[0]) == (3, 7.0)
     assert all(0.25 <= wait <= 8.0 for wait in waits[1:])
     await calls.close()
 
 
 async def test_retries_end_at_the_timeout() -> None:
-    calls = _calls(Waits(), retry_timeout=3.0)
+    waits = Waits()
+    calls = _calls(waits, retry_timeout=3.0)
     with pytest.raises(Busy, match="it answers 503"):
         await calls.query(Flaky(*[answer(503)] * 50))
+    assert sum(waits) <= 3.0
     await calls.close()
 
 

@@ -58,10 +58,10 @@ async def test_the_end_of_the_console_is_in_the_message() -> None:
 
 
 async def test_an_empty_console_leaves_the_message_unchanged() -> None:
-    with pytest.raises(Unreachable, match=r"^kube-2: 10\.76\.0\.9 port 22 did not respond in time"):
+    with pytest.raises(Unreachable, match=r"^kube-2: 10\.76\.0\.9 port 22 did not respond in time \(waited 240 s\)$"):
         await step(openstack("  \n")).apply([], Report())
 
 
 async def test_a_provider_without_consoles_leaves_the_message_as_it_is() -> None:
-    with pytest.raises(Unreachable, match="waited 240 s"):
+    with pytest.raises(Unreachable, match=r"^kube-2: 10\.76\.0\.9 port 22 did not respond in time \(waited 240 s\)$"):
         await step(object()).apply([], Report())
